@@ -5,7 +5,9 @@ import type { Membership, NodeId } from "./types.ts";
 
 /** Every member of `membership`, once: voters of both halves and learners. */
 export function membersOf(membership: Membership): readonly NodeId[] {
-  return [...new Set([...membership.voters, ...membership.votersOutgoing, ...membership.learners, ...membership.learnersNext])];
+  const { voters, votersOutgoing, learners, learnersNext } = membership;
+  if (votersOutgoing.length + learners.length + learnersNext.length === 0) return voters;
+  return [...new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext])];
 }
 
 /** Whether `id` votes in `membership`, in either half of a joint one. */

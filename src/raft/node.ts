@@ -87,27 +87,62 @@ export type RaftNode = RaftView & {
 
 /** A node as it comes up (§3.8). Throws InvariantViolation when `validateOptions` refuses its options, or what is remembered contradicts itself. */
 export function createRaftNode(options: RaftOptions, remembered: Remembered): RaftNode {
-  const raft = createRaft(options, remembered);
-  let status: RaftStatus | undefined;
-  return {
-    options,
-    step(inputs, log) {
-      status = undefined;
-      return step(raft, inputs, log);
-    },
-    get status() {
-      // Only a turn changes what it is made of.
-      status ??= statusOf(raft);
-      return status;
-    },
-    progress: () => progressOf(raft),
-    clusterTimeMs: (monotonicMs) => (raft.role.kind === "leader" ? clusterTimeAt(raft.role, monotonicMs) : null),
-    lastClusterTimeMs: () => lastClusterTimeMs(raft),
-    termAt: (index) => termAt(raft, index),
-    entries: (range) => entriesBetween(raft, range),
-    snapshotMetaAt: (index) => snapshotMetaAt(raft, index),
-    refusePromotion: (id) => (raft.role.kind === "leader" ? refusePromotion(raft, raft.role, id) : null),
-  };
+  return new EnclosedRaft(createRaft(options, remembered));
+}
+
+/** A class, because V8 keeps an object literal with a getter as a hash table, and `status` is read a dozen times in each turn. */
+class EnclosedRaft implements RaftNode {
+  readonly #raft: Raft;
+  #status: RaftStatus | undefined;
+
+  constructor(raft: Raft) {
+    this.#raft = raft;
+  }
+
+  get options(): RaftOptions {
+    return this.#raft.options;
+  }
+
+  get status(): RaftStatus {
+    // Only a turn changes what it is made of.
+    this.#status ??= statusOf(this.#raft);
+    return this.#status;
+  }
+
+  step(inputs: readonly Input[], log: LogReader): readonly Effect[] {
+    this.#status = undefined;
+    return step(this.#raft, inputs, log);
+  }
+
+  progress(): readonly MemberProgress[] {
+    return progressOf(this.#raft);
+  }
+
+  clusterTimeMs(monotonicMs: number): ClusterTimeMs | null {
+    const { role } = this.#raft;
+    return role.kind === "leader" ? clusterTimeAt(role, monotonicMs) : null;
+  }
+
+  lastClusterTimeMs(): ClusterTimeMs {
+    return lastClusterTimeMs(this.#raft);
+  }
+
+  termAt(index: LogIndex): Term | undefined {
+    return termAt(this.#raft, index);
+  }
+
+  entries(range: Parameters<RaftView["entries"]>[0]): readonly Entry[] {
+    return entriesBetween(this.#raft, range);
+  }
+
+  snapshotMetaAt(index: LogIndex): SnapshotMeta {
+    return snapshotMetaAt(this.#raft, index);
+  }
+
+  refusePromotion(id: NodeId): MembershipRefusal | null {
+    const { role } = this.#raft;
+    return role.kind === "leader" ? refusePromotion(this.#raft, role, id) : null;
+  }
 }
 
 function statusOf(raft: Raft): RaftStatus {
