@@ -80,7 +80,7 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     service,
     ports,
     contract: options.contract,
-    documentJson: JSON.stringify(document),
+    document,
     pages: options.pages ?? new Map(),
     responder: createResponder({ service, ports, metrics, logger, answers, closing: () => closing }),
     answers,

@@ -159,8 +159,8 @@ export type ApiContext = {
   readonly ports: ApiPorts;
   readonly service: KeyholdService;
   readonly contract: Contract;
-  /** The document itself, as JSON text. */
-  readonly documentJson: string;
+  /** The document itself. */
+  readonly document: object;
   /** The files of our pages, by their path. */
   readonly pages: Pages;
   readonly responder: Responder;

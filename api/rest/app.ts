@@ -60,7 +60,7 @@ export function createApp(app: Express, context: ApiContext, others: readonly Ot
   for (const { id } of context.contract.operations) assert(router.bound.has(id), `operation ${id} has no route`);
 
   for (const [template, methods] of methodsByTemplate(context)) {
-    app.all(expressPath(template), (request, response) => {
+    app.route(expressPath(template)).all((request, response) => {
       respond(context, response, methodNotAllowed(request.method, methods));
     });
   }

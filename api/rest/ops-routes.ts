@@ -48,7 +48,11 @@ export function bindOpsRoutes(router: Router, context: ApiContext): void {
     },
     vital,
   );
-  // One buffer for all readers.
-  const document = Buffer.from(context.documentJson);
-  router.bind("getOpenApi", () => ok({ status: 200, headers: jsonHeaders, body: document }), vital);
+  // One buffer for all readers, made for the first of them.
+  let document: Buffer | undefined;
+  const documentReply = () => {
+    document ??= Buffer.from(JSON.stringify(context.document));
+    return ok({ status: 200, headers: jsonHeaders, body: document });
+  };
+  router.bind("getOpenApi", documentReply, vital);
 }
