@@ -262,10 +262,8 @@ class Run {
     const nodes = this.#cluster.nodes.filter((node) => members.includes(node.id) && !node.gone);
     const first = leader;
     const { revision } = first;
-    const membership = JSON.stringify(first.membership);
     // A removed node that has not heard of it yet ends when it does.
     return (
-      nodes.every((node) => node.alive && JSON.stringify(node.membership) === membership && !node.quarantined) &&
       nodes.every(
         (node) =>
           node.alive && node.appliedIndex === first.appliedIndex && node.lastIndex === node.appliedIndex && !node.disk.isWriting,
@@ -275,6 +273,8 @@ class Run {
       nodes.every((node) => node.disk.received === null) &&
       this.#watchers.every((watcher) => watcher.covered === revision) &&
       this.#sdk?.covered.every((covered) => covered === revision) !== false &&
+      // Last, because this is asked after every event and takes the longest.
+      nodes.every((node) => JSON.stringify(node.membership) === JSON.stringify(first.membership) && !node.quarantined) &&
       isLimitAgreed(leader, nodes)
     );
   }

@@ -2,6 +2,7 @@
  * This file is the truth that the checks at the end of a run measure clients against: what each committed entry did,
  * found by applying the log once more from its beginning, away from every node.
  */
+
 import { at } from "../../../src/base/at.ts";
 import { decodeCommand } from "../../../src/codec/command-codec.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
@@ -11,6 +12,7 @@ import { writeInitialState } from "../../../src/machine/state/meta.ts";
 import { RequestIds } from "../../../src/machine/state/request-ids.ts";
 import { rememberedRequest } from "../../../src/machine/state/requests.ts";
 import type { KeyRange, TableName, Tables, TableWrite, TableWriter } from "../../../src/machine/state/tables.ts";
+import { tableNames } from "../../../src/machine/state/tables.ts";
 import { membersOf } from "../../../src/raft/members.ts";
 import type { Entry, Membership } from "../../../src/raft/types.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
@@ -129,7 +131,7 @@ export function replay(
     if (record !== undefined) answersAfterWait.set(id, outcomeText(record.outcome));
   }
   quota.finish();
-  return { facts, answersAfterWait, stateHash: tables.hash.value(), quota, snapshotFindings };
+  return { facts, answersAfterWait, stateHash: tables.hash(), quota, snapshotFindings };
 }
 
 /** Neither carried out nor remembered: the request may come again, and be carried out then. */
@@ -191,10 +193,9 @@ function renewedBy(outcome: Outcome): CommittedFact["renewed"] {
   return outcome.value.renewals.flatMap(({ leaseId, ttlMs }) => (ttlMs === null ? [] : [{ leaseId, ttlMs }]));
 }
 
-/** Tables that keep the hash of all their rows, and count what is done to them. */
+/** Tables that tell the hash of all their rows, and count what is done to them. */
 class HashedTables implements TableWriter {
   readonly requestIds = new RequestIds();
-  readonly hash = new StateHash();
   written = 0;
   readonly #tables = new MemoryTables();
 
@@ -209,12 +210,17 @@ class HashedTables implements TableWriter {
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
     this.written++;
     this.#tables.put(table, key, record);
-    this.hash.update({ table, key, record } as TableWrite);
   }
 
   delete(table: TableName, key: string): void {
     this.written++;
     this.#tables.delete(table, key);
-    this.hash.update({ table, key, record: undefined } as TableWrite);
+  }
+
+  hash(): number {
+    const hash = new StateHash();
+    for (const table of tableNames)
+      for (const [key, record] of this.range(table, {})) hash.update({ table, key, record } as TableWrite);
+    return hash.value();
   }
 }

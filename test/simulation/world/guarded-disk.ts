@@ -3,23 +3,34 @@
  */
 import type { Disk } from "../../../src/node/ports.ts";
 
-/** `guarded` begins a write and passes its end on to those who may still hear it. */
-export function guardedDisk(disk: Disk, guarded: (begin: (done: () => void) => void, done: () => void) => void): Disk {
-  return {
-    get log() {
-      return disk.log;
-    },
-    get logBytes() {
-      return disk.logBytes;
-    },
-    get hardState() {
-      return disk.hardState;
-    },
-    get tables() {
-      return disk.tables;
-    },
-    writeLog: (write, done) => guarded((end) => disk.writeLog(write, end), done),
-    writeTables: (writes, done) => guarded((end) => disk.writeTables(writes, end), done),
-    installSnapshot: (batch, done) => guarded((end) => disk.installSnapshot(batch, end), done),
-  };
+/** Begins a write and passes its end on to those who may still hear it. */
+type Guard = (begin: (done: () => void) => void, done: () => void) => void;
+
+/** The disk of a machine, for one of its processes. */
+export class GuardedDisk implements Disk {
+  readonly #disk: Disk;
+  readonly #guard: Guard;
+
+  constructor(disk: Disk, guard: Guard) {
+    this.#disk = disk;
+    this.#guard = guard;
+  }
+
+  get log() {
+    return this.#disk.log;
+  }
+  get logBytes() {
+    return this.#disk.logBytes;
+  }
+  get hardState() {
+    return this.#disk.hardState;
+  }
+  get tables() {
+    return this.#disk.tables;
+  }
+
+  readonly writeLog: Disk["writeLog"] = (write, done) => this.#guard((end) => this.#disk.writeLog(write, end), done);
+  readonly writeTables: Disk["writeTables"] = (writes, done) => this.#guard((end) => this.#disk.writeTables(writes, end), done);
+  readonly installSnapshot: Disk["installSnapshot"] = (batch, done) =>
+    this.#guard((end) => this.#disk.installSnapshot(batch, end), done);
 }

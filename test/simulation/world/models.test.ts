@@ -79,20 +79,20 @@ describe("virtual time", () => {
     expect(scheduler.nowMs).toBe(10);
   });
 
-  test("as many promises follow from each other as were told of, before the next thing happens", async () => {
+  test("all promises that follow from each other do so before the next thing happens", async () => {
     const scheduler = new Scheduler();
     let passed = 0;
     const follow = async (): Promise<void> => {
-      for (let left = 20; left > 0; left--) {
+      for (let left = 2000; left > 0; left--) {
         await null;
         passed++;
       }
     };
-    scheduler.promised(20);
+    scheduler.promised();
     void follow();
     expect(scheduler.hasPromises).toBe(true);
     await scheduler.settled();
-    expect(passed).toBe(20);
+    expect(passed).toBe(2000);
     expect(scheduler.hasPromises).toBe(false);
   });
 

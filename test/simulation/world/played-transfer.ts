@@ -29,9 +29,6 @@ type TransferWorld = {
   readonly counts: { snapshotsSent: number; snapshotsLost: number };
 };
 
-/** Promises that follow from each other within the transfer, from one thing that the world does to the next. */
-const chainMax = 32;
-
 /** The transfer of states of one process. */
 export class PlayedTransfer {
   readonly snapshots: Snapshots & Pick<SnapshotTransfer, "progress">;
@@ -44,7 +41,7 @@ export class PlayedTransfer {
   constructor(world: TransferWorld, options: RunOptions, events: Omit<SnapshotTransferEvents, "onEvent">) {
     this.#world = world;
     const { scheduler, disk, clock, timers } = world;
-    const followed = (): void => scheduler.promised(chainMax);
+    const followed = (): void => scheduler.promised();
     const enter = (act: () => void): void =>
       world.enter(() => {
         followed();
@@ -91,13 +88,13 @@ export class PlayedTransfer {
 
   /** Called in the process. */
   receive(from: NodeId, { header, chunk }: Pick<ChunkCall, "header" | "chunk">, answered: (answer: ChunkAnswer) => void): void {
-    this.#world.scheduler.promised(chainMax);
+    this.#world.scheduler.promised();
     void this.#transfer.receiveChunk(from, header, chunk).then(answered);
   }
 
   /** Called in the process, as the last of it. */
   close(): void {
-    this.#world.scheduler.promised(chainMax);
+    this.#world.scheduler.promised();
     void this.#transfer.close();
   }
 

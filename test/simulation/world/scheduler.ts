@@ -7,19 +7,14 @@ import { assert } from "../../../src/base/assert.ts";
 /** Runs at its time. `Timer` is what `after` gives back; a cancelled one does not run. */
 export type Timer = { readonly atMs: number; readonly sequence: number; run: (() => void) | null };
 
-/**
- * Promises that follow from each other inside of the service before somebody outside is called back. With too few of them an answer would wait
- * for whatever happens next, and seem to be late; most are those of a write that is held against schemas.
- */
-const chainMax = 16;
+const resolved = Promise.resolve();
 
 /** The virtual time of one run. */
 export class Scheduler {
   #nowMs = 0;
   #sequence = 0;
   #ran = 0;
-  /** How many promises may follow from each other before somebody says so. */
-  #chain = 0;
+  #hasPromises = false;
   #deep = false;
   readonly #heap: Timer[] = [];
 
@@ -41,38 +36,33 @@ export class Scheduler {
     return timer;
   }
 
-  /**
-   * A promise was made, or may have been settled: `settled` must be awaited before the next thing happens. `chain` promises at most
-   * follow from it, one from the other, before somebody says `promised` again.
-   */
-  promised(chain = chainMax): void {
-    if (chain > this.#chain) this.#chain = chain;
+  /** A promise was made, or may have been settled: `settled` must be awaited before the next thing happens. */
+  promised(): void {
+    this.#hasPromises = true;
   }
 
-  /** The same where streams and callbacks of the platform take part, which no number of awaits is sure to end. */
+  /** The same where streams and callbacks of the platform take part, which only a round of the event loop is sure to end. */
   touched(): void {
     this.promised();
     this.#deep = true;
   }
 
   get hasPromises(): boolean {
-    return this.#chain > 0;
+    return this.#hasPromises;
   }
 
-  /**
-   * Lets everything happen that follows from settled promises. Who is called back says so with `promised`, so this goes on
-   * until nobody was; that is ten times as fast as a round of the event loop, which only runs with an API need.
-   */
-  async settled(): Promise<void> {
-    while (this.#chain > 0) {
-      const chain = this.#chain;
-      this.#chain = 0;
-      if (this.#deep) {
-        this.#deep = false;
-        // Everything that waits for a turn has had it when the event loop comes to its next check.
-        await new Promise((resolve) => setImmediate(resolve));
-      } else for (let depth = 0; depth < chain; depth++) await null;
-    }
+  /** Lets everything happen that follows from settled promises. */
+  settled(): Promise<void> {
+    return new Promise((resolve) => this.#drain(resolve));
+  }
+
+  /** A tick that a microtask asks for comes when no microtask is left. That is many times as fast as a round of the event loop. */
+  #drain(done: () => void): void {
+    const look = (): void => (this.#hasPromises ? this.#drain(done) : done());
+    if (this.#deep) setImmediate(look);
+    else void resolved.then(() => process.nextTick(look));
+    this.#hasPromises = false;
+    this.#deep = false;
   }
 
   cancel(timer: Timer): void {

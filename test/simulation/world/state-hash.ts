@@ -2,6 +2,7 @@
  * This file keeps one number for a whole state of tables, updated row by row: the sum of the hashes of all rows. It does
  * not depend on the order or the grouping of writes, so nodes that applied the same entries in other batches agree.
  */
+import { crc32 } from "node:zlib";
 import type { TableWrite } from "../../../src/machine/state/tables.ts";
 
 /** The hash of one state. */
@@ -69,17 +70,20 @@ function hashObject(seed: number, value: object | null): number {
   }
   let sum = 0;
   // A field that is undefined and one that is missing are the same record; so are two orders of fields.
-  for (const [name, field] of Object.entries(value)) if (field !== undefined) sum = (sum + hashValue(hashName(name), field)) | 0;
+  for (const name in value) {
+    const field = (value as Record<string, unknown>)[name];
+    if (field !== undefined) sum = (sum + hashValue(hashName(name), field)) | 0;
+  }
   return mix(hash, sum);
 }
 
-/** By four bytes at a time: values are the most of what is hashed. */
+/** From this length on, a call into native code is faster than a loop. */
+const nativeLengthMin = 96;
+
 function hashBytes(seed: number, bytes: Uint8Array): number {
-  const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const wordsEnd = bytes.length - (bytes.length % 4);
+  if (bytes.length >= nativeLengthMin) return mix(seed, crc32(bytes));
   let hash = seed;
-  for (let i = 0; i < wordsEnd; i += 4) hash = mix(hash, words.getInt32(i));
-  for (let i = wordsEnd; i < bytes.length; i++) hash = mix(hash, words.getUint8(i));
+  for (const byte of bytes) hash = mix(hash, byte);
   return mix(hash, bytes.length);
 }
 
@@ -101,6 +105,7 @@ function hashNumber(seed: number, value: number): number {
 }
 
 function hashText(seed: number, text: string): number {
+  if (text.length >= nativeLengthMin) return mix(seed, crc32(text));
   let hash = seed;
   for (let i = 0; i < text.length; i++) hash = mix(hash, text.charCodeAt(i));
   return mix(hash, text.length);

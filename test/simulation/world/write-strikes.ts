@@ -4,7 +4,7 @@
 import { assert } from "../../../src/base/assert.ts";
 import type { Disk } from "../../../src/node/ports.ts";
 import type { DiskModel } from "./disk-model.ts";
-import { guardedDisk } from "./guarded-disk.ts";
+import { GuardedDisk } from "./guarded-disk.ts";
 import type { NodeWorld, Process } from "./node-world.ts";
 
 type Machine = { readonly id: string; readonly disk: DiskModel; readonly counts: { crashesAtWrite: number } };
@@ -39,7 +39,7 @@ export class WriteStrikes {
       });
       this.#strike(process);
     };
-    return guardedDisk(this.#machine.disk, guarded);
+    return new GuardedDisk(this.#machine.disk, guarded);
   }
 
   #strike(process: Process): void {
