@@ -108,6 +108,8 @@ function wordsOf(event: WatchEvent): readonly [verb: string, subject: string, re
         event.name,
         event.reason === "leaseEnded" ? "with its lease" : "",
       ];
+    case "lockReleaseAsked":
+      return ["asked for", event.name, event.by === null ? "" : `by ${event.by}`];
     case "lockQueued":
       return ["waits for", event.name, event.owner ?? event.leaseId];
     case "lockDequeued":
