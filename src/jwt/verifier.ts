@@ -1,0 +1,139 @@
+/**
+ * This file finds out which principal a JWT names, and until when.
+ */
+import { errors, type JWTPayload, jwtVerify } from "jose";
+import { err, ok, type Result } from "../base/result.ts";
+import type { KeySet, KeySource } from "./key-set.ts";
+
+/** What a token must say, and how it names a principal: `principalPrefix` and then the value of `principalClaim`. */
+export type JwtRules = {
+  readonly issuer: string;
+  readonly audience: string;
+  readonly principalClaim: string;
+  readonly principalPrefix: string;
+};
+
+/** `onRefused` is told why a token does not count, in words that hold nothing of it. */
+export type JwtPorts = { readonly keys: KeySource; readonly wallTimeMs: () => number; readonly onRefused: (why: string) => void };
+
+/** The principal that a token names, and the Unix time at which it ends. */
+export type Vouched = { readonly vouched: string; readonly expiresAtMs: number };
+
+/** Why a token names nobody. `overloaded`: this node cannot tell now, and another one may. */
+export type JwtRefusal =
+  | { readonly kind: "unauthenticated" }
+  | { readonly kind: "overloaded"; readonly limit: "jwtChecks" | "jwtKeys"; readonly max: number };
+
+type Verdict = Result<Vouched, JwtRefusal>;
+
+/** No HS256 and its like: whoever has the public key could sign with it. */
+const algorithms = [...["RS", "PS", "ES"].flatMap((family) => [256, 384, 512].map((bits) => family + bits)), "EdDSA", "Ed25519"];
+/** By so much the clock of the provider may be ahead (`nbf`). The end of a token is not extended. */
+const clockToleranceSeconds = 60;
+/** Tokens that wait for their check, and that wait for keys. */
+const waitingMax = 256;
+/** Of all tokens that are remembered; beyond it the oldest is checked again. */
+const knownCharactersMax = 16 * 1024 * 1024;
+/** What can be looked up as the name of a principal. */
+const namePattern = /^[\x21-\x7e]{1,128}$/;
+
+/** Verifies the tokens of one provider. */
+export class JwtVerifier {
+  readonly #rules: JwtRules;
+  readonly #ports: JwtPorts;
+  /** Tokens that `#knownKeys` have signed, oldest first. */
+  readonly #known = new Map<string, Vouched>();
+  #knownKeys: KeySet | undefined;
+  #knownCharacters = 0;
+  readonly #checks = new Map<string, Promise<Verdict | "unknownKey">>();
+  #lastCheck: Promise<unknown> = Promise.resolve();
+  #waitingForKeys = 0;
+
+  constructor(rules: JwtRules, ports: JwtPorts) {
+    this.#rules = rules;
+    this.#ports = ports;
+  }
+
+  /** Never rejects. A token that was verified before waits for nothing. */
+  async verify(token: string): Promise<Verdict> {
+    const { keys, wallTimeMs } = this.#ports;
+    const known = keys.current === this.#knownKeys ? this.#known.get(token) : undefined;
+    let verdict = known === undefined ? await this.#checkInTurn(token) : ok(known);
+    if (verdict === "unknownKey") verdict = await this.#checkWithNewKeys(token);
+    return verdict.ok && verdict.value.expiresAtMs <= wallTimeMs() ? this.#refuse("it has expired") : verdict;
+  }
+
+  async #checkWithNewKeys(token: string): Promise<Verdict> {
+    const { keys } = this.#ports;
+    if (this.#waitingForKeys >= waitingMax) return err({ kind: "overloaded", limit: "jwtChecks", max: waitingMax });
+    this.#waitingForKeys += 1;
+    await keys.refresh?.();
+    this.#waitingForKeys -= 1;
+    if (keys.current === undefined) return err({ kind: "overloaded", limit: "jwtKeys", max: 0 });
+    const verdict = await this.#checkInTurn(token);
+    return verdict === "unknownKey" ? this.#refuse("its key is not among KEYHOLD_JWT_KEYS") : verdict;
+  }
+
+  /** One at a time: signatures are checked by the threads that also write the log. */
+  async #checkInTurn(token: string): Promise<Verdict | "unknownKey"> {
+    const begun = this.#checks.get(token);
+    if (begun !== undefined) return begun;
+    if (this.#checks.size >= waitingMax) return err({ kind: "overloaded", limit: "jwtChecks", max: waitingMax });
+    const check = this.#lastCheck.then(() => this.#check(token)).finally(() => this.#checks.delete(token));
+    this.#checks.set(token, check);
+    this.#lastCheck = check;
+    return check;
+  }
+
+  async #check(token: string): Promise<Verdict | "unknownKey"> {
+    const keys = this.#ports.keys.current;
+    if (keys === undefined) return "unknownKey";
+    const { issuer, audience } = this.#rules;
+    const times = { currentDate: new Date(this.#ports.wallTimeMs()), clockTolerance: clockToleranceSeconds };
+    try {
+      const { payload } = await jwtVerify(token, keys, { issuer, audience, algorithms, requiredClaims: ["exp"], ...times });
+      const verdict = this.#principalIn(payload);
+      if (verdict.ok) this.#remember(token, { keys, vouched: verdict.value });
+      return verdict;
+    } catch (error) {
+      return error instanceof errors.JWKSNoMatchingKey ? "unknownKey" : this.#refuse(reasonOf(error));
+    }
+  }
+
+  #principalIn(payload: JWTPayload): Verdict {
+    const { principalClaim, principalPrefix } = this.#rules;
+    const name = payload[principalClaim];
+    if (typeof name !== "string" || name === "" || !namePattern.test(principalPrefix + name))
+      return this.#refuse(`its claim "${principalClaim}" is not the name of a principal`);
+    // Many providers let users enter any address.
+    if (principalClaim === "email" && payload["email_verified"] !== true)
+      return this.#refuse('its claim "email_verified" is not true');
+    return ok({ vouched: principalPrefix + name, expiresAtMs: (payload.exp ?? 0) * 1000 });
+  }
+
+  #remember(token: string, { keys, vouched }: { readonly keys: KeySet; readonly vouched: Vouched }): void {
+    for (const oldest of this.#known.keys()) {
+      if (keys === this.#knownKeys && this.#knownCharacters < knownCharactersMax) break;
+      this.#known.delete(oldest);
+      this.#knownCharacters -= oldest.length;
+    }
+    this.#knownKeys = keys;
+    if (!this.#known.has(token)) this.#knownCharacters += token.length;
+    this.#known.set(token, vouched);
+  }
+
+  #refuse(why: string): Verdict {
+    this.#ports.onRefused(why);
+    return err({ kind: "unauthenticated" });
+  }
+}
+
+/** Not the message of the error, which may quote the token's header. */
+function reasonOf(error: unknown): string {
+  if (error instanceof errors.JWTExpired) return "it has expired";
+  if (error instanceof errors.JWTClaimValidationFailed) return `its claim "${error.claim}" is missing or wrong`;
+  if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is wrong";
+  if (error instanceof errors.JOSEAlgNotAllowed) return "its algorithm is not an asymmetric signature";
+  if (error instanceof errors.JWKSMultipleMatchingKeys) return 'several keys fit it: it needs a "kid"';
+  return "it is malformed, or its key cannot be used";
+}
