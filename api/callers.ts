@@ -1,5 +1,5 @@
 /**
- * This file finds out who sends a request: by its token, or else by the certificate of its connection.
+ * This file finds out who sends a request: by its token or JWT, or else by the certificate of its connection.
  */
 import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../src/base/result.ts";
@@ -21,14 +21,19 @@ const forwardedPrincipal = "keyhold-forwarded-principal";
 export function callerOf(
   credentials: string | undefined,
   request: Pick<IncomingMessage, "headers" | "socket"> | null,
-  { auth, service }: Pick<ApiContext, "auth" | "service">,
+  { auth, service, ports }: Pick<ApiContext, "auth" | "service" | "ports">,
   timeoutMs: number,
 ): Result<Caller, Problem> | Promise<Result<Caller, Problem>> {
   if (auth === "off") return ok(anyone);
   const token = /^bearer +(\S+)$/i.exec(credentials ?? "")?.[1];
   const certified = credentials === undefined && request !== null ? certifiedIn(request) : undefined;
   const proof = certified === undefined ? (token ?? "") : { certified };
-  return service.identify(proof, { timeoutMs }).then((found) => (found.ok ? found : err(serviceProblem(found.error, 0))));
+  // Our own tokens have no dot.
+  const verified = token?.includes(".") ? ports.verifyJwt?.(token) : undefined;
+  const identified =
+    verified?.then((jwt) => (jwt.ok ? service.identify(jwt.value, { timeoutMs }) : jwt)) ??
+    service.identify(proof, { timeoutMs });
+  return identified.then((found) => (found.ok ? found : err(serviceProblem(found.error, 0))));
 }
 
 /** The headers by which another node recognizes the caller of `request`. */

@@ -2,7 +2,9 @@
  * This file declares what the API needs from the world besides the service: time, turns, ids, and calls to other nodes (DECISIONS 39).
  * Production and the simulator each implement all of it, and the API cannot tell which one it runs on.
  */
+
 import type { Result } from "../src/base/result.ts";
+import type { Proof, ServiceError } from "../src/node/service.ts";
 
 /** What the API of a node uses of the world. */
 export type ApiPorts = {
@@ -27,6 +29,8 @@ export type ApiPorts = {
   /** 256 random bits as base64url, for a token: nobody can guess them. */
   readonly newSecret: () => string;
   readonly callNode: CallNode;
+  /** What a JWT proves. Default: no identity provider is trusted. */
+  readonly verifyJwt?: ((token: string) => Promise<Result<Proof, ServiceError>>) | undefined;
 };
 
 /** A request to the API of another node. */

@@ -266,8 +266,9 @@ function describeUnavailable(error: Unavailable): Description {
       };
     case "overloaded": {
       const { limit, max, retryMs = overloadedRetryMs } = error;
+      const why = limit === "jwtKeys" ? "This node could not fetch the keys for JWTs yet" : `${limit} is bounded by ${max}`;
       return {
-        detail: `Nothing was written. ${limit} is bounded by ${max}.`,
+        detail: `Nothing was written. ${why}.`,
         extensions: { limit, max, ...retryExtension(retryMs) },
         headers: retryHeaders(retryMs),
       };

@@ -2,9 +2,11 @@
  * This file brings a node to the point where it may take part: it takes the data folder, and lets `establish.ts` do the rest in the real
  * world. Raft does not run before it returns.
  */
+
 import type { Config } from "../config/config.ts";
 import { ensureDirectory } from "../storage/directory.ts";
 import { type Ownership, takeOwnership } from "../storage/ownership.ts";
+import { ensurePrivate } from "../storage/permissions.ts";
 import type { PeerCredentials } from "../transport/peer-connection.ts";
 import { type Established, establish } from "./establish.ts";
 import type { BootstrapOptions } from "./ports.ts";
@@ -24,6 +26,7 @@ type RealOptions = Omit<BootstrapOptions, "ports"> & {
  */
 export async function bootstrap(config: Config, options: RealOptions): Promise<Bootstrapped> {
   ensureDirectory(config.dataDir);
+  ensurePrivate(config.dataDir);
   const ownership = await takeOwnership(config.dataDir);
   try {
     return { ...(await establish(config, { ...options, ports: realPorts(config, options.credentials) })), ownership };

@@ -2,11 +2,14 @@
  * This file makes the data folders of a new cluster that goes on from a saved store (DECISIONS 81). They look as if their members had formed a
  * cluster and received the store: so nothing about a start on them is special.
  */
+
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Member } from "../config/values.ts";
+import type { Keyring } from "../encryption/keyring.ts";
 import { type Membership, type NodeId, toNodeId } from "../raft/types.ts";
+import { openDataKeys } from "../storage/data-keys.ts";
 import { ensureDirectory } from "../storage/directory.ts";
 import { noRuns } from "../storage/folder-runs.ts";
 import { writeIdentity } from "../storage/identity-file.ts";
@@ -31,6 +34,8 @@ export type RestorePlan = {
   readonly wallTimeMs: number;
   readonly mapSizeBytes: number;
   readonly logSegmentBytes: number;
+  /** With them the folders are encrypted. */
+  readonly masterKeys?: Keyring | undefined;
 };
 
 /** What was made. */
@@ -78,7 +83,7 @@ export async function restoreCluster(saved: SavedStore, plan: RestorePlan): Prom
 
 async function fill(
   saved: SavedStore,
-  { clusterName, members, wallTimeMs, mapSizeBytes, logSegmentBytes }: RestorePlan,
+  { clusterName, members, wallTimeMs, mapSizeBytes, logSegmentBytes, masterKeys }: RestorePlan,
   owners: readonly { readonly nodeId: NodeId; readonly directory: string }[],
 ): Promise<RestoredCluster> {
   const instances = Object.fromEntries(owners.map(({ nodeId }) => [nodeId, randomUUID()]));
@@ -93,7 +98,8 @@ async function fill(
   if (store.revision <= saved.revision)
     throw new ClockBehind(`the clock says ${new Date(wallTimeMs).toISOString()}, and the store is newer`);
   try {
-    for (const owner of owners) store.begin({ ...owner, clusterId, mapSizeBytes, logSegmentBytes });
+    for (const owner of owners)
+      store.begin({ ...owner, clusterId, mapSizeBytes, logSegmentBytes, cipher: openDataKeys(owner.directory, masterKeys) });
     for await (const entries of saved.entries()) await store.write(entries);
     await store.finish();
     for (const { nodeId, directory } of owners) {

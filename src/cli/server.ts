@@ -43,10 +43,10 @@ export async function runServer(flags: Record<string, unknown>): Promise<void> {
     process.exit(exitCodeOf(error, exitFailed));
   }
   const stop = endOnSignals(node, logger);
-  const { clusterCaFile, peerCertFile, apiCertFile } = config.value;
+  const { clusterCaFile, peerCertFile, apiCertFile, encryptionKeyFile, jwtKeys } = config.value;
   // Supervisors ask so that files are read again. Without such files, a node still ends with the terminal that it was started in.
-  const isReloaded = `${clusterCaFile}${peerCertFile}${apiCertFile}` !== "" || !process.stdin.isTTY;
-  if (isReloaded) process.on("SIGHUP", () => void node.lookAtCertificates());
+  const isReloaded = `${clusterCaFile}${peerCertFile}${apiCertFile}${encryptionKeyFile}${jwtKeys}` !== "" || !process.stdin.isTTY;
+  if (isReloaded) process.on("SIGHUP", () => void node.reloadKeys());
   starting.over();
   void retired.then(({ kind, message }) => {
     logger.error({ retired: kind }, message);
@@ -133,12 +133,12 @@ function exitCodeOf(error: unknown, otherwise: number): number {
 
 /**
  * Starting again with the same data and software cannot help, and might do harm: the data folder belongs to another cluster
- * or node, its node was removed, its vote is lost, or the cluster has moved on to a version that this software does not know.
+ * or node, its node was removed, its vote is lost, it is open to others or encrypted with another key, or the cluster has moved on to a version that this software does not know.
  */
 function mustNotTakePart(error: unknown): boolean {
   const codes: readonly unknown[] = [
     ...["foreignCluster", "foreignNode", "notAdmitted", "unknownFormat", "beyondRepair"],
-    "unsupportedClusterVersion",
+    ...["unsupportedClusterVersion", "notPrivate", "wrongKey"],
   ];
   return error instanceof Error && "code" in error && codes.includes(error.code);
 }

@@ -1,28 +1,32 @@
 /**
  * This file saves, checks and restores snapshots for `keyhold snapshot`.
  */
-import { createReadStream } from "node:fs";
+
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { SnapshotKey } from "../../openapi/client/index.ts";
 import { ClockBehind, FolderExists, restoreCluster, type SavedEntry } from "../bootstrap/restore.ts";
 import { options } from "../config/options.ts";
 import { parseMembers } from "../config/values.ts";
+import { encryptStream } from "../encryption/encrypted-stream.ts";
+import type { Keyring } from "../encryption/keyring.ts";
 import { onCluster, setExit } from "./cluster/on-cluster.ts";
 import { tlsOf } from "./cluster/open-client.ts";
 import { fetchSnapshot } from "./cluster/snapshot-answer.ts";
-import { BadSnapshot, type Contents, readSnapshot } from "./documents/snapshot.ts";
-import type { RestoreFlags } from "./snapshot-verb.ts";
+import { BadSnapshot, type Contents, readSnapshot, type SnapshotReader } from "./documents/snapshot.ts";
+import { contentOf, masterKeysOf } from "./snapshot-file.ts";
+import type { KeyFlags, RestoreFlags } from "./snapshot-verb.ts";
 import type { Exit } from "./terminal/exit-codes.ts";
 import { fail, failWith, say } from "./terminal/messages.ts";
 
-/** Bytes that are read at once, and written in one transaction of each new folder. */
-const portionBytes = 4 * 1024 * 1024;
+type SaveFlags = KeyFlags & { readonly stale?: true; readonly timeout: number };
 
 /** `keyhold snapshot save`: checked on the way, and under its name only once it is complete and on disk. */
-export const save = onCluster<{ readonly stale?: true; readonly timeout: number }, [string]>(async ({ place, flags }, file) => {
+export const save = onCluster<SaveFlags, [string]>(async ({ place, flags }, file) => {
   const tls = tlsOf(place);
   if (!tls.ok) return fail("usage", tls.error);
+  const keys = masterKeysOf(flags);
+  if (!keys.ok) return fail("usage", keys.error);
   const answer = await fetchSnapshot(place, {
     isStale: flags.stale === true,
     timeoutMs: flags.timeout,
@@ -34,10 +38,9 @@ export const save = onCluster<{ readonly stale?: true; readonly timeout: number 
   try {
     handle = await open(draft, "wx", 0o600);
     const reader = readSnapshot();
-    for await (const piece of piecesOf(answer.value)) {
-      reader.take(piece);
+    const pieces = shownTo(reader, piecesOf(answer.value));
+    for await (const piece of keys.value === undefined ? pieces : encryptStream(pieces, keys.value))
       await handle.writeFile(piece);
-    }
     const contents = reader.end();
     await handle.sync();
     await handle.close();
@@ -57,8 +60,10 @@ export const save = onCluster<{ readonly stale?: true; readonly timeout: number 
 });
 
 /** `keyhold snapshot inspect`. */
-export async function inspect(file: string): Promise<void> {
-  const contents = await checked(file);
+export async function inspect(file: string, flags: KeyFlags): Promise<void> {
+  const keys = masterKeysOf(flags);
+  if (!keys.ok) return setExit(fail("usage", keys.error));
+  const contents = await checked(file, keys.value);
   if (contents === undefined) return;
   const { head, leasedKeys, heldLocks, leases, lastWriteAt } = contents;
   console.log(
@@ -77,17 +82,20 @@ export async function inspect(file: string): Promise<void> {
 export async function restore(file: string, flags: RestoreFlags): Promise<void> {
   const members = parseMembers(flags.members);
   if (!members.ok) return setExit(fail("usage", `--members: ${members.error}`));
+  const keys = masterKeysOf(flags);
+  if (!keys.ok) return setExit(fail("usage", keys.error));
   // Before anything is made: a damage is often at the end.
-  const contents = await checked(file);
+  const contents = await checked(file, keys.value);
   if (contents === undefined) return;
   try {
     const { head, leasedKeys, valueBytes } = contents;
     const made = await restoreCluster(
-      { ...head, entries: () => entriesIn(file) },
+      { ...head, entries: () => entriesIn(file, keys.value) },
       {
         directory: flags.to,
         clusterName: flags.clusterName,
         members: members.value,
+        masterKeys: keys.value,
         wallTimeMs: Date.now(),
         // Rows take more room than values; address space costs nothing.
         mapSizeBytes: Math.max(options.mapBytesMax.default, 4 * valueBytes),
@@ -114,10 +122,10 @@ function restoreFailure(file: string, error: unknown): Exit {
 }
 
 /** What is in a file; undefined, and said, when it is not a whole snapshot. */
-async function checked(file: string): Promise<Contents | undefined> {
+async function checked(file: string, masterKeys: Keyring | undefined): Promise<Contents | undefined> {
   try {
     const reader = readSnapshot();
-    for await (const piece of createReadStream(file, { highWaterMark: portionBytes })) reader.take(piece);
+    for await (const piece of contentOf(file, masterKeys)) reader.take(piece);
     return reader.end();
   } catch (error) {
     const what = error instanceof BadSnapshot ? `${file} ${error.message}` : `${file} cannot be read: ${reasonOf(error)}`;
@@ -127,9 +135,9 @@ async function checked(file: string): Promise<Contents | undefined> {
 }
 
 /** The keys that a new cluster begins with: those of leases ended with the old one. */
-async function* entriesIn(file: string): AsyncIterable<readonly SavedEntry[]> {
+async function* entriesIn(file: string, masterKeys: Keyring | undefined): AsyncIterable<readonly SavedEntry[]> {
   const reader = readSnapshot();
-  for await (const piece of createReadStream(file, { highWaterMark: portionBytes })) {
+  for await (const piece of contentOf(file, masterKeys)) {
     yield reader
       .take(piece)
       .filter(({ leaseId }) => leaseId === null)
@@ -155,6 +163,13 @@ async function* piecesOf(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Ar
     yield* body;
   } catch (cause) {
     throw new BrokenOff("is not complete", { cause });
+  }
+}
+
+async function* shownTo(reader: SnapshotReader, pieces: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  for await (const piece of pieces) {
+    reader.take(piece);
+    yield piece;
   }
 }
 

@@ -2,6 +2,7 @@
  * This file opens the certificates of a node, and logs what becomes of them: files that are replaced, files that are wrong, and the day on
  * which they end.
  */
+
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
 import type { CallTls } from "../../api/node-call.ts";
 import { err, ok, type Result } from "../base/result.ts";
@@ -10,6 +11,7 @@ import { type Credentials, certificatesIn, checkCredentials, timeFault } from ".
 import { WatchedFiles } from "../tls/watched-files.ts";
 import type { EventLogger } from "./event-log.ts";
 import type { NodeGauge } from "./node-gauges.ts";
+import { UnusableKeys } from "./unusable-keys.ts";
 
 /** The certificates of a node. Those that are not configured are undefined. */
 export type NodeCertificates = {
@@ -35,13 +37,6 @@ export function daysLeftGauge({ daysLeft }: NodeCertificates): NodeGauge {
   };
 }
 
-/** The files of a certificate cannot be used. As a wrong setting it does not become right by starting again. */
-export class UnusableCertificate extends Error {
-  override readonly name = "UnusableCertificate";
-  readonly code = "unusableCertificate";
-  readonly exitCode = 2;
-}
-
 const dayMs = 86_400_000;
 /** From so many days on before its end a certificate is a warning, at each start and when it is replaced. */
 const fewDays = 14;
@@ -53,7 +48,7 @@ type Settings = Pick<
   ("nodeId" | "clusterCaFile" | "peerCertFile" | "peerKeyFile") | ("apiCertFile" | "apiKeyFile" | "apiClientCaFile")
 >;
 
-/** Opens what the settings name. Rejects with UnusableCertificate. */
+/** Opens what the settings name. Rejects with UnusableKeys. */
 export async function openCertificates(config: Settings, logger: EventLogger): Promise<NodeCertificates> {
   const { nodeId, clusterCaFile, peerCertFile, peerKeyFile, apiCertFile, apiKeyFile, apiClientCaFile } = config;
   const open = async (use: string, paths: readonly string[], ofNode?: string) => {
@@ -134,7 +129,7 @@ async function openFiles<Value>(
     onRefused: (why) => logger.error({ use, files: paths, why }, "new certificate files are wrong: the old ones stay in use"),
   });
   if (opened.ok) return opened.value;
-  throw new UnusableCertificate(`the certificate for ${use} cannot be used: ${opened.error}`);
+  throw new UnusableKeys(`the certificate for ${use} cannot be used: ${opened.error}`);
 }
 
 function credentialsIn([cert = "", key = "", ...cas]: readonly string[], nodeId?: string): Result<Credentials, string> {

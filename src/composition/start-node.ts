@@ -2,44 +2,41 @@
  * This file is the composition root: it opens disk and network, puts the node between them and the API in front, and closes
  * all of it in the order that loses nothing. It is also how another program embeds a node.
  */
-import { randomInt, randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { createContract } from "../../api/contract/contract.ts";
 import { createApiServer } from "../../api/server.ts";
 import { document } from "../../openapi/generated/document.ts";
-import { bootstrap } from "../bootstrap/bootstrap.ts";
+import { type Bootstrapped, bootstrap } from "../bootstrap/bootstrap.ts";
 import type { Established } from "../bootstrap/establish.ts";
 import { recordsIn } from "../bootstrap/folder-records.ts";
-import { storeIdOf } from "../bootstrap/formation.ts";
 import { createStartKeeper } from "../bootstrap/start-keeper.ts";
 import { admissionsWanted, refusedStartAdvice, type StartRefusalCode } from "../bootstrap/starts.ts";
 import { addressWatch, adviceFor, reachAdvice } from "../config/address-advice.ts";
 import type { Config } from "../config/config.ts";
 import { lostForGoodAdvice } from "../node/members/lost-for-good.ts";
-import { KeyholdNode, type NodeOptions } from "../node/node.ts";
+import { KeyholdNode } from "../node/node.ts";
 import type { Network } from "../node/ports.ts";
 import { realTime } from "../node/real-time.ts";
-import { renewalsMax, thisNode } from "../node/service.ts";
-import { type SnapshotChannel, SnapshotTransfer, type SnapshotTransferOptions } from "../node/snapshots/snapshot-transfer.ts";
+import { thisNode } from "../node/service.ts";
+import { type SnapshotChannel, SnapshotTransfer } from "../node/snapshots/snapshot-transfer.ts";
 import { SchemaThread } from "../schemas/schema-thread.ts";
-import { planBudget } from "../storage/budget.ts";
 import { LmdbStorage } from "../storage/lmdb-storage.ts";
 import { accessOf } from "../transport/proof.ts";
 import { HttpTransport } from "../transport/transport.ts";
 import { apiLimits, apiTlsOf, hostNamesOf } from "./api-options.ts";
 import { realApiPorts } from "./api-ports.ts";
-import { daysLeftGauge, type NodeCertificates, openCertificates } from "./certificates.ts";
+import { daysLeftGauge } from "./certificates.ts";
 import { logStorage } from "./event-log.ts";
 import { makeFirstAdmin } from "./first-admin.ts";
-import { forwardBytesMax, messageBytesMax, sentChunkBytesMax } from "./limit-relations.ts";
 import { gaugesOf, type NodeGauge } from "./node-gauges.ts";
+import { type NodeKeys, openKeys } from "./node-keys.ts";
+import { nodeOptions, storageOptions, transferOptions } from "./node-options.ts";
 import { readPages } from "./page-files.ts";
 import { protocolFaults } from "./protocol-faults.ts";
 import { bringApproval } from "./recovery.ts";
 import { type Retire, refusalOf, retirement } from "./retirement.ts";
 import { transportLog } from "./stream-log.ts";
 
-const MIB = 1024 * 1024;
 /** Milliseconds for requests under way to end by themselves at a stop, before those that only wait are ended. */
 const drainMs = 500;
 
@@ -76,23 +73,24 @@ export type RunningNode = {
    * when ports and folder are free. Call once.
    */
   stop(): Promise<void>;
-  /** Uses certificate files that were replaced now, instead of in some seconds. */
-  lookAtCertificates(): Promise<void>;
+  /** Uses certificates and keys that were replaced now, instead of at the next regular look. */
+  reloadKeys(): Promise<void>;
 };
 
-/** Resolves when the API listens; /readyz says whether a leader is known. Rejects when a port, the folder or a certificate cannot be used. */
+/** Resolves when the API listens; /readyz says whether a leader is known. Rejects when a port, the folder, a certificate or a key cannot be used. */
 export async function startNode(config: Config, host: NodeHost): Promise<RunningNode> {
-  const certificates = await openCertificates(config, host.logger);
-  return startWith(config, { ...host, certificates }).catch((error: unknown) => {
-    certificates.close();
+  const keys = await openKeys(config, host.logger);
+  return startWith(config, { ...host, keys }).catch((error: unknown) => {
+    keys.close();
     throw error;
   });
 }
 
-type CertifiedHost = NodeHost & { readonly certificates: NodeCertificates };
+type KeyedHost = NodeHost & { readonly keys: NodeKeys };
 
-async function startWith(config: Config, host: CertifiedHost): Promise<RunningNode> {
-  const { logger, certificates } = host;
+async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> {
+  const { logger, keys } = host;
+  const { certificates } = keys;
   const contract = createContract(document);
   const { service, close, established, gauges } = await openNode(config, host);
   const closeAll = async () => {
@@ -101,7 +99,7 @@ async function startWith(config: Config, host: CertifiedHost): Promise<RunningNo
   };
   const api = await createApiServer({
     service,
-    ports: realApiPorts(certificates.calls),
+    ports: { ...realApiPorts(certificates.calls), verifyJwt: keys.jwt?.verify },
     document,
     contract,
     logger,
@@ -137,7 +135,7 @@ async function startWith(config: Config, host: CertifiedHost): Promise<RunningNo
   }
   return {
     apiUrl: api.url,
-    lookAtCertificates: certificates.look,
+    reloadKeys: keys.look,
     async stop() {
       stopping.abort();
       const closed = api.close(config.shutdownGraceMs);
@@ -147,31 +145,24 @@ async function startWith(config: Config, host: CertifiedHost): Promise<RunningNo
       await Promise.race([closed, delay(Math.min(drainMs, config.shutdownGraceMs))]);
       service.stop();
       await closed;
+      // Before the folder is given up: a new master key would be written into it.
+      keys.close();
       await close();
-      certificates.close();
     },
   };
 }
 
 /** A started node with its disk and its network, which `close` closes; stop the node first. */
-async function openNode(config: Config, host: CertifiedHost): Promise<OpenNode> {
+async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   const { logger } = host;
   const signal = host.signal ?? new AbortController().signal;
   const unreached = reachAdvice(config);
   if (unreached !== undefined) logger.warn({}, unreached);
-  const established = await bootstrap(config, { log: logger, signal, credentials: host.certificates.peers });
+  const established = await bootstrap(config, { log: logger, signal, credentials: host.keys.certificates.peers });
   await endIfAborted(signal, () => established.ownership.release());
-  const { clusterId, nodeId } = established;
+  const { nodeId } = established;
   const peerTimeoutMs = config.tickMs * config.electionTicks;
-  const storage = await LmdbStorage.open({
-    ...storageOptions(config),
-    ownership: established.ownership,
-    clusterId,
-    nodeId,
-    initialMembership: established.genesis,
-    onFatal: host.onFatal,
-    onEvent: (event) => logStorage(logger, event),
-  });
+  const storage = await openStorage(config, host, established);
   await endIfAborted(signal, () => storage.close());
   const retire = retirement(nodeId, {
     ...host,
@@ -236,6 +227,21 @@ async function openNode(config: Config, host: CertifiedHost): Promise<OpenNode> 
   return { service, close, established, gauges: gaugesOf({ service, storage, transport, faults }) };
 }
 
+/** Releases the folder when it rejects. */
+async function openStorage(
+  config: Config,
+  { keys, logger, onFatal }: KeyedHost,
+  established: Bootstrapped,
+): Promise<LmdbStorage> {
+  const { ownership, clusterId, nodeId, genesis: initialMembership } = established;
+  const cipher = await keys.master.unlock(config.dataDir).catch(async (error: unknown) => {
+    await ownership.release();
+    throw error;
+  });
+  const owner = { ownership, clusterId, nodeId, initialMembership, cipher };
+  return LmdbStorage.open({ ...storageOptions(config), ...owner, onFatal, onEvent: (event) => logStorage(logger, event) });
+}
+
 /** To be awaited after each step of a start: rejects with the reason of `signal` when it was aborted meanwhile, after `giveBack`. */
 async function endIfAborted(signal: AbortSignal | undefined, giveBack: () => Promise<void>): Promise<void> {
   if (signal?.aborted !== true) return;
@@ -246,7 +252,7 @@ async function endIfAborted(signal: AbortSignal | undefined, giveBack: () => Pro
 /** Opens the peer port for good: from here on the folder has taken part. */
 async function openTransport(
   config: Config,
-  { logger, certificates }: CertifiedHost,
+  { logger, keys }: KeyedHost,
   node: {
     readonly established: Established;
     readonly retire: Retire;
@@ -269,7 +275,7 @@ async function openTransport(
     peerTimeoutMs,
     bufferBytesMax: config.peerBufferBytesMax,
     access: accessOf(config),
-    credentials: certificates.peers,
+    credentials: keys.certificates.peers,
     onMessage: (message) => service.receive(message),
     onUnreachable: (peer) => service.unreachable(peer),
     onSnapshotChunk: (from, header, chunk) => snapshots.receiveChunk(from, header, chunk),
@@ -306,79 +312,3 @@ type OpenNode = {
   readonly established: Established;
   readonly gauges: readonly NodeGauge[];
 };
-
-function transferOptions({ mapBytesMax }: Config, peerTimeoutMs: number): SnapshotTransferOptions {
-  return {
-    chunkBytesMax: sentChunkBytesMax,
-    // A chunk waits for the receiver's disk, which may take longer than an election.
-    chunkTimeoutMs: Math.max(5000, 10 * peerTimeoutMs),
-    attemptsMax: 10,
-    retryDelayMs: 500,
-    failureDelayMsMax: 30_000,
-    // At 4 MiB a second, which a full disk still reads, it is 3.5 GiB.
-    transferMsMax: 15 * 60_000,
-    idleMsMax: 60_000,
-    // Rows take more room in the map than in chunks.
-    receivedBytesMax: mapBytesMax,
-    newTransferId: randomUUID,
-  };
-}
-
-/** Settings, and beside them the bounds that only a measurement should change. */
-function nodeOptions(config: Config, established: Established): NodeOptions {
-  return {
-    clusterId: established.clusterId,
-    instanceId: established.instanceId,
-    stateBytesMax: planBudget(config.mapBytesMax).stateBytesMax,
-    // A watch that lags a little reads these from memory instead of the disk.
-    recentBatchesMax: 10_000,
-    recentBytesMax: 16 * MIB,
-    driver: {
-      raft: {
-        id: established.nodeId,
-        runId: established.runId,
-        seed: randomInt(2 ** 31),
-        tickMs: config.tickMs,
-        electionTicks: config.electionTicks,
-        heartbeatTicks: config.heartbeatTicks,
-        messageBytesMax,
-        inFlightMessagesMax: 256,
-        // Heartbeats follow what is on its way: a line of 100 Mbit/s carries it in a third of a second.
-        inFlightBytesMax: 4 * MIB,
-        uncommittedBytesMax: config.uncommittedBytesMax,
-        // One turn's worth of apply: at some 100,000 entries a second it is a few milliseconds.
-        applyBytesMax: MIB,
-        applyLagEntriesMax: 100_000,
-        promoteLagEntriesMax: 1000,
-        leasePromiseMs: established.leasePromiseMs,
-        earlierPromiseMs: established.earlierPromiseMs,
-      },
-      // The same on every node, because the state is hashed and compared.
-      genesis: established.genesis,
-      firstInstances: established.first,
-      storeId: storeIdOf(established.clusterId),
-      forwardBytesMax,
-      renewalsPerCommandMax: renewalsMax,
-      pendingProposalsMax: config.pendingProposalsMax,
-      pendingBytesMax: config.pendingBytesMax,
-      pendingReadsMax: config.pendingReadsMax,
-      // Answers to an earlier run of this node must not match reads of this one (DECISIONS 9).
-      firstReadId: randomInt(2 ** 40),
-      readTicksMax: Math.ceil(config.electionTicks / 3),
-      logEntriesMax: config.logEntriesMax,
-      logEntriesKept: Math.floor(config.logEntriesMax / 2),
-      logBytesMax: config.logBytesMax,
-      logBytesCeiling: 2 * config.logBytesMax,
-    },
-  };
-}
-
-function storageOptions(config: Config) {
-  return {
-    directory: config.dataDir,
-    mapSizeBytes: config.mapBytesMax,
-    pinnedFileBytesMax: planBudget(config.mapBytesMax).pinnedFileBytesMax,
-    logCacheBytesMax: config.logCacheBytesMax,
-    logSegmentBytes: config.logSegmentBytes,
-  };
-}

@@ -2,10 +2,12 @@
  * This file makes one frozen `Config` of flags, environment, file and defaults (in that order of precedence), and refuses
  * what is wrong or unsafe. The options themselves are in `options.ts`.
  */
+
 import type { Result } from "../base/result.ts";
 import { err, ok } from "../base/result.ts";
 import { validateTiming } from "../raft/options.ts";
 import { commandVariables } from "./command-variables.ts";
+import { missingJwtSetting } from "./jwt-options.ts";
 import { configFileEnv, type OptionName, options } from "./options.ts";
 import { lacksSecret, leasePromiseMsOf, noSecret } from "./peer-settings.ts";
 import { missingFile, schemeFault } from "./tls-settings.ts";
@@ -110,7 +112,7 @@ function finish(values: Values, optionSources: Config["optionSources"]): Result<
     return refuse(option === "leasePromiseMs" ? "readLeases" : option, message);
   }
   if (sharePort(values)) return refuse("peerPort", `${values.peerPort} is the apiPort, too: a node listens on two ports`);
-  const missing = missingFile(values);
+  const missing = missingFile(values) ?? missingJwtSetting(values);
   if (missing !== undefined) return err(missing);
   const unsafe = unprotected(values);
   if (unsafe !== undefined) return err(unsafe);

@@ -6,6 +6,7 @@
 import { valueBytesMax } from "../machine/limits.ts";
 import { nodeIdPattern } from "../raft/types.ts";
 import { mapBytesMin } from "../storage/budget.ts";
+import { jwtOptions } from "./jwt-options.ts";
 import { principalOptions } from "./principal-options.ts";
 import { tlsOptions } from "./tls-options.ts";
 import type { OptionSpec } from "./values.ts";
@@ -31,6 +32,15 @@ export const options = {
     bound: "a path",
     default: ".keyhold/n1",
     reason: "Where the log and the state live; one folder for one node, on a local disk.",
+  },
+  encryptionKeyFile: {
+    kind: "text",
+    env: "KEYHOLD_ENCRYPTION_KEY_FILE",
+    flag: "--encryption-key-file",
+    pattern: /^[^\0]*$/,
+    bound: "empty, or a path",
+    default: "",
+    reason: "Master keys, 64 hex digits a line, of which the first is used. With it a new data folder is encrypted.",
   },
   apiHost: {
     kind: "text",
@@ -89,6 +99,7 @@ export const options = {
     reason:
       "`required`: every request needs a token, and roles say what it may do. The first start makes one for an admin, in the file `admin-token` of the data folder. Set it alike on all nodes.",
   },
+  ...jwtOptions,
   etcdFace: {
     kind: "boolean",
     env: "KEYHOLD_ETCD_FACE",

@@ -32,8 +32,8 @@ export type Credential =
   | { readonly kind: "token"; readonly id: string }
   /** A client certificate, which names the principal. */
   | { readonly kind: "certificate" }
-  /** A token that an identity provider has signed. */
-  | { readonly kind: "jwt" };
+  /** A token that an identity provider has signed. Its end (Unix time) is known to the node that was asked, and is not in the log. */
+  | { readonly kind: "jwt"; readonly expiresAtMs?: number };
 
 /** A principal with its credential. Commands carry it, so that both are looked at again when they are applied. */
 export type PrincipalCaller = { readonly kind: "principal"; readonly name: string; readonly credential: Credential };

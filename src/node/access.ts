@@ -122,14 +122,17 @@ export class Access {
 
   /** Whose proof it is, once that is certain. */
   identify(proof: Proof, options: { readonly timeoutMs: number }): Promise<Result<Caller, ServiceError>> {
-    if (typeof proof !== "string") return this.caughtUp(options, () => this.#certified(proof.certified));
+    if (typeof proof !== "string") return this.caughtUp(options, () => this.#verified(proof));
     const look = () => this.callerOf(proof);
     const found = look();
     return found.ok || !this.#mayBeNew(proof) ? Promise.resolve(found) : this.caughtUp(options, look);
   }
 
-  #certified(name: string): Result<Caller, AccessRefusal> {
-    const caller: Caller = { kind: "principal", name, credential: { kind: "certificate" } };
+  #verified(proof: Exclude<Proof, string>): Result<Caller, AccessRefusal> {
+    const caller: Caller =
+      "certified" in proof
+        ? { kind: "principal", name: proof.certified, credential: { kind: "certificate" } }
+        : { kind: "principal", name: proof.vouched, credential: { kind: "jwt", expiresAtMs: proof.expiresAtMs } };
     const rights = this.rights(caller, []);
     return rights.ok ? ok(caller) : rights;
   }
@@ -165,7 +168,8 @@ export class Access {
   checkedNow(caller: Caller): Checked {
     const credential = caller.kind === "principal" ? caller.credential : undefined;
     const token = credential?.kind === "token" ? this.#tables.get("tokens", credential.id) : undefined;
-    return { identityIndex: readMeta(this.#tables).identityIndex, untilMs: token?.expiresAtMs ?? Number.POSITIVE_INFINITY };
+    const expiresAtMs = credential?.kind === "jwt" ? credential.expiresAtMs : token?.expiresAtMs;
+    return { identityIndex: readMeta(this.#tables).identityIndex, untilMs: expiresAtMs ?? Number.POSITIVE_INFINITY };
   }
 
   /** Whether an earlier look still counts. */

@@ -82,8 +82,8 @@ export type Unavailable =
 /** Every expected failure of the service: refused by apply, by a read, or by the cluster's condition. */
 export type ServiceError = Refusal | QueryRefusal | Unavailable;
 
-/** By what a caller proves who it is: a token, or the principal that its certificate names, which was verified. */
-export type Proof = string | { readonly certified: string };
+/** By what a caller proves who it is: a token, or the principal that its verified certificate or JWT names, the latter until a Unix time. */
+export type Proof = string | { readonly certified: string } | { readonly vouched: string; readonly expiresAtMs: number };
 
 /** Who asks, and how long it may take in ms; from where it was asked is for the audit trail. */
 export type CallOptions = { readonly caller: Caller; readonly origin?: Origin; readonly timeoutMs: number };
@@ -285,7 +285,7 @@ export interface KeyholdService {
   /** What of `targets` the caller may read. Refused when one of them leaves nothing. */
   visibleTargets(targets: readonly WatchTarget[], options: CallOptions): Promise<Result<readonly WatchTarget[], ServiceError>>;
   /**
-   * Whose token it is, or the principal that a verified certificate names; `unauthenticated` when it is nobody's, or does not count any
+   * Whose token it is, or the principal that a verified certificate or JWT names; `unauthenticated` when it is nobody's, or does not count any
    * more.
    */
   identify(proof: Proof, options: { readonly timeoutMs: number }): Promise<Result<Caller, ServiceError>>;

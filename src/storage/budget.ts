@@ -17,6 +17,9 @@ export const mapBytesMin = 512 * MIB;
 /** Pages for a byte of records, at worst. */
 const pagesPerByte = 2;
 
+/** Encryption adds 32 bytes to each row, which the quota does not count: less than a third of what the smallest records count for. */
+const encryptedShare = 3 / 4;
+
 /** What one node's map holds, in bytes. */
 export type Budget = {
   /** Bytes of state, as `machine/state/usage.ts` counts them. The cluster's quota is the smallest of its members'. */
@@ -26,11 +29,12 @@ export type Budget = {
 };
 
 /** Divides a map. */
-export function planBudget(mapBytesMax: number): Budget {
+export function planBudget(mapBytesMax: number, { isEncrypted } = { isEncrypted: false }): Budget {
   const replaced = mapBytesMax / 4;
+  const recordBytes = ((mapBytesMax - replaced) / pagesPerByte) * (isEncrypted ? encryptedShare : 1);
   return {
     // The quota counts remembered requests, but answers that are refusals are remembered beyond it.
-    stateBytesMax: Math.floor((mapBytesMax - replaced) / pagesPerByte) - requestsMax * requestShareBytes,
+    stateBytesMax: Math.floor(recordBytes) - requestsMax * requestShareBytes,
     pinnedFileBytesMax: Math.floor((mapBytesMax / 8) * 7),
   };
 }

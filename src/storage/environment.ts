@@ -3,9 +3,11 @@
  * write. LMDB itself shows a write to readers a moment before it reports it; reads through the pin do not see it until
  * `advance`, so that what is read never runs ahead of what was reported durable.
  */
+
 import { join } from "node:path";
 import { type Database, type DatabaseOptions, open, type RootDatabase, TransactionFlags } from "lmdb";
 import { assert } from "../base/assert.ts";
+import type { Cipher } from "../encryption/keyring.ts";
 import { type TableName, tableNames } from "../machine/state/tables.ts";
 import { CommitFailure } from "./errors.ts";
 import { growthBytes, type TreeShape } from "./growth.ts";
@@ -56,6 +58,8 @@ type Statistics = TreeShape &
 export class Environment {
   readonly root: RootDatabase<Uint8Array, string>;
   readonly tables: MachineTables;
+  /** Of its rows; undefined when they are not encrypted. */
+  readonly cipher: Cipher | undefined;
   /** Pass it to every read: `db.get(key, environment.pin)`. */
   pin: { transaction: ReadTransaction };
   #users = 0;
@@ -65,7 +69,10 @@ export class Environment {
   readonly #reserve: Reserve;
 
   /** Opens or creates the environment in `path`. The directory must have been checked. Throws NoRoom when the disk is full. */
-  static open(path: string, mapSizeBytes: number): Environment {
+  static open(
+    path: string,
+    { mapSizeBytes, cipher }: { readonly mapSizeBytes: number; readonly cipher?: Cipher | undefined },
+  ): Environment {
     const { isNew } = makeRoomToOpen(path);
     const root = open<Uint8Array, string>(path, {
       // Measured over 80 power cuts: with overlapping sync acknowledged writes were lost, without it none.
@@ -77,15 +84,18 @@ export class Environment {
       maxDbs: tableNames.length + 8,
       mapSize: mapSizeBytes + mapSlackBytes,
       noSubdir: false,
+      // lmdb's types lack this option.
+      ...{ permissionsMode: 0o600 },
     });
     const reserve = new Reserve(join(path, "data.mdb"));
     if (isNew) reserve.forNewFile();
-    return new Environment(root, reserve);
+    return new Environment(root, reserve, cipher);
   }
 
-  private constructor(root: RootDatabase<Uint8Array, string>, reserve: Reserve) {
+  private constructor(root: RootDatabase<Uint8Array, string>, reserve: Reserve, cipher: Cipher | undefined) {
     const table = (name: string) => root.openDB<Uint8Array, string>(name, tableOptions);
     this.root = root;
+    this.cipher = cipher;
     this.#reserve = reserve;
     const openTables = () => Object.fromEntries(tableNames.map((name) => [name, table(`table.${name}`)])) as MachineTables;
     // In one transaction: a new folder would wait for the disk once for each table.

@@ -6,6 +6,8 @@
 /** Why a data directory was refused; `beyondRepair` means that its node must be replaced. */
 export type StorageErrorCode =
   | "cannotUse"
+  | "notPrivate"
+  | "wrongKey"
   | "inUse"
   | "foreignCluster"
   | "foreignNode"

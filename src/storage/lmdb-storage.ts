@@ -1,8 +1,10 @@
 /**
  * This file is the durable state of one node: its log and vote in segment files, and the tables of the state machine in LMDB.
  */
+
 import { join } from "node:path";
 import { assert } from "../base/assert.ts";
+import type { Cipher } from "../encryption/keyring.ts";
 import type { TableReader, TableWrite } from "../machine/state/tables.ts";
 import type { Entry, HardState, LogReader, Membership, NodeId, SnapshotMeta } from "../raft/types.ts";
 import { type Damage, damageOf, markDamage, readMarker, removeMarker } from "./damage.ts";
@@ -25,7 +27,7 @@ import { asCorruptRecord, CommitFailure, CorruptRecord, StorageError, StorageFai
 import { LmdbTables } from "./lmdb-tables.ts";
 import { checkLogWrite, type LogWrite } from "./log/log-write.ts";
 import { createLog, SegmentedLog } from "./log/segmented-log.ts";
-import { checkIdentity, checkLayout, checkTables, createState, emptyLog, firstHardState, identityOf } from "./node-records.ts";
+import { checkIdentity, checkLayout, checkTables, createState, emptyLog, firstHardState, logSettingsOf } from "./node-records.ts";
 import { type Ownership, takeOwnership } from "./ownership.ts";
 import { quarantine } from "./quarantine.ts";
 import { SnapshotSink } from "./snapshot-sink.ts";
@@ -49,6 +51,8 @@ export type LmdbStorageOptions = {
   readonly mapSizeBytes: number;
   /** Bytes of a segment of the log. */
   readonly logSegmentBytes: number;
+  /** Encrypts log and tables (`data-keys.ts`). Default: nothing is encrypted. */
+  readonly cipher?: Cipher | undefined;
   /** A file longer than this does not grow for the sake of open snapshots: they are given up. */
   readonly pinnedFileBytesMax: number;
   /** Bytes of the newest entries that are kept in memory, by `entryBytes`. */
@@ -131,12 +135,13 @@ export class LmdbStorage {
       const log = new SegmentedLog(logFolder(state), {
         segmentBytes: options.logSegmentBytes,
         cacheBytesMax: options.logCacheBytesMax,
+        cipher: options.cipher,
         accept: (identity) => checkIdentity(identity, options),
         onFailedRead,
       });
       opened.push(log);
       checkDataFile(join(state.path, "data.mdb"));
-      const environment = Environment.open(state.path, options.mapSizeBytes);
+      const environment = Environment.open(state.path, options);
       opened.push(environment);
       const tables = new LmdbTables(environment, onFailedRead);
       checkTables(options, { tables, log });
@@ -247,10 +252,10 @@ export class LmdbStorage {
   beginSnapshot(): SnapshotSink {
     assert(!this.#closed, "snapshot after close");
     assert(this.#sink === undefined, "a snapshot is being received");
-    const { directory, mapSizeBytes, clusterId } = this.#options;
+    const { directory, clusterId } = this.#options;
     const folder = beginState(directory);
     try {
-      this.#sink = new SnapshotSink({ folder, environment: Environment.open(folder.path, mapSizeBytes), clusterId });
+      this.#sink = new SnapshotSink({ folder, environment: Environment.open(folder.path, this.#options), clusterId });
     } catch (error) {
       discardState(folder);
       throw error;
@@ -297,11 +302,10 @@ export class LmdbStorage {
     readonly entries: readonly Entry[];
   }): Promise<Present> {
     const { sink, ...content } = next;
-    const { directory, mapSizeBytes, logSegmentBytes: segmentBytes } = this.#options;
     await sink.environment.close();
-    await createLog(logFolder(sink.folder), { ...content, segmentBytes, identity: identityOf(this.#options) });
-    const state = publishState(directory, sink.folder);
-    return { state, environment: Environment.open(state.path, mapSizeBytes) };
+    await createLog(logFolder(sink.folder), { ...content, ...logSettingsOf(this.#options) });
+    const state = publishState(this.#options.directory, sink.folder);
+    return { state, environment: Environment.open(state.path, this.#options) };
   }
 
   /** Reads go to `present` from here on. */
@@ -346,9 +350,7 @@ export class LmdbStorage {
     this.#endPins(bytes);
     const limit = this.#options.mapSizeBytes + mapSlackBytes / 2;
     if (bytes > limit) throw new StorageError("full", `the database has ${bytes} bytes, its limit is ${limit}. Raise it.`);
-    const plan = this.#environment.plan();
-    await planTableWrites(plan, writes);
-    await this.#environment.commit(plan);
+    await this.#environment.commit(await planTableWrites(this.#environment, writes));
   }
 
   /** Ends readers of old states when the file grows beyond its plan: it grows because their pages cannot be reused (DECISIONS 36). */

@@ -70,7 +70,7 @@ export class LmdbTables implements TableReader {
       // The bytes are LMDB's own and valid until the next read; unseal keeps nothing of them.
       const bytes = (database as FastReads).getBinaryFast(key, this.#environment.pin);
       // Only `write` puts rows into a table, and it takes them from `TableWrite`; the checksum proves that this is such a row.
-      return bytes && (unseal(bytes, table, key) as Tables[Name]);
+      return bytes && (unseal(bytes, table, key, this.#environment.cipher) as Tables[Name]);
     } catch (error) {
       throw this.#failed(error, table, key);
     }
@@ -133,7 +133,7 @@ export class LmdbTables implements TableReader {
 
   #unseal<Name extends TableName>(table: Name, key: string, sealed: Uint8Array): Tables[Name] {
     try {
-      return unseal(sealed, table, key) as Tables[Name];
+      return unseal(sealed, table, key, this.#environment.cipher) as Tables[Name];
     } catch (error) {
       throw this.#failed(error, table, key);
     }

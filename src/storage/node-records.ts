@@ -1,7 +1,9 @@
 /**
  * This file makes states that hold nothing yet but the vote, and says whether a state that is there may be used by this node.
  */
+
 import { existsSync } from "node:fs";
+import type { Cipher } from "../encryption/keyring.ts";
 import {
   type HardState,
   type LogIndex,
@@ -16,8 +18,8 @@ import { beginState, logFolder, publishState, type StateFolder } from "./directo
 import { Environment } from "./environment.ts";
 import { CorruptRecord, StorageError } from "./errors.ts";
 import type { LmdbTables } from "./lmdb-tables.ts";
-import { createLog } from "./log/segmented-log.ts";
-import { formatVersion, type Identity } from "./records.ts";
+import { createLog, type LogSettings } from "./log/segmented-log.ts";
+import { encryptedFormatVersion, formatVersion, type Identity } from "./records.ts";
 import { faultOf } from "./tables-and-log.ts";
 
 /** Whose state it is, and where. */
@@ -28,14 +30,17 @@ export type Owner = {
   readonly mapSizeBytes: number;
   /** Bytes of a segment of the log. */
   readonly logSegmentBytes: number;
+  /** Encrypts log and tables. Default: nothing is encrypted. */
+  readonly cipher?: Cipher | undefined;
 };
 
 /** The vote of a node that has never voted. */
 export const firstHardState: HardState = { currentTerm: toTerm(0), votedFor: null, lostLog: null };
 
-/** What the log of a state says of its owner. */
-export function identityOf({ clusterId, nodeId }: Owner): Identity {
-  return { formatVersion, clusterId, nodeId };
+/** How a new log of `owner` is made. */
+export function logSettingsOf({ clusterId, nodeId, logSegmentBytes, cipher }: Owner): LogSettings {
+  const identity = { formatVersion: cipher === undefined ? formatVersion : encryptedFormatVersion, clusterId, nodeId };
+  return { identity, segmentBytes: logSegmentBytes, cipher };
 }
 
 /** Makes a state with an empty log the present one. After a crash before it is published, the next start removes it. */
@@ -44,15 +49,14 @@ export async function createState(
   begin: { readonly hardState: HardState; readonly membership: Membership },
 ): Promise<StateFolder> {
   const state = beginState(owner.directory);
-  await Environment.open(state.path, owner.mapSizeBytes).close();
+  await Environment.open(state.path, owner).close();
   const base: SnapshotMeta = {
     lastIncludedIndex: toLogIndex(0),
     lastIncludedTerm: toTerm(0),
     clusterTimeMs: toClusterTimeMs(0),
     membership: begin.membership,
   };
-  const { logSegmentBytes: segmentBytes } = owner;
-  await createLog(logFolder(state), { identity: identityOf(owner), segmentBytes, hardState: begin.hardState, base, entries: [] });
+  await createLog(logFolder(state), { ...logSettingsOf(owner), hardState: begin.hardState, base, entries: [] });
   return publishState(owner.directory, state);
 }
 
@@ -76,11 +80,19 @@ export function checkLayout(state: StateFolder): void {
 }
 
 /** Throws StorageError unless the state is this node's own. */
-export function checkIdentity(found: Identity, { directory, clusterId, nodeId }: Owner): void {
+export function checkIdentity(found: Identity, { directory, clusterId, nodeId, cipher }: Owner): void {
   const advice = "Check the configured data directory; never copy one between nodes.";
-  if (found.formatVersion !== formatVersion) {
+  const isEncrypted = found.formatVersion === encryptedFormatVersion;
+  if (found.formatVersion !== formatVersion && !isEncrypted) {
     const message = `${directory} has format ${found.formatVersion}; this version reads format ${formatVersion} ${startAfresh}`;
     throw new StorageError("unknownFormat", message);
+  }
+  if (isEncrypted !== (cipher !== undefined)) {
+    const why = isEncrypted ? "is encrypted and has lost its file KEYS" : "is not encrypted and has the file KEYS of another one";
+    throw new StorageError(
+      "wrongKey",
+      `${directory} ${why}. Undo that, or replace this node by one with a new id and an empty folder.`,
+    );
   }
   if (found.clusterId !== clusterId) {
     const message = `${directory} belongs to cluster ${found.clusterId}, this node is configured for ${clusterId}. ${advice}`;

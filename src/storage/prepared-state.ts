@@ -6,7 +6,7 @@ import type { SnapshotMeta } from "../raft/types.ts";
 import { beginState, logFolder, publishState, type StateFolder } from "./directory.ts";
 import { Environment } from "./environment.ts";
 import { createLog } from "./log/segmented-log.ts";
-import { firstHardState, identityOf, type Owner } from "./node-records.ts";
+import { firstHardState, logSettingsOf, type Owner } from "./node-records.ts";
 import { planTableWrites } from "./table-plan.ts";
 
 /** A state under construction, which no node sees before `finish`. End it with that or with `close`. */
@@ -19,22 +19,19 @@ export class PreparedState {
   constructor(owner: Owner) {
     this.#owner = owner;
     this.#folder = beginState(owner.directory);
-    this.#environment = Environment.open(this.#folder.path, owner.mapSizeBytes);
+    this.#environment = Environment.open(this.#folder.path, owner);
   }
 
   /** Resolves when the rows are on disk; await one write before the next. Rejects with NoRoom when the disk is full. */
   async write(writes: readonly TableWrite[]): Promise<void> {
-    const plan = this.#environment.plan();
-    await planTableWrites(plan, writes);
-    await this.#environment.commit(plan);
+    await this.#environment.commit(await planTableWrites(this.#environment, writes));
   }
 
   /** Makes it the state of the folder, with a log that goes on after `base`, which describes the rows. Resolves when that is durable. */
   async finish(base: SnapshotMeta): Promise<void> {
     await this.#environment.close();
-    const { logSegmentBytes: segmentBytes } = this.#owner;
     const hardState = { ...firstHardState, currentTerm: base.lastIncludedTerm };
-    await createLog(logFolder(this.#folder), { identity: identityOf(this.#owner), segmentBytes, hardState, base, entries: [] });
+    await createLog(logFolder(this.#folder), { ...logSettingsOf(this.#owner), hardState, base, entries: [] });
     publishState(this.#owner.directory, this.#folder);
   }
 

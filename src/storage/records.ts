@@ -1,11 +1,13 @@
 /**
  * This file turns rows of tables and chunks of snapshots into bytes and back. Each is sealed: four bytes of CRC-32, then
  * msgpack without shared structures, or JSON for a list, so that any process can read any record. What is read is checked by its
- * checksum, and what describes a snapshot field by field as well.
+ * checksum, and what describes a snapshot field by field as well. In an encrypted folder the checksum is that of the
+ * encrypted bytes, so that damage is told from a wrong key.
  */
 
 import { crc32 } from "node:zlib";
 import { Packr } from "msgpackr";
+import type { Cipher } from "../encryption/keyring.ts";
 import {
   isNodeId,
   type MemberAddress,
@@ -26,6 +28,8 @@ export type Identity = { readonly formatVersion: number; readonly clusterId: str
  * 45).
  */
 export const formatVersion = 9;
+/** The same layout with encrypted records. It has a number of its own, so that software without encryption does not take it for damage. */
+export const encryptedFormatVersion = 1000 + formatVersion;
 
 const packr = new Packr({ useRecords: false, copyBuffers: true, moreTypes: false });
 const checksumBytes = 4;
@@ -39,14 +43,25 @@ const decoder = new TextDecoder();
  * and reads them in place until the write is done, so a sealer is used for one write only.
  */
 export class Sealer {
+  readonly #cipher: Cipher | undefined;
   #slab: Buffer = Buffer.alloc(0);
   #used = 0;
   /** Bytes sealed so far. */
   bytes = 0;
 
+  /** Without `cipher` nothing is encrypted. */
+  constructor(cipher?: Cipher) {
+    this.#cipher = cipher;
+  }
+
   /** `table` and `key` are the record's place, which goes into the checksum. */
   seal(record: unknown, table: string, key: number | string): Uint8Array {
-    const body = encode(record);
+    return this.sealEncoded(encode(record), table, key);
+  }
+
+  /** As `seal`, for a record that `encodedIn` returned. */
+  sealEncoded(encoded: Uint8Array, table: string, key: number | string): Uint8Array {
+    const body = this.#cipher?.encrypt(encoded, `${table}/${key}`) ?? encoded;
     const size = checksumBytes + body.byteLength;
     if (this.#used + size > this.#slab.byteLength) {
       this.#slab = Buffer.allocUnsafeSlow(Math.max(slabBytesMin, size));
@@ -70,13 +85,22 @@ function encode(record: unknown): Buffer {
  * The record in `bytes`. `bytes` may be memory that is about to change: nothing of it is kept. Throws CorruptRecord,
  * naming `table` and `key`, when the checksum or the encoding is wrong.
  */
-export function unseal(bytes: Uint8Array, table: string, key: number | string): unknown {
-  const body = checkSeal(bytes, table, key);
+export function unseal(bytes: Uint8Array, table: string, key: number | string, cipher?: Cipher): unknown {
+  const body = encodedIn(bytes, table, key, cipher);
   try {
     return body[0] === listBegin ? JSON.parse(decoder.decode(body)) : packr.unpack(body);
   } catch (cause) {
     throw new CorruptRecord(table, key, `not a record (${String(cause)})`);
   }
+}
+
+/** The record in `bytes`, decrypted and not decoded. Throws CorruptRecord. */
+export function encodedIn(bytes: Uint8Array, table: string, key: number | string, cipher?: Cipher): Uint8Array {
+  const body = checkSeal(bytes, table, key);
+  if (cipher === undefined) return body;
+  const plain = cipher.decrypt(body, `${table}/${key}`);
+  if (!plain.ok) throw new CorruptRecord(table, key, "it does not decrypt");
+  return plain.value;
 }
 
 /** The sealed record in `bytes`, not decoded and in the same memory; throws CorruptRecord when the checksum is wrong. */
@@ -163,7 +187,7 @@ function nodeId(value: unknown): NodeId {
 /** One chunk of a snapshot: the head describes it, then come rows, and the last chunk has their number. */
 export type SnapshotChunk =
   | { readonly kind: "head"; readonly formatVersion: number; readonly clusterId: string; readonly meta: SnapshotMeta }
-  /** Each row's record is sealed, as it is stored. */
+  /** Each row's record is sealed and not encrypted: every folder has keys of its own. */
   | { readonly kind: "rows"; readonly table: string; readonly rows: readonly (readonly [key: string, sealed: Uint8Array])[] }
   | { readonly kind: "end"; readonly rows: number };
 

@@ -8,7 +8,7 @@ import type { SnapshotMeta } from "../raft/types.ts";
 import type { StateFolder } from "./directory.ts";
 import type { Environment } from "./environment.ts";
 import { StorageError } from "./errors.ts";
-import { checkSeal, formatVersion, type SnapshotChunk, snapshotChunk, unseal } from "./records.ts";
+import { checkSeal, formatVersion, Sealer, type SnapshotChunk, snapshotChunk, unseal } from "./records.ts";
 
 /** One snapshot that is being received. */
 export class SnapshotSink {
@@ -72,11 +72,16 @@ export class SnapshotSink {
   async #writeRows(chunk: Extract<SnapshotChunk, { readonly kind: "rows" }>, sequence: number): Promise<void> {
     const { table: name, rows } = chunk;
     if (!isTableName(name)) throw bad(sequence, `there is no table ${name}`);
-    for (const [key, sealed] of rows) checkSeal(sealed, name, key);
+    const { cipher } = this.environment;
+    const sealer = new Sealer(cipher);
+    const stored = rows.map(([key, sealed]) => {
+      const encoded = checkSeal(sealed, name, key);
+      return [key, cipher === undefined ? sealed : sealer.sealEncoded(encoded, name, key)] as const;
+    });
     assert(this.#meta !== undefined, "rows before the head");
     this.#rows += rows.length;
     const write = this.environment.plan();
-    for (const [key, sealed] of rows) write.table(name).put(key, sealed);
+    for (const [key, sealed] of stored) write.table(name).put(key, sealed);
     await this.environment.commit(write);
   }
 

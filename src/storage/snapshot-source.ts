@@ -9,7 +9,7 @@ import { type TableName, tableNames } from "../machine/state/tables.ts";
 import type { SnapshotMeta } from "../raft/types.ts";
 import type { Environment } from "./environment.ts";
 import { asCorruptRecord } from "./errors.ts";
-import { checkSeal, formatVersion, Sealer, type SnapshotChunk } from "./records.ts";
+import { encodedIn, formatVersion, Sealer, type SnapshotChunk } from "./records.ts";
 
 /** Where a chunk starts: at the row after `after` of a table; before the head, and after the last table, no row is. */
 type Place =
@@ -98,10 +98,12 @@ export class SnapshotSource {
     if (place.kind === "end") return { chunk: { kind: "end", rows: place.rows }, next: undefined };
     const table = at(tableNames, place.table);
     const rows: [string, Uint8Array][] = [];
+    const { cipher } = this.#environment;
+    const sealer = new Sealer();
     let bytes = 0;
     for (const [key, sealed] of this.#rows(table, place.after)) {
-      checkSeal(sealed, table, key);
-      rows.push([key, sealed]);
+      const encoded = encodedIn(sealed, table, key, cipher);
+      rows.push([key, cipher === undefined ? sealed : sealer.sealEncoded(encoded, table, key)]);
       bytes += key.length + sealed.byteLength;
       if (bytes >= this.#options.chunkBytesMax) break;
     }

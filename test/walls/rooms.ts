@@ -69,7 +69,7 @@ export const rooms: readonly Room[] = [
   {
     room: "src/storage/log",
     world: "free",
-    imports: ["src/base", "src/codec", "src/raft/types.ts", "src/storage"],
+    imports: ["src/base", "src/codec", "src/encryption", "src/raft/types.ts", "src/storage"],
     packages: ["node:crypto", "node:fs", "node:fs/promises", "node:path", "node:zlib"],
     played: { "src/storage/log/log-write.ts": [] },
   },
@@ -78,7 +78,7 @@ export const rooms: readonly Room[] = [
     world: "free",
     imports: [
       ...["src/base", "src/raft/types.ts", "src/machine/state", "src/machine/limits.ts", "src/machine/rule-keys.ts"],
-      ...["src/machine/policies.ts", "src/storage/log"],
+      ...["src/encryption", "src/machine/policies.ts", "src/storage/log"],
     ],
     packages: [
       ...["lmdb", "msgpackr"],
@@ -92,6 +92,8 @@ export const rooms: readonly Room[] = [
       "src/storage/tables-and-log.ts": [],
     },
   },
+  { room: "src/encryption", world: "free", imports: ["src/base"], packages: ["node:crypto"] },
+  { room: "src/jwt", world: "free", imports: ["src/base"], packages: ["jose"] },
   {
     room: "src/intake",
     world: "free",
@@ -200,6 +202,7 @@ export const rooms: readonly Room[] = [
     ],
     packages: ["node:net", "yaml"],
     played: {
+      "src/config/jwt-options.ts": [],
       "src/config/options.ts": [],
       "src/config/peer-settings.ts": [],
       "src/config/principal-options.ts": [],
@@ -209,7 +212,7 @@ export const rooms: readonly Room[] = [
   {
     room: "src/bootstrap",
     world: "free",
-    imports: ["src/base", "src/config", "src/raft/types.ts", "src/storage", "src/transport"],
+    imports: ["src/base", "src/config", "src/encryption", "src/raft/types.ts", "src/storage", "src/transport"],
     packages: ["node:crypto", "node:fs", "node:path", "node:timers/promises"],
     played: {
       "src/bootstrap/establish.ts": [],
@@ -226,7 +229,7 @@ export const rooms: readonly Room[] = [
     world: "free",
     imports: [
       ...["api", "api/contract/contract.ts", "openapi/generated", "src/base", "src/bootstrap", "src/config", "src/intake", node],
-      "src/tls",
+      ...["src/encryption", "src/jwt", "src/tls"],
       ...["src/node/members/lost-for-good.ts", "src/node/snapshots/snapshot-transfer.ts", "src/schemas", "src/storage"],
       "src/transport",
       // Bounds of rooms that are otherwise closed, to be held against each other.
@@ -242,7 +245,7 @@ export const rooms: readonly Room[] = [
     room: "src/cli",
     world: "free",
     imports: [
-      ...["src/base", "src/config", "src/composition/recovery.ts", "src/composition/start-node.ts"],
+      ...["src/base", "src/config", "src/encryption", "src/composition/recovery.ts", "src/composition/start-node.ts"],
       ...[
         "src/bootstrap/folder-summary.ts",
         "src/bootstrap/restore.ts",

@@ -121,6 +121,7 @@ function rightsOf(tables: TableReader, caller: PrincipalCaller, wallTimeMs: numb
     const token = tables.get("tokens", credential.id);
     if (token?.principal !== name || isExpired(token, wallTimeMs)) return undefined;
   }
+  if (credential.kind === "jwt" && isExpired({ expiresAtMs: credential.expiresAtMs ?? null }, wallTimeMs)) return undefined;
   const principal = tables.get("principals", name);
   if (principal === undefined) return undefined;
   const { roles } = principal;

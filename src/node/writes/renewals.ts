@@ -143,7 +143,9 @@ export class Renewals {
 
 /** Callers with the same key share commands. */
 function keyOf(caller: PrincipalCaller | null): string {
-  return caller === null ? "" : JSON.stringify([caller.name, caller.credential]);
+  if (caller === null) return "";
+  const { name, credential } = caller;
+  return JSON.stringify([name, credential.kind, credential.kind === "token" ? credential.id : null]);
 }
 
 type Group = {

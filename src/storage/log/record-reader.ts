@@ -1,7 +1,9 @@
 /**
  * This file reads the records of a segment and tells apart what may be there: a record, nothing, a write that was torn, or damage.
  */
+
 import { MalformedBytes } from "../../codec/byte-cursor.ts";
+import type { Cipher } from "../../encryption/keyring.ts";
 import {
   countBlankSectors,
   isBlank,
@@ -25,10 +27,12 @@ export type Found =
 export class RecordReader {
   readonly #segment: Segment;
   readonly #sectorsAhead: number;
+  readonly #cipher: Cipher | undefined;
   #windowStart = 0;
   #window: Buffer = Buffer.alloc(0);
 
-  constructor(segment: Segment, options: { readonly sectorsAhead: number }) {
+  constructor(segment: Segment, options: { readonly sectorsAhead: number; readonly cipher?: Cipher | undefined }) {
+    this.#cipher = options.cipher;
     this.#segment = segment;
     this.#sectorsAhead = options.sectorsAhead;
   }
@@ -67,7 +71,7 @@ export class RecordReader {
 
   #content(bytes: Buffer, head: RecordHead, sector: number): RecordContent {
     try {
-      return readContent(bytes, head);
+      return readContent(bytes, head, this.#cipher && { cipher: this.#cipher, seed: this.#segment.seed, sector });
     } catch (error) {
       if (error instanceof MalformedBytes) throw this.#segment.damaged(sector, error.message);
       throw error;

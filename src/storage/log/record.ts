@@ -1,8 +1,10 @@
 /**
  * This file is the layout of one record of the log: all that one write made durable. A record begins at a sector of its segment and
  * fills whole sectors, so that no write touches what an earlier one has stored. Its head has the vote and the end of the log, with a
- * checksum of its own: they are known also where the content is damaged.
+ * checksum of its own: they are known also where the content is damaged. In an encrypted folder the content is encrypted, and bound
+ * to its place and to what the head says.
  */
+
 import { crc32 } from "node:zlib";
 import { at } from "../../base/at.ts";
 import {
@@ -12,10 +14,12 @@ import {
   createWriter,
   MalformedBytes,
   putByte,
+  putBytes,
   putFlag,
   putInteger,
   putText,
   takeByte,
+  takeBytes,
   takeFlag,
   takeInteger,
   takeText,
@@ -30,6 +34,7 @@ import {
   takeEntries,
   takeMembership,
 } from "../../codec/entry-codec.ts";
+import { type Cipher, encryptionBytes } from "../../encryption/keyring.ts";
 import {
   type Entry,
   type HardState,
@@ -83,7 +88,7 @@ const contentChecksumAt = 20;
 const numbersEnd = 24;
 /** At least the bytes of a head, and of a content without memberships and entries. */
 const headRoom = 160;
-const contentRoom = 64;
+const contentRoom = 72 + encryptionBytes;
 const listRoom = 32;
 
 /** Sectors that a record takes at most. */
@@ -96,6 +101,7 @@ export function sectorsFor({ base, entries }: Pick<LogRecord, "base" | "entries"
 export function encodeRecord(
   record: LogRecord,
   place: RecordPlace & { readonly prevLogTerm: Term },
+  cipher?: Cipher,
 ): { readonly bytes: Buffer; readonly checksum: number } {
   const { hardState, lastIndex, base, entries } = record;
   const writer = createWriter(sectorsFor(record) * sectorBytes);
@@ -106,6 +112,11 @@ export function encodeRecord(
   putFlag(writer, base !== undefined);
   if (base !== undefined) putBase(writer, base);
   putLists(writer, entries, place.prevLogTerm);
+  if (cipher !== undefined) {
+    const content = writtenBytes(writer).subarray(headEnd);
+    writer.offset = headEnd;
+    putBytes(writer, cipher.encrypt(content, boundTo(writer.bytes.subarray(0, headEnd), place)));
+  }
   const sectors = Math.ceil(writtenBytes(writer).byteLength / sectorBytes);
   const bytes = writer.bytes.subarray(0, sectors * sectorBytes).fill(0, writer.offset);
   bytes.writeUInt32BE(place.sector, sectorAt);
@@ -149,9 +160,18 @@ export function isWhole(bytes: Buffer, head: RecordHead, seed: number): boolean 
 export type RecordContent = Pick<LogRecord, "base" | "entries"> & { readonly prevLogTerm: Term };
 
 /** The content of a whole record. Entries are views of `bytes`. Throws MalformedBytes. */
-export function readContent(bytes: Buffer, head: RecordHead): RecordContent {
-  const reader = createReader(bytes);
+export function readContent(
+  bytes: Buffer,
+  head: RecordHead,
+  encrypted?: Omit<RecordPlace, "previous"> & { readonly cipher: Cipher },
+): RecordContent {
+  let reader = createReader(bytes);
   reader.offset = head.bytes;
+  if (encrypted !== undefined) {
+    const plain = encrypted.cipher.decrypt(takeBytes(reader), boundTo(bytes.subarray(0, head.bytes), encrypted));
+    if (!plain.ok) throw new MalformedBytes("it does not decrypt");
+    reader = createReader(plain.value);
+  }
   const base = takeFlag(reader) ? takeBase(reader) : undefined;
   return { base, ...takeLists(reader) };
 }
@@ -167,6 +187,11 @@ export function countBlankSectors(bytes: Buffer): number {
 export function isBlank(bytes: Buffer, start: number): boolean {
   // The first byte decides for almost all that are not.
   return bytes[start] === 0 && bytes.compare(blankSector, 0, sectorBytes, start, start + sectorBytes) === 0;
+}
+
+/** The associated data of encrypted content. */
+function boundTo(head: Buffer, { seed, sector }: Omit<RecordPlace, "previous">): string {
+  return `log/${seed}/${sector}/${head.toString("hex", numbersEnd)}`;
 }
 
 function putHardState(writer: ByteWriter, { currentTerm, votedFor, lostLog }: HardState): void {

@@ -3,6 +3,7 @@
  * can be torn, because each waits for the one before it; it was not acknowledged, and is left out. Everything else that is not as it was
  * written is damage.
  */
+import type { Cipher } from "../../encryption/keyring.ts";
 import { entryBytes, type HardState, toLogIndex } from "../../raft/types.ts";
 import { CorruptRecord } from "../errors.ts";
 import { HeldLog } from "./held-log.ts";
@@ -29,11 +30,14 @@ export type Replayed = {
 export type HeldLogOptions = Omit<ConstructorParameters<typeof HeldLog>[0], "base" | "lastIndex">;
 
 /** Reads all records of `segments`, the last ones of a log without a gap. Throws CorruptRecord. */
-export function replay(segments: readonly Segment[], options: HeldLogOptions): Replayed {
+export function replay(
+  segments: readonly Segment[],
+  { cipher, ...options }: HeldLogOptions & { readonly cipher: Cipher | undefined },
+): Replayed {
   const chain = new Chain(options);
   let isOver = false;
   for (const segment of segments) {
-    const reader = new RecordReader(segment, { sectorsAhead });
+    const reader = new RecordReader(segment, { sectorsAhead, cipher });
     let sector = firstSector;
     let found = reader.read(sector);
     for (; found.kind === "record"; found = reader.read(sector)) {

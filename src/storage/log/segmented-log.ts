@@ -2,7 +2,9 @@
  * This file is the Raft log of one state on disk, with the vote of its node: records in segment files, one for each write. The algorithm reads
  * it as a LogReader.
  */
+
 import { assert } from "../../base/assert.ts";
+import type { Cipher } from "../../encryption/keyring.ts";
 import {
   type Entry,
   type HardState,
@@ -29,11 +31,16 @@ export type LogOptions = {
   readonly segmentBytes: number;
   /** Bytes of the newest entries that are kept in memory, by `entryBytes`. */
   readonly cacheBytesMax: number;
+  /** Default: nothing is encrypted. */
+  readonly cipher?: Cipher | undefined;
   /** Throws when the log is not one that may be opened here. */
   readonly accept: (identity: Identity) => void;
   /** Called with every error of a read, before it is thrown. */
   readonly onFailedRead: (error: unknown) => void;
 };
+
+/** How a new log is made. */
+export type LogSettings = Pick<LogOptions, "segmentBytes" | "cipher"> & { readonly identity: Identity };
 
 /** Sectors that are read at once for an old entry: most records are no longer. */
 const sectorsAhead = 16;
@@ -41,9 +48,7 @@ const sectorsAhead = 16;
 /** Makes a log that holds this and nothing else; durable, but for the name of its folder, when it resolves. Rejects with NoRoom. */
 export async function createLog(
   folder: string,
-  content: {
-    readonly identity: Identity;
-    readonly segmentBytes: number;
+  content: LogSettings & {
     readonly hardState: HardState;
     readonly base: SnapshotMeta;
     readonly entries: readonly Entry[];
@@ -55,7 +60,7 @@ export async function createLog(
   const segment = await createSegmentFolder(folder, { ...content, sectors: sectorsFor(record) });
   const place = { seed: segment.seed, sector: firstSector, previous: 0, prevLogTerm: base.lastIncludedTerm };
   try {
-    await segment.write(encodeRecord(record, place).bytes, firstSector);
+    await segment.write(encodeRecord(record, place, content.cipher).bytes, firstSector);
   } finally {
     segment.close();
   }
@@ -128,13 +133,13 @@ export class SegmentedLog implements LogReader {
     const record = { hardState, lastIndex: entries.at(-1)?.index ?? held.lastIndex, base: compactTo, entries };
     const place = { sector: end.sector, previous: end.previous, prevLogTerm: prevLogTerm ?? toTerm(0) };
     let segment = files.get(end.segment);
-    let encoded = encodeRecord(record, { ...place, seed: segment.seed });
+    let encoded = encodeRecord(record, { ...place, seed: segment.seed }, this.#options.cipher);
     if (encoded.bytes.byteLength > (segment.sectors - end.sector) * sectorBytes) {
       // A segment begins with all that is needed to read on without those before it.
       const complete = { ...record, base: compactTo ?? held.base };
       segment = await files.next(sectorsFor(complete));
       place.sector = firstSector;
-      encoded = encodeRecord(complete, { ...place, seed: segment.seed });
+      encoded = encodeRecord(complete, { ...place, seed: segment.seed }, this.#options.cipher);
     }
     const beganMs = performance.now();
     await segment.write(encoded.bytes, place.sector);
@@ -162,13 +167,13 @@ export class SegmentedLog implements LogReader {
 }
 
 function openLog(folder: string, options: LogOptions): OpenLog {
-  const { segmentBytes, cacheBytesMax, accept, onFailedRead } = options;
+  const { segmentBytes, cacheBytesMax, cipher, accept, onFailedRead } = options;
   const segments = openSegments(folder);
   let files: SegmentFiles | undefined;
   const readRecord = ({ segment, sector }: Place): readonly Entry[] => {
     assert(files !== undefined, "an old entry was read before the log was open");
     try {
-      return readEntries(files.get(segment), sector);
+      return readEntries(files.get(segment), sector, cipher);
     } catch (error) {
       onFailedRead(error);
       throw error;
@@ -176,7 +181,7 @@ function openLog(folder: string, options: LogOptions): OpenLog {
   };
   try {
     for (const { identity } of segments) accept(identity);
-    const { last, ...replayed } = replay(segments, { cacheBytesMax, readRecord });
+    const { last, ...replayed } = replay(segments, { cacheBytesMax, readRecord, cipher });
     const { segment: current, sector } = replayed.end;
     for (const segment of segments) {
       // A write that failed, and ended the process, may have left its record in the kernel's memory alone. The node is about to stand by it.
@@ -191,8 +196,8 @@ function openLog(folder: string, options: LogOptions): OpenLog {
   }
 }
 
-function readEntries(segment: Segment, sector: number): readonly Entry[] {
-  const found = new RecordReader(segment, { sectorsAhead }).read(sector);
+function readEntries(segment: Segment, sector: number, cipher: Cipher | undefined): readonly Entry[] {
+  const found = new RecordReader(segment, { sectorsAhead, cipher }).read(sector);
   if (found.kind !== "record") throw segment.damaged(sector, "the record is gone");
   return found.content.entries;
 }

@@ -1,0 +1,50 @@
+/**
+ * This file opens the keys of the identity provider, from a file or a URL, and logs why JWTs are refused: their senders are not told.
+ */
+import type { Config } from "../config/config.ts";
+import { Repeats } from "../intake/repeats.ts";
+import { FetchedKeys } from "../jwt/fetched-keys.ts";
+import { type KeySource, parseKeySet } from "../jwt/key-set.ts";
+import { JwtVerifier } from "../jwt/verifier.ts";
+import { realTime } from "../node/real-time.ts";
+import { WatchedFiles } from "../tls/watched-files.ts";
+import type { EventLogger } from "./event-log.ts";
+import type { Followed } from "./node-keys.ts";
+import { UnusableKeys } from "./unusable-keys.ts";
+
+/** The provider whose JWTs count. */
+export type IdentityProvider = Followed & Pick<JwtVerifier, "verify">;
+
+/** Rejects with UnusableKeys when the keys are a file that cannot be used; a URL that does not answer is logged and tried again. */
+export async function openIdentityProvider(config: Config, logger: EventLogger): Promise<IdentityProvider> {
+  const {
+    jwtIssuer: issuer,
+    jwtAudience: audience,
+    jwtPrincipalClaim: principalClaim,
+    jwtPrincipalPrefix: principalPrefix,
+  } = config;
+  const { monotonicMs, wallTimeMs } = realTime.clock;
+  if (config.auth === "off")
+    logger.warn({}, "no caller is asked for a JWT, or for any token, until KEYHOLD_AUTH=required is set");
+  const keys = await openKeySource(config.jwtKeys, logger);
+  const repeats = new Repeats({ quietMs: 10_000, keysMax: 32 });
+  const onRefused = (why: string): void => {
+    const suppressed = repeats.note(why, monotonicMs());
+    if (suppressed !== undefined) logger.warn({ why, suppressed }, "a JWT was refused");
+  };
+  const verifier = new JwtVerifier({ issuer, audience, principalClaim, principalPrefix }, { keys, wallTimeMs, onRefused });
+  return { verify: (token) => verifier.verify(token), look: () => keys.look(), close: () => keys.close() };
+}
+
+async function openKeySource(source: string, logger: EventLogger): Promise<KeySource & Followed> {
+  const onFailed = (why: string) => logger.error({ why }, "KEYHOLD_JWT_KEYS cannot be read: keys from before stay in use");
+  if (/^https?:\/\//.test(source)) return FetchedKeys.open({ url: source, nowMs: realTime.clock.monotonicMs, onFailed });
+  const opened = await WatchedFiles.open({
+    paths: [source],
+    parse: ([text = ""]) => parseKeySet(text),
+    onReplaced: () => logger.info({}, "the keys for JWTs were replaced"),
+    onRefused: onFailed,
+  });
+  if (opened.ok) return opened.value;
+  throw new UnusableKeys(`KEYHOLD_JWT_KEYS cannot be used: ${opened.error}`);
+}

@@ -1,0 +1,42 @@
+/**
+ * This file opens all keys of a node that may be replaced while it runs: certificates, master keys, and those of an identity provider.
+ */
+import type { Config } from "../config/config.ts";
+import { type NodeCertificates, openCertificates } from "./certificates.ts";
+import type { EventLogger } from "./event-log.ts";
+import type { IdentityProvider } from "./identity-provider.ts";
+import { type MasterKeys, openMasterKeys } from "./master-keys.ts";
+
+/** Keys whose source is followed until `close`. `look` reads it now, and settles when that is done. */
+export type Followed = { readonly look: () => Promise<void>; readonly close: () => void };
+
+/** The keys of one node. */
+export type NodeKeys = Followed & {
+  readonly certificates: NodeCertificates;
+  readonly master: MasterKeys;
+  readonly jwt: IdentityProvider | undefined;
+};
+
+/** Opens what the settings name. Rejects with UnusableKeys, and then nothing is left open. */
+export async function openKeys(config: Config, logger: EventLogger): Promise<NodeKeys> {
+  const opened: Followed[] = [];
+  const kept = <Keys extends Followed>(keys: Keys): Keys => {
+    opened.push(keys);
+    return keys;
+  };
+  const look = async () => void (await Promise.all(opened.map((keys) => keys.look())));
+  const close = () => {
+    for (const keys of opened) keys.close();
+  };
+  try {
+    const certificates = kept(await openCertificates(config, logger));
+    const master = kept(await openMasterKeys(config.encryptionKeyFile, logger));
+    // Nodes without a provider do not load its library.
+    const provider = config.jwtKeys === "" ? undefined : await import("./identity-provider.ts");
+    const jwt = provider && kept(await provider.openIdentityProvider(config, logger));
+    return { certificates, master, jwt, look, close };
+  } catch (error) {
+    close();
+    throw error;
+  }
+}

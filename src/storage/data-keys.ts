@@ -1,0 +1,91 @@
+/**
+ * This file keeps the data keys of an encrypted folder in its file KEYS, encrypted with a master key that is kept elsewhere (DECISIONS 111).
+ */
+import { join } from "node:path";
+import { type Cipher, type Keyring, keyBytes, keyIdIn, keyringOf, newKey } from "../encryption/keyring.ts";
+import { presentState } from "./directory.ts";
+import { StorageError } from "./errors.ts";
+import { readSealed, writeSealed } from "./sealed-file.ts";
+
+const fileName = "KEYS";
+const place = "data keys";
+const replaceAdvice = "replace this node by one with a new id and an empty folder";
+
+/** The cipher of one folder. */
+export type DataKeys = Cipher & {
+  /**
+   * Unless the first of `masterKeys` is in use: makes it the only key that opens the folder, and begins a new data key. Durable when it
+   * returns; when it throws (NoRoom), records are encrypted as before.
+   */
+  rotate(masterKeys: Keyring): void;
+};
+
+/** The data keys, newest first and end to end, and the master key that they are stored under. */
+type Stored = { readonly keys: Buffer; readonly masterKeyId: string | null };
+
+/**
+ * The cipher of `directory`, whose owner the caller must be; undefined without `masterKeys`. A folder without a state gets its first data key.
+ * Throws StorageError `wrongKey` when folder and keys do not belong together.
+ */
+export function openDataKeys(directory: string, masterKeys: Keyring | undefined): DataKeys | undefined {
+  const path = join(directory, fileName);
+  const record = recordIn(path);
+  if (masterKeys === undefined) {
+    if (record === undefined) return undefined;
+    throw wrongKey(`${directory} is encrypted: set KEYHOLD_ENCRYPTION_KEY_FILE to a file with key ${keyIdIn(record)}`);
+  }
+  if (record === undefined && presentState(directory) !== undefined) {
+    const why = `${directory} has no file ${fileName}: it was made without encryption, or has lost that file`;
+    throw wrongKey(`${why}. Start it without KEYHOLD_ENCRYPTION_KEY_FILE, or ${replaceAdvice}`);
+  }
+  const found = record === undefined ? { keys: Buffer.alloc(0), masterKeyId: null } : decrypted(path, record, masterKeys);
+  let stored = rotated(path, found, masterKeys);
+  let keyring = keyringIn(stored);
+  return {
+    encrypt: (plain, at) => keyring.encrypt(plain, at),
+    decrypt(encrypted, at) {
+      const plain = keyring.decrypt(encrypted, at);
+      if (plain.ok || plain.error.kind !== "unknownKey") return plain;
+      // Not damage, for which the state would be set aside: the record's checksum was right, and the right file opens it.
+      const why = `${path} lacks data key ${plain.error.keyId}: it is an older copy, or that of another folder`;
+      throw wrongKey(`${why}. Put the right file back, or ${replaceAdvice}`);
+    },
+    rotate(next) {
+      // Stored before it is used: no record may reach the disk ahead of its key.
+      stored = rotated(path, stored, next);
+      keyring = keyringIn(stored);
+    },
+  };
+}
+
+function recordIn(path: string): Buffer | undefined {
+  const content = readSealed(path);
+  if (content.kind === "absent") return undefined;
+  const body = content.kind === "present" ? content.body : undefined;
+  if (typeof body === "object" && body !== null && "keys" in body && typeof body.keys === "string")
+    return Buffer.from(body.keys, "base64");
+  throw wrongKey(`${path} cannot be read (${"why" in content ? content.why : "it holds no keys"}): ${replaceAdvice}`);
+}
+
+function decrypted(path: string, record: Buffer, masterKeys: Keyring): Stored {
+  const keys = masterKeys.decrypt(record, place);
+  if (keys.ok) return { keys: keys.value, masterKeyId: keyIdIn(record) };
+  if (keys.error.kind === "altered") throw wrongKey(`${path} was altered: ${replaceAdvice}`);
+  const why = `${path} is encrypted with key ${keys.error.keyId}, which is not in KEYHOLD_ENCRYPTION_KEY_FILE`;
+  throw wrongKey(`${why}. Add that key as a further line; if it is lost, ${replaceAdvice}`);
+}
+
+function rotated(path: string, stored: Stored, masterKeys: Keyring): Stored {
+  if (stored.masterKeyId === masterKeys.keyId) return stored;
+  const keys = Buffer.concat([newKey(), stored.keys]);
+  writeSealed(path, { keys: masterKeys.encrypt(keys, place).toString("base64") });
+  return { keys, masterKeyId: masterKeys.keyId };
+}
+
+function keyringIn({ keys }: Stored): Keyring {
+  return keyringOf(Array.from({ length: keys.byteLength / keyBytes }, (_, i) => keys.subarray(i * keyBytes, (i + 1) * keyBytes)));
+}
+
+function wrongKey(message: string): StorageError {
+  return new StorageError("wrongKey", `${message}.`);
+}
