@@ -15,8 +15,12 @@ export type ClientOptions = {
   /** Milliseconds, 1 to 86,400,000, that one node may take before the next one is asked. Default 3,000. */
   readonly attemptTimeoutMs?: number;
   readonly retry?: Partial<RetryOptions>;
-  /** Proves who the caller is, for nodes that ask: `khk_...`. Default: none. It is in no message of this package. */
-  readonly token?: string | undefined;
+  /**
+   * Proves who the caller is, for nodes that ask: `khk_...` or a JWT. Default: none. It is in no message of this package. For a token that is
+   * replaced while the client runs, give a function that returns the present one. It is called for each request; when it throws or returns no
+   * token, the one before is sent.
+   */
+  readonly token?: string | (() => string) | undefined;
   /** Sent with every request, e.g. for a proxy. */
   readonly headers?: Readonly<Record<string, string>>;
   /** For `https://` endpoints: the CA of the nodes' certificates, in PEM. Default: those that everybody trusts. Node.js only. */
@@ -77,8 +81,9 @@ export type Settings = {
   readonly requestTimeoutMs: number;
   readonly attemptTimeoutMs: number;
   readonly retry: RetryOptions;
-  /** The token among them, as `authorization`. */
   readonly headers: Readonly<Record<string, string>>;
+  /** The present value of `Authorization`; undefined without a token. */
+  readonly authorization: (() => string) | undefined;
   readonly hooks: ClientHooks;
   readonly environment: Environment;
   readonly json: JsonForm;
@@ -125,7 +130,8 @@ export function toSettings(given: ClientOptions | string): Settings {
       delayMsMax: checkedOption("retry.delayMsMax", retry.delayMsMax, { ...time, min: 0 }),
       attemptsMax: checkedOption("retry.attemptsMax", retry.attemptsMax, { min: 1, max: Number.POSITIVE_INFINITY }),
     },
-    headers: { ...options.headers, ...authorizationOf(options.token) },
+    headers: { ...options.headers },
+    authorization: authorizationOf(options.token),
     hooks: options.hooks ?? {},
     environment: { ...hostEnvironment, ...options.environment },
     json,
@@ -139,12 +145,25 @@ function tlsOf({ ca, cert, key }: ClientOptions): ClientTls | undefined {
   return ca === undefined && cert === undefined ? undefined : present({ ca, cert, key });
 }
 
-function authorizationOf(token: string | undefined): { readonly authorization?: string } {
-  if (token === undefined) return {};
+function authorizationOf(token: ClientOptions["token"]): Settings["authorization"] {
+  if (token === undefined) return undefined;
+  let header = bearer(typeof token === "function" ? token() : token);
+  return () => {
+    try {
+      if (typeof token === "function") header = bearer(token());
+    } catch {
+      // Its file may be half written. A renewal must not fail for that, and the node says so if the old token has ended.
+    }
+    return header;
+  };
+}
+
+function bearer(token: string): string {
+  if (typeof token !== "string") throw new TypeError("token is a string, or a function that returns one at once");
   // What is read from a file often ends with a line break; a header with one would be refused with the token in the message.
   const text = token.trim();
   if (!/^[\x21-\x7e]+$/.test(text)) throw new TypeError("token is empty, or has characters that no token has");
-  return { authorization: `Bearer ${text}` };
+  return `Bearer ${text}`;
 }
 
 function toBaseUrl(endpoint: string): string {

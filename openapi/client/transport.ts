@@ -201,8 +201,13 @@ function createAttempt(
 }
 
 /** Notes what every answer says beside its body: where the store is, and who leads. */
-function createRest({ http, headers }: Settings, told: { readonly seen: SeenPosition; readonly endpoints: Endpoints }): Rest {
+function createRest(
+  { http, headers, authorization }: Settings,
+  told: { readonly seen: SeenPosition; readonly endpoints: Endpoints },
+): Rest {
   const rest: Rest = createFetchClient({ ...http, headers });
+  if (authorization !== undefined)
+    rest.use({ onRequest: ({ request }) => request.headers.set("authorization", authorization()) });
   rest.use({
     onResponse({ response }) {
       told.seen.note(response.headers.get("keyhold-position"));

@@ -113,6 +113,8 @@ class WatchRun {
   #futureSinceMs: number | undefined;
   /** Snapshots in a row that compaction overtook. */
   #snapshotsOvertaken = 0;
+  /** With which the present session began. */
+  #authorization: string | undefined;
 
   constructor(
     transport: Transport,
@@ -162,9 +164,10 @@ class WatchRun {
 
   async *#session(endpoint: string, signal: AbortSignal): AsyncGenerator<WatchItem, SessionEnd, undefined> {
     const { settings, endpoints } = this.#transport;
+    this.#authorization = settings.authorization?.();
     const session = new WatchSession({
       endpoint,
-      headers: settings.headers,
+      headers: { ...settings.headers, ...(this.#authorization && { authorization: this.#authorization }) },
       tls: settings.tls,
       json: settings.json,
       timeoutMs: settings.attemptTimeoutMs,
@@ -258,8 +261,12 @@ class WatchRun {
         if (nowMs - this.#futureSinceMs < requestTimeoutMs) return { next: "retry", workedForAWhile, detail: error.detail };
         return { next: "fail", error };
       }
+      case "unauthenticated": {
+        const isReplaced = this.#transport.settings.authorization?.() !== this.#authorization;
+        // Once after a session that worked: a function that signs a new token each time would be asked for ever.
+        return isReplaced && workedForAWhile ? { next: "retry", workedForAWhile, detail: error.detail } : { next: "fail", error };
+      }
       case "invalid_request":
-      case "unauthenticated":
       case "permission_denied":
       case "limit_reached":
         return { next: "fail", error };

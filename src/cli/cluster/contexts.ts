@@ -24,8 +24,8 @@ export type Context = {
 /** The clusters that the user has named; `current` is used when none is asked for. */
 export type Contexts = { readonly current: string | null; readonly contexts: { readonly [name: string]: Context } };
 
-/** Where to find a cluster, and who said so. */
-export type Place = Context & { readonly from: string };
+/** Where to find a cluster, and who said so. `tokenFile` is where its token was read from. */
+export type Place = Context & { readonly from: string; readonly tokenFile?: string };
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -71,8 +71,10 @@ export function placeOf(flags: PlaceFlags, env: Environment): Result<Place, stri
   const { token: kept, ...place } = { ...named.value, ...(flags.ca === undefined ? {} : { ca: flags.ca }) };
   const given = flags.token ?? kept ?? (env["KEYHOLD_TOKEN"] || undefined);
   if (given === undefined) return ok(place);
+  if (!given.startsWith("@")) return ok({ ...place, token: given });
+  const tokenFile = given.slice(1);
   try {
-    return ok({ ...place, token: given.startsWith("@") ? readFileSync(given.slice(1), "utf8").trim() : given });
+    return ok({ ...place, tokenFile, token: readFileSync(tokenFile, "utf8").trim() });
   } catch (error) {
     return err(`the token cannot be read: ${error instanceof Error ? error.message : String(error)}`);
   }

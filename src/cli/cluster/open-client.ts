@@ -1,7 +1,7 @@
 /**
  * This file opens a client of the cluster that a verb is meant for, with the certificates that it needs.
  */
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { type ClientOptions, createClient, type KeyholdClient } from "../../../openapi/client/index.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
@@ -15,7 +15,7 @@ export function openClient(place: Place, options: Omit<ClientOptions, "endpoints
   const tls = tlsOf(place);
   if (!tls.ok) return tls;
   try {
-    return ok(createClient({ ...options, ...tls.value, json: exactJson, endpoints: place.endpoints, token: place.token }));
+    return ok(createClient({ ...options, ...tls.value, json: exactJson, endpoints: place.endpoints, token: tokenOf(place) }));
   } catch (error) {
     if (error instanceof TypeError) return err(`${error.message} (from ${place.from})`);
     throw error;
@@ -36,4 +36,10 @@ export function tlsOf({ ca }: Place): Result<PlaceTls, string> {
     }
   }
   return ok(tls);
+}
+
+/** A verb that runs for days outlives its token, so a file is read again for each request. A pipe can be read only once. */
+function tokenOf({ token, tokenFile }: Place): ClientOptions["token"] {
+  if (tokenFile === undefined || statSync(tokenFile, { throwIfNoEntry: false })?.isFile() !== true) return token;
+  return () => readFileSync(tokenFile, "utf8");
 }
