@@ -1084,13 +1084,15 @@ paths:
         at any node where it was, since it sends the last `id` as `Last-Event-ID`. The last event may be `end`, with a `WatchError` that says why.
         Where nodes ask for tokens, use `fetch` or the SDK: an `EventSource` cannot send one.
 
+        With `kind=audit` each `event` is `audit`, with an `AuditRecord` as `data`; `id` and `from` are numbers of records then, not revisions.
+
         Other kinds than config take the right to read those. Whoever watches a lot, or wants the present first, uses the Socket.IO protocol (`x-socket-io`), as the SDK does.
       parameters:
         - $ref: "#/components/parameters/Prefix"
         - name: kind
           in: query
-          description: What is watched. Members have no names, so `prefix` says nothing there.
-          schema: { type: string, enum: [config, lock, lease, member], default: config }
+          description: What is watched. Members and the audit trail have no names, so `prefix` says nothing there.
+          schema: { type: string, enum: [config, lock, lease, member, audit], default: config }
         - name: from
           in: query
           description: The first revision of interest; by default the next one. `Last-Event-ID` comes before it.
@@ -1908,7 +1910,7 @@ paths:
 
 components:
   securitySchemes:
-    token: { type: http, scheme: bearer, description: "`keyhold token create` makes one. It is never part of a URL." }
+    token: { type: http, scheme: bearer, description: "`keyhold token create` makes one; a JWT of the configured identity provider counts as well. It is never part of a URL." }
   parameters:
     Key:
       name: key

@@ -26,6 +26,7 @@ export function bindAuditRoute(router: Router, context: ApiContext): void {
   });
 }
 
-function recordShape({ number, wallTimeMs, ...record }: AuditView): Schemas["AuditRecord"] {
+/** A record as the document describes it. */
+export function recordShape({ number, wallTimeMs, ...record }: AuditView): Schemas["AuditRecord"] {
   return { number, at: isoTime(wallTimeMs), ...record, about: [...record.about] };
 }

@@ -1,6 +1,7 @@
 /**
  * This file answers /v1/watch: changes as server-sent events, for whoever has no more than HTTP.
  */
+
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { type ChangeBatch, type Revision, toRevision, type Watch, type WatchTarget } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
@@ -11,6 +12,7 @@ import type { BodyStream } from "../contract/reply.ts";
 import { endOf } from "../contract/watch-end.ts";
 import { openWhenReached } from "../opened-watch.ts";
 import { openInPlace } from "../places.ts";
+import { openAuditStream } from "./audit-stream.ts";
 import { defaulted, refuse, timeLeft } from "./exchange-options.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
 
@@ -38,6 +40,10 @@ async function streamChanges(exchange: Exchange<"streamChanges">, context: ApiCo
   const first = last === undefined ? query.from : Math.min(last + 1, Number.MAX_SAFE_INTEGER);
   const from = first === undefined ? null : toRevision(first);
   const kind = defaulted(query.kind);
+  if (kind === "audit") {
+    const trail = await openAuditStream({ caller, from: first, waitMs: query.waitMs, timeoutMs: exchange.timeoutMs }, context);
+    return trail.ok ? trail : refuse(trail.error, context);
+  }
   const target: WatchTarget = kind === "member" ? { kind } : { kind, prefix: query.prefix ?? "" };
   if (query.waitMs !== undefined) {
     // Who asks for what is there already gets what was acknowledged anywhere.

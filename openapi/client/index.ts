@@ -2,6 +2,7 @@
  * This file is the public interface of @keyhold/client: everything that a program may use.
  */
 export type {
+  AuditRecord,
   ClusterNodes,
   ClusterStatus,
   ErrorCode,

@@ -3022,7 +3022,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "Changes as they are committed, as server-sent events",
-        "description": "One event for each revision that changes something under `prefix`, in order, none left out and none twice: `id` is the revision, `event` is\n`change`, and `data` a `WatchBatch`. Now and then a `progress` event says up to which revision there was nothing more. An `EventSource` goes on by itself\nat any node where it was, since it sends the last `id` as `Last-Event-ID`. The last event may be `end`, with a `WatchError` that says why.\nWhere nodes ask for tokens, use `fetch` or the SDK: an `EventSource` cannot send one.\n\nOther kinds than config take the right to read those. Whoever watches a lot, or wants the present first, uses the Socket.IO protocol (`x-socket-io`), as the SDK does.\n",
+        "description": "One event for each revision that changes something under `prefix`, in order, none left out and none twice: `id` is the revision, `event` is\n`change`, and `data` a `WatchBatch`. Now and then a `progress` event says up to which revision there was nothing more. An `EventSource` goes on by itself\nat any node where it was, since it sends the last `id` as `Last-Event-ID`. The last event may be `end`, with a `WatchError` that says why.\nWhere nodes ask for tokens, use `fetch` or the SDK: an `EventSource` cannot send one.\n\nWith `kind=audit` each `event` is `audit`, with an `AuditRecord` as `data`; `id` and `from` are numbers of records then, not revisions.\n\nOther kinds than config take the right to read those. Whoever watches a lot, or wants the present first, uses the Socket.IO protocol (`x-socket-io`), as the SDK does.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Prefix"
@@ -3030,14 +3030,15 @@ export const document: Record<string, unknown> = {
           {
             "name": "kind",
             "in": "query",
-            "description": "What is watched. Members have no names, so `prefix` says nothing there.",
+            "description": "What is watched. Members and the audit trail have no names, so `prefix` says nothing there.",
             "schema": {
               "type": "string",
               "enum": [
                 "config",
                 "lock",
                 "lease",
-                "member"
+                "member",
+                "audit"
               ],
               "default": "config"
             }
@@ -5532,7 +5533,7 @@ export const document: Record<string, unknown> = {
       "token": {
         "type": "http",
         "scheme": "bearer",
-        "description": "`keyhold token create` makes one. It is never part of a URL."
+        "description": "`keyhold token create` makes one; a JWT of the configured identity provider counts as well. It is never part of a URL."
       }
     },
     "parameters": {

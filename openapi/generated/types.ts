@@ -501,6 +501,8 @@ export interface paths {
          *     at any node where it was, since it sends the last `id` as `Last-Event-ID`. The last event may be `end`, with a `WatchError` that says why.
          *     Where nodes ask for tokens, use `fetch` or the SDK: an `EventSource` cannot send one.
          *
+         *     With `kind=audit` each `event` is `audit`, with an `AuditRecord` as `data`; `id` and `from` are numbers of records then, not revisions.
+         *
          *     Other kinds than config take the right to read those. Whoever watches a lot, or wants the present first, uses the Socket.IO protocol (`x-socket-io`), as the SDK does.
          */
         readonly get: operations["streamChanges"];
@@ -5907,8 +5909,8 @@ export interface operations {
             readonly query?: {
                 /** @description Only names that start with it; an empty prefix selects all. */
                 readonly prefix?: components["parameters"]["Prefix"];
-                /** @description What is watched. Members have no names, so `prefix` says nothing there. */
-                readonly kind?: "config" | "lock" | "lease" | "member";
+                /** @description What is watched. Members and the audit trail have no names, so `prefix` says nothing there. */
+                readonly kind?: "config" | "lock" | "lease" | "member" | "audit";
                 /** @description The first revision of interest; by default the next one. `Last-Event-ID` comes before it. */
                 readonly from?: components["schemas"]["Revision"];
                 /** @description End when nothing came for so long. 0 gives what is there already. By default the stream has no end. */

@@ -1,14 +1,20 @@
 /**
  * This file is `keyhold audit`: who changed identity and members, and who broke locks.
  */
+import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
-import type { AuditOptions } from "../../../openapi/client/index.ts";
+import type { AuditOptions, AuditRecord } from "../../../openapi/client/index.ts";
 import { allItems } from "../cluster/listed.ts";
-import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
+import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
 import { integer } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
 
-type Flags = Pick<AuditOptions, "principal" | "action" | "after">;
+type Flags = Pick<AuditOptions, "principal" | "action" | "after"> & { readonly follow?: true };
+
+/** Milliseconds between two questions of `--follow`. */
+const followMs = 1_000;
+const heads = ["NUMBER", "AT", "BY", "ACTION", "TARGET", "ABOUT", "FROM"];
 
 /** Describes the verb. */
 export function define(command: Command): void {
@@ -20,28 +26,51 @@ export function define(command: Command): void {
       "only records with higher numbers: what is new since the last export",
       integer(0, Number.MAX_SAFE_INTEGER),
     )
-    .addHelpText("after", examples("keyhold audit --principal ann", "keyhold audit --after 1200 -o jsonl >> audit.jsonl"))
-    .action(
-      onCluster<Flags, []>(async ({ client, flags, print }) => {
-        const { principal, action, after } = flags;
-        const asked = { ...(principal && { principal }), ...(action && { action }), ...(after !== undefined && { after }) };
-        const read = await allItems((next) => client.identity.audit({ limit: 1000, ...asked, ...next }));
-        if (!read.ok) return failWith("the audit trail", read.error);
-        const { items } = read.value;
-        if (items.length === 0) say("There are no such records.");
-        await print({
-          data: items,
-          items,
-          raw: items.map(({ number }) => number).join("\n"),
-          people: {
-            heads: ["NUMBER", "AT", "BY", "ACTION", "TARGET", "ABOUT", "FROM"],
-            rows: items.map(({ number, at, principal: by, action: done, target, about, address }) => [
-              ...[number, at, by ?? "-", done, target],
-              ...[about.join(" "), address ?? "-"],
-            ]),
-          },
-        });
-        return "ok";
-      }),
-    );
+    .option("--follow", "print the oldest first, and go on with new records as they come")
+    .addHelpText(
+      "after",
+      examples("keyhold audit --principal ann", "keyhold audit --follow --after 1200 -o jsonl >> audit.jsonl"),
+    )
+    .action(onCluster<Flags, []>((session) => (session.flags.follow === true ? follow(session) : list(session))));
+}
+
+async function list(session: Session<Flags>): Promise<Exit> {
+  const read = await recordsAfter(session.flags.after ?? 0, session);
+  if (!read.ok) return failWith("the audit trail", read.error);
+  const { items } = read.value;
+  if (items.length === 0) say("There are no such records.");
+  await session.print({
+    data: items,
+    items,
+    raw: items.map(({ number }) => number).join("\n"),
+    people: { heads, rows: items.map(cellsOf) },
+  });
+  return "ok";
+}
+
+async function follow(session: Session<Flags>): Promise<Exit> {
+  const stop = new AbortController();
+  for (const name of ["SIGINT", "SIGTERM"] as const) process.once(name, () => stop.abort());
+  const { signal } = stop;
+  for (let after = session.flags.after ?? 0; ; ) {
+    const read = await recordsAfter(after, session, { signal });
+    if (signal.aborted) return "ok";
+    if (!read.ok) return failWith(`the audit trail after record ${after}`, read.error);
+    for (const record of read.value.items.toReversed()) {
+      await session.print({ data: record, raw: String(record.number), people: cellsOf(record).join(" ") });
+      if (session.format === "yaml") process.stdout.write("---\n");
+      after = record.number;
+    }
+    await delay(followMs, undefined, { signal }).catch(() => undefined);
+  }
+}
+
+/** The newest first. */
+function recordsAfter(after: number, { client, flags: { principal, action } }: Session<Flags>, options: AuditOptions = {}) {
+  const asked = { after, limit: 1000, ...(principal && { principal }), ...(action && { action }), ...options };
+  return allItems((next) => client.identity.audit({ ...asked, ...next }));
+}
+
+function cellsOf({ number, at, principal, action, target, about, address }: AuditRecord) {
+  return [number, at, principal ?? "-", action, target, about.join(" "), address ?? "-"];
 }
