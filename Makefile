@@ -90,7 +90,7 @@ declarations: $(installed)
 	  --module nodenext --target es2022 --lib es2022,esnext.disposable --rootDir . --outDir dist
 
 dist/ui/ui.html: $(installed) $(pages) openapi/keyhold.yaml $(wildcard openapi/client/*.ts openapi/node/*.ts openapi/redis/*.ts) \
-  src/cli/documents/three-way.ts src/composition/test-cluster.ts
+  src/cli/cluster/grants.ts src/cli/documents/three-way.ts src/composition/test-cluster.ts
 	@$(bin)/tsx api/ui/build.ts dist/ui
 	@touch $@
 

@@ -1,8 +1,10 @@
 /**
  * This file is the page: its head with the views to choose from, the chosen one, and what is said when the cluster changes.
  */
+
 import { effect, signal } from "@preact/signals";
 import { render } from "preact";
+import { AccessView } from "./access-view.tsx";
 import { followCluster, isReached, nodes } from "./cluster.ts";
 import { ClusterView } from "./cluster-view.tsx";
 import { ConfigView } from "./config-view.tsx";
@@ -21,6 +23,7 @@ const parts: { readonly [Name in ViewName]: { readonly title: string; readonly V
   locks: { title: "Locks", View: LocksView },
   leases: { title: "Leases", View: LeasesView },
   live: { title: "Live", View: LiveView },
+  access: { title: "Access", View: AccessView },
 };
 
 /** For those who do not see the map: the last change of it, in words. */
@@ -95,7 +98,7 @@ function Unreached() {
   );
 }
 
-/** `1` to `5` choose a view, `/` the search; not while somebody writes. */
+/** `1` to `6` choose a view, `/` the search; not while somebody writes. */
 function takeKey(event: KeyboardEvent): void {
   const { target, key } = event;
   if (event.ctrlKey || event.metaKey || event.altKey) return;

@@ -4,7 +4,7 @@
 import { computed, signal } from "@preact/signals";
 
 /** The views, in the order of their tabs. */
-export const views = ["cluster", "config", "locks", "leases", "live"] as const;
+export const views = ["cluster", "config", "locks", "leases", "live", "access"] as const;
 /** One of them. */
 export type ViewName = (typeof views)[number];
 

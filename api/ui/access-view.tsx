@@ -1,0 +1,105 @@
+/**
+ * This file shows who may do what, and changes it: roles, principals and tokens, with the newest records of the audit trail.
+ */
+import { useState } from "preact/hooks";
+import type { Grant } from "../../openapi/client/index.ts";
+import { err } from "../../src/base/result.ts";
+import { grantText, parseGrant } from "../../src/cli/cluster/grants.ts";
+import { client } from "./cluster.ts";
+import { usePolled } from "./countdown.tsx";
+import { Listing } from "./listing.tsx";
+
+const { identity } = client;
+const dayMs = 86_400_000;
+
+/** The view. */
+export function AccessView() {
+  const self = usePolled(() => identity.whoami(), "")?.value;
+  return (
+    <section class="access">
+      <header class="view-head">
+        <h1>Access</h1>
+      </header>
+      {self?.ok && (
+        <p class="soft">
+          {self.value.principal === null
+            ? "This node does not ask who calls. What is set here counts once it runs with KEYHOLD_AUTH=required."
+            : `You are ${self.value.principal}, with the roles: ${self.value.roles.join(", ") || "none"}.`}
+        </p>
+      )}
+      <Roles />
+      <Principals />
+      <Tokens />
+      <Listing
+        title="Audit trail"
+        heads={["Number", "At", "By", "Action", "Target"]}
+        read={identity.audit}
+        cellsOf={({ number, at, principal, action, target }) => [String(number), at, principal ?? "-", action, target]}
+      />
+    </section>
+  );
+}
+
+function Roles() {
+  const set = async ([name = "", text = ""]: readonly string[]) => {
+    const grants: Grant[] = [];
+    for (const grant of text.split(/\s+/).map(parseGrant)) {
+      if (!grant.ok) return err({ detail: grant.error });
+      grants.push(grant.value);
+    }
+    return identity.putRole(name, grants);
+  };
+  return (
+    <Listing
+      title="Roles"
+      heads={["Role", "Grants"]}
+      read={identity.roles}
+      cellsOf={({ name, grants }) => [name, grants.map(grantText).join(" ")]}
+      removal={{ action: "Delete", warning: "A role can be deleted when no principal has it.", run: identity.deleteRole }}
+      form={{ action: "Set role", fields: { Name: "billing", Grants: "read,write:config:billing/*" }, run: set }}
+    />
+  );
+}
+
+function Principals() {
+  const set = ([name = "", roles = ""]: readonly string[]) => identity.putPrincipal(name, roles.split(/[\s,]+/));
+  return (
+    <Listing
+      title="Principals"
+      heads={["Principal", "Roles"]}
+      read={identity.principals}
+      cellsOf={({ name, roles }) => [name, roles.join(", ")]}
+      removal={{ action: "Delete", warning: "Its tokens and its watches end at once.", run: identity.deletePrincipal }}
+      form={{ action: "Set principal", fields: { Name: "invoices", Roles: "billing" }, run: set }}
+    />
+  );
+}
+
+function Tokens() {
+  const [secret, setSecret] = useState<string>();
+  const create = async ([principal = "", days = ""]: readonly string[]) => {
+    if (!/^[1-9]\d*$/.test(days)) return err({ detail: "Days are a whole number, 1 or more." });
+    const created = await identity.createToken({ principal, expiresInMs: Number(days) * dayMs });
+    setSecret(created.ok ? created.value.token : undefined);
+    return created;
+  };
+  return (
+    <>
+      <Listing
+        title="Tokens"
+        heads={["Id", "Principal", "Label", "Expires"]}
+        read={identity.tokens}
+        cellsOf={({ id, principal, label, expiresAt }) => [id, principal, label ?? "-", expiresAt ?? "never"]}
+        removal={{ action: "Revoke", warning: "It ends on all nodes at once, with its watches.", run: identity.revokeToken }}
+        form={{ action: "Create token", fields: { Principal: "invoices", "Days valid": "30" }, run: create }}
+      />
+      <p role="status">
+        {secret !== undefined && (
+          <>
+            Copy it now, it is shown only once: <code data-testid="secret">{secret}</code>
+          </>
+        )}
+      </p>
+    </>
+  );
+}
