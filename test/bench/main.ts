@@ -2,6 +2,7 @@
  * This file is the load generator's command line. Every number of test/NUMBERS.md or of a note comes from one of these
  * commands.
  */
+
 import { Command, InvalidArgumentError, Option } from "commander";
 import { runCompare } from "./compare/compare.ts";
 import { systemNames } from "./compare/systems.ts";
@@ -10,6 +11,7 @@ import { runFailover } from "./failover.ts";
 import { runFirstLock } from "./first-lock.ts";
 import { runLeaseEnds } from "./lease-ends.ts";
 import { runLoad } from "./load.ts";
+import { runOverload } from "./overload.ts";
 import { runProtectionCost } from "./protection-cost.ts";
 import { runSnapshotBench } from "./snapshot-bench.ts";
 import { runStateBench } from "./state-bench.ts";
@@ -60,12 +62,22 @@ bench
 
 bench
   .command("protection")
-  .description("what a put costs with tokens, with TLS as well, and without, on three clusters that take turns")
+  .description("what a put costs with tokens, with TLS, with encrypted folders, and without, on clusters that take turns")
   .option("--rounds <count>", "measurements of each", count, 5)
   .option("--clients <count>", "requests under way at a time", count, 64)
   .option("--seconds <count>", "how long each is measured", count, 5)
   .option("--warmup <count>", "seconds before that", count, 5)
   .action(runProtectionCost);
+
+bench
+  .command("overload")
+  .description("a leader is offered many times the puts that it can serve: what it accepts, and how fast")
+  .option("--clients <count>", "of the usual load", count, 64)
+  .option("--times <count>", "as many puts are offered", count, 10)
+  .option("--connections <count>", "over which they are offered", count, 2000)
+  .option("--seconds <count>", "how long each is measured", count, 8)
+  .option("--warmup <count>", "seconds before that", count, 8)
+  .action(runOverload);
 
 bench
   .command("failover")

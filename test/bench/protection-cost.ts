@@ -1,11 +1,12 @@
 /**
- * This file measures what protection costs: the processor time of a put in a cluster that asks for tokens, and in one that encrypts everything as
- * well, beside one that does neither.
+ * This file measures what protection costs: puts in an open cluster, and in clusters with tokens, TLS and encrypted folders, each on top of the one before.
  */
-import { readFileSync } from "node:fs";
+
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { at } from "../../src/base/at.ts";
 import { adminTokenFileIn } from "../../src/cli/dev-admin.ts";
+import { newKey } from "../../src/encryption/keyring.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { closedLoop } from "./closed-loop.ts";
 import { HttpClient } from "./http-client.ts";
@@ -27,23 +28,34 @@ const guarded = { ...environment, KEYHOLD_AUTH: "required" };
 
 type Guarded = { readonly cluster: TestCluster; readonly headers: Readonly<Record<string, string>> };
 
-/** Prints each round, and how much more a put costs with protection: the medians of the rounds. */
+/** Prints each round, and how each protected cluster compares with the open one: the medians of the rounds. */
 export async function runProtectionCost(options: ProtectionCostOptions): Promise<void> {
   await using openCluster = await TestCluster.start({ environment });
   await using tokenCluster = await TestCluster.start({ environment: guarded });
   await using tlsCluster = await TestCluster.start({ environment: guarded, tls: true });
-  const [tokens, tls] = [await signIn(tokenCluster), await signIn(tlsCluster)];
-  const ratios: { readonly tokens: number; readonly tls: number }[] = [];
+  const keyFile = join(at(openCluster.nodes, 0).dataDir, "..", "master.key");
+  writeFileSync(keyFile, newKey().toString("hex"), { mode: 0o600 });
+  await using encryptedCluster = await TestCluster.start({
+    environment: { ...guarded, KEYHOLD_ENCRYPTION_KEY_FILE: keyFile },
+    tls: true,
+  });
+  const rows = [
+    { name: "open", cluster: openCluster, headers: {} },
+    { name: "tokens", ...(await signIn(tokenCluster)) },
+    { name: "tokens, TLS", ...(await signIn(tlsCluster)) },
+    { name: "tokens, TLS, encrypted folders", ...(await signIn(encryptedCluster)) },
+  ].map((row) => ({ ...row, costs: [] as Cost[] }));
   for (let round = 0; round < options.rounds; round += 1) {
-    const plain = await measure({ cluster: openCluster, headers: {} }, options);
-    const [withTokens, withTls] = [await measure(tokens, options), await measure(tls, options)];
-    ratios.push({ tokens: withTokens.cpuUs / plain.cpuUs, tls: withTls.cpuUs / plain.cpuUs });
-    print(`open ${text(plain)}; with tokens ${text(withTokens)}; with tokens and TLS ${text(withTls)}`);
+    // After the first round only connections are new.
+    for (const row of rows) row.costs.push(await measure(row, round === 0 ? options : { ...options, warmup: 1 }));
+    print(rows.map(({ name, costs }) => `${name}: ${text(at(costs, round))}`).join("; "));
   }
-  const more = (of: "tokens" | "tls") => ((median(ratios.map((ratio) => ratio[of])) - 1) * 100).toFixed(0);
-  print(
-    `a put takes ${more("tokens")} % more processor time of the nodes with tokens, and ${more("tls")} % more with TLS as well`,
-  );
+  for (const { name, costs } of rows.slice(1)) {
+    const ratio = (of: keyof Cost) => median(costs.map((cost, round) => cost[of] / at(at(rows, 0).costs, round)[of])).toFixed(2);
+    print(
+      `${name}: ${ratio("perSecond")} times the puts of the open cluster, ${ratio("cpuUs")} times its processor time for each`,
+    );
+  }
 }
 
 /** As the first admin, whose token one of the nodes has. */
