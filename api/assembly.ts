@@ -2,6 +2,7 @@
  * This file puts the API of a node together as far as it needs no socket: what all parts share, and what happens to a request from
  * its head on. The server puts it on a port; the simulator calls it directly.
  */
+
 import type { IncomingMessage } from "node:http";
 import express from "express";
 import type { KeyholdService } from "../src/node/service.ts";
@@ -11,6 +12,7 @@ import type { Contract } from "./contract/contract.ts";
 import { type Problem, problemReply } from "./contract/problem.ts";
 import { bindEtcdFace } from "./etcd/face.ts";
 import { createHostCheck } from "./hosts.ts";
+import { LoadShedding } from "./load-shedding.ts";
 import type { Metrics } from "./metrics.ts";
 import { type AppResponse, createNativeClasses, type NativeClasses } from "./native-classes.ts";
 import type { Pages } from "./page-files.ts";
@@ -45,6 +47,8 @@ export type AssemblyOptions = {
   /** Advice when this node may never find a leader, for `/readyz`; undefined when there is none. */
   readonly noLeaderAdvice: () => string | undefined;
   readonly certificateDaysLeft: () => number | null;
+  /** Requests that have arrived and were not read yet; default: none ever wait. */
+  readonly unread?: () => number;
   /** Called with every unexpected error. */
   readonly onInternalError: (error: unknown) => void;
 };
@@ -87,6 +91,7 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     slices,
     bodies: new BodyBudget(limits.bodies, ports.clock.monotonicMs),
     budgets,
+    shedding: new LoadShedding(limits.shedding, { ...ports, unread: options.unread ?? (() => 0) }),
     watches: new Places({
       all: { limit: "watchesPerNode", max: limits.watch.watchesMax },
       each: { limit: "watchesPerPrincipal", max: principals.watchesMax },

@@ -1,11 +1,13 @@
 /**
  * This file declares what every part of the API shares: the service, the contract, and the bounds.
  */
+
 import type { IntakeLimits } from "../src/intake/intake.ts";
 import type { UnprovenLimits } from "../src/intake/unproven-connections.ts";
 import { type KeyholdService, renewalsMax } from "../src/node/service.ts";
 import type { Authentication } from "./callers.ts";
 import type { Contract } from "./contract/contract.ts";
+import type { LoadShedding, SheddingLimits } from "./load-shedding.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Pages } from "./page-files.ts";
 import type { Places } from "./places.ts";
@@ -40,6 +42,9 @@ export type ApiLimits = {
   readonly bodyTimeoutMs: number;
   readonly keepAliveTimeoutMs: number;
   readonly connectionsMax: number;
+  /** Per cent of `connectionsMax` that one address may have. */
+  readonly addressConnectionsPercent: number;
+  readonly shedding: SheddingLimits;
   /** For each principal on this node; 0 is no bound. */
   readonly principals: RateLimits & { readonly watchesMax: number; readonly waitersMax: number };
   /** Connections that have not finished a TLS handshake. */
@@ -92,11 +97,14 @@ export type WatchLimits = {
   readonly futureWaitMs: number;
 };
 
-type Configured = "requestTimeoutMs" | "acquireHoldMsMax" | "valueBytesMax";
+type Configured = "requestTimeoutMs" | "acquireHoldMsMax" | "valueBytesMax" | "addressConnectionsPercent";
 type ConfiguredOfWatches = "watchesMax" | "watchesPerSocketMax";
 
 /** The bounds that no option of the node sets. */
-export type FixedApiLimits = Omit<ApiLimits, Configured | "watch"> & { readonly watch: Omit<WatchLimits, ConfiguredOfWatches> };
+export type FixedApiLimits = Omit<ApiLimits, Configured | "shedding" | "watch"> & {
+  readonly shedding: Omit<SheddingLimits, "backlogMax">;
+  readonly watch: Omit<WatchLimits, ConfiguredOfWatches>;
+};
 
 /** Bounds that suit a node of three on a small machine; the others are options of the node. */
 export const defaultApiLimits: FixedApiLimits = {
@@ -107,6 +115,8 @@ export const defaultApiLimits: FixedApiLimits = {
   bodyTimeoutMs: 15_000,
   keepAliveTimeoutMs: 65_000,
   connectionsMax: 10_000,
+  // Enough writes at a time to share a sync; a second outlasts an election, and clients that all come back at once.
+  shedding: { standingMs: 1_000, servedMax: 32, refusalDelayMsMax: 2_000 },
   // Options of the node, for whoever knows what is too much.
   principals: { requestsPerSecond: 0, bytesPerSecond: 0, watchesMax: 0, waitersMax: 0 },
   // More than the kernel hands over at once, so that clients which all come back together do not push each other out.
@@ -169,6 +179,7 @@ export type ApiContext = {
   readonly slices: Slices;
   readonly bodies: BodyBudget;
   readonly budgets: PrincipalBudgets;
+  readonly shedding: LoadShedding;
   /** Of open watches, whatever they are sent over. */
   readonly watches: Places;
   /** Of acquires that wait for a lock. */

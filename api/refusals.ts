@@ -4,10 +4,11 @@
  * the usual headers, counted and logged like others.
  */
 import type { IncomingMessage, Server } from "node:http";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Intake } from "../src/intake/intake.ts";
 import type { KeyholdService } from "../src/node/service.ts";
-import type { ApiContext } from "./context.ts";
+import type { ApiContext, ApiLimits } from "./context.ts";
 import { invalidRequest, methodNotAllowed, type Problem, problemReply, serviceProblem, tooLarge } from "./contract/problem.ts";
 import { expectationFailed, headerTooLarge, requestTimeout, storeChanged } from "./contract/refused-request.ts";
 import type { HostCheck } from "./hosts.ts";
@@ -42,7 +43,8 @@ export function refuseBelowRoutes(
   const { context, intake } = options;
   const { responder, limits, metrics } = context;
   let connections = 0;
-  let admitted = 0;
+  const admit = connectionPlaces(limits);
+  let refusing = 0;
   let dropped = 0;
   server.maxConnections = limits.connectionsMax + refusedConnectionsMax;
   server.on("drop", () => {
@@ -56,16 +58,20 @@ export function refuseBelowRoutes(
       connections -= 1;
     });
     // Those that are being refused do not count, or clients that try again at once would keep each other out.
-    if (admitted < limits.connectionsMax) {
-      admitted += 1;
-      socket.once("close", () => {
-        admitted -= 1;
-      });
+    const full = admit(socket);
+    if (full === null) return;
+    intake.discard(socket);
+    // Refused ones linger while they are answered, and must not take the places that are left for other addresses.
+    if (refusing >= refusedConnectionsMax) {
+      dropped += 1;
+      socket.destroy();
       return;
     }
-    intake.discard(socket);
-    const overloaded = serviceProblem({ kind: "overloaded", limit: "connections", max: limits.connectionsMax }, 0);
-    responder.sendRaw(socket, problemReply(overloaded), undefined);
+    refusing += 1;
+    socket.once("close", () => {
+      refusing -= 1;
+    });
+    responder.sendRaw(socket, problemReply(full), undefined);
   });
   const refused = new WeakSet<Duplex>();
   server.on("clientError", (error: NodeJS.ErrnoException, socket: Duplex) => {
@@ -97,6 +103,28 @@ export function refuseBelowRoutes(
 /** The problem for an Expect header with anything but `100-continue`. */
 export function unknownExpectation(): Problem {
   return expectationFailed("The only expectation that this server supports is 100-continue.");
+}
+
+/** Makes what gives a connection a place until it closes, or says why there is none. */
+function connectionPlaces({ connectionsMax, addressConnectionsPercent }: ApiLimits): (socket: Socket) => Problem | null {
+  const addressMax = Math.ceil((connectionsMax * addressConnectionsPercent) / 100);
+  const byAddress = new Map<string, number>();
+  let all = 0;
+  const count = (address: string, change: number): void => {
+    all += change;
+    const own = (byAddress.get(address) ?? 0) + change;
+    if (own === 0) byAddress.delete(address);
+    else byAddress.set(address, own);
+  };
+  return (socket) => {
+    const address = socket.remoteAddress ?? "unknown";
+    if (all >= connectionsMax) return serviceProblem({ kind: "overloaded", limit: "connections", max: connectionsMax }, 0);
+    if ((byAddress.get(address) ?? 0) >= addressMax)
+      return serviceProblem({ kind: "overloaded", limit: "connectionsPerAddress", max: addressMax }, 0);
+    count(address, 1);
+    socket.once("close", () => count(address, -1));
+    return null;
+  };
 }
 
 function problemOf(error: NodeJS.ErrnoException, { limits }: ApiContext): Problem {

@@ -68,6 +68,7 @@ export type ApiServer = {
 export async function createApiServer(options: ApiServerOptions): Promise<ApiServer> {
   const metrics = createMetrics(options.service);
   const { service, logger, document, limits } = options;
+  const intake = new Intake<AppResponse>(limits.intake);
   const api = assembleApi({
     service,
     logger,
@@ -75,6 +76,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
     limits,
     metrics,
     ports: options.ports,
+    unread: () => intake.status.heldConnections,
     contract: options.contract,
     ...(options.pages === undefined ? {} : { pages: options.pages }),
     auth: options.auth ?? "off",
@@ -85,7 +87,6 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
     onInternalError: options.onInternalError ?? (() => undefined),
   });
   const { context, admit } = api;
-  const intake = new Intake<AppResponse>(limits.intake);
   const server = serve(api, intake);
   addGauges(intake, context);
   const gateway = createWatchGateway(context);
@@ -148,8 +149,9 @@ function serve(api: Assembly, intake: Intake<AppResponse>): Server {
   return server;
 }
 
-function addGauges(intake: Intake<AppResponse>, { metrics, answers, bodies }: ApiContext): void {
+function addGauges(intake: Intake<AppResponse>, { metrics, answers, bodies, shedding }: ApiContext): void {
   const { addGauge } = metrics;
+  addGauge({ name: "keyhold_requests_shed", help: "Refused because the node was overloaded", value: () => shedding.refused });
   addGauge({
     name: "keyhold_bodies_unfinished_bytes",
     help: "Bytes held of request bodies that are not complete yet",

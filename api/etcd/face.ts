@@ -89,5 +89,16 @@ async function answerOf(
   if (!body.ok) return refuseWith(body.error);
   const json = body.value.length === 0 ? ok({}) : parseJson(body.value);
   if (!json.ok) return refuseWith(json.error);
-  return asked.answer(json.value, { context, caller: caller.value, response, leftMs, answered: { bytes: 0 } });
+  const { shedding } = context;
+  if (shedding.isFull() && !asked.isAlwaysServed) {
+    const refusal = refuseWith(shedding.refuse());
+    await shedding.holdBack({ timeoutMs: leftMs(), bytes: body.value });
+    return refusal;
+  }
+  const leave = shedding.enter();
+  try {
+    return await asked.answer(json.value, { context, caller: caller.value, response, leftMs, answered: { bytes: 0 } });
+  } finally {
+    leave();
+  }
 }

@@ -86,6 +86,7 @@ async function runBatch({ operations, inOrder, isUnicode }: Batch, { exchange, c
     const checked = check(unchecked);
     if (!checked.ok) return answers.text(checked);
     const operation = checked.value;
+    if (exchange.isShed && !isAlwaysServed(operation.operation)) return answers.text(err(context.shedding.refuse()));
     const place = inOrder ? placeOf(operation) : null;
     const before = place === null ? undefined : last.get(place);
     const answer =
@@ -95,6 +96,7 @@ async function runBatch({ operations, inOrder, isUnicode }: Batch, { exchange, c
     if (place !== null) last.set(place, answer);
     return answer;
   });
+  if (exchange.isShed && begun.every((answer) => typeof answer === "string")) await context.shedding.holdBack(exchange);
   return jsonText(`{"answers":[${(await Promise.all(begun)).join(",")}]}`);
 }
 

@@ -26,6 +26,8 @@ export type Exchange<Id extends OperationId> = Parameters<Id> & {
   readonly bytes: Buffer;
   /** Milliseconds that the answer may take from now on. */
   readonly timeoutMs: number;
+  /** Whether the node has no time for it, so that only what is always served may be carried out. */
+  readonly isShed: boolean;
   readonly request: IncomingMessage;
   readonly response: AppResponse;
 };
@@ -158,8 +160,30 @@ async function answer<Id extends OperationId>(route: Route<Id>, request: Request
   const timeoutMs = timeLimitOf(request, route.context.limits);
   const { path, query, headers } = parameters.value;
   const checked = { path, query, headers, body: body as BodyOf<Id>, bytes };
-  const result = await route.handler({ caller: caller.value, ...checked, timeoutMs, request, response });
-  return result.ok ? result.value : problemReply(result.error);
+  const { shedding } = context;
+  const isShed = shedding.isFull();
+  if (isShed && mayBeShed(operation)) {
+    const refusal = problemReply(shedding.refuse());
+    await shedding.holdBack({ timeoutMs, bytes });
+    return refusal;
+  }
+  const leave = isShed || waitsForOthers(checked) ? undefined : shedding.enter();
+  try {
+    const result = await route.handler({ caller: caller.value, ...checked, timeoutMs, isShed, request, response });
+    return result.ok ? result.value : problemReply(result.error);
+  } finally {
+    leave?.();
+  }
+}
+
+/** An operator must get through to an overloaded node, to see who causes it and to stop them. */
+function mayBeShed({ id, permission }: Pick<Operation<OperationId>, "id" | "permission">): boolean {
+  return !isAlwaysServed(id) && !/^(open|cluster|identity|audit)\b/.test(permission);
+}
+
+/** An acquire that waits for its lock is no load. */
+function waitsForOthers({ body }: { readonly body: unknown }): boolean {
+  return typeof body === "object" && body !== null && "waitMs" in body && body.waitMs !== 0;
 }
 
 /** What keeps a lock, or gives it back, and batches, whose operations are looked at one by one. */
@@ -171,7 +195,7 @@ const alwaysServed: ReadonlySet<OperationId> = new Set([
   "runBatch",
 ]);
 
-/** Whether an operation is answered also when its principal has used up its budget. */
+/** Whether an operation is answered also when its principal has used up its budget, or the node is overloaded. */
 export function isAlwaysServed(id: OperationId): boolean {
   return alwaysServed.has(id);
 }

@@ -27,6 +27,8 @@ export function apiLimits(config: Config, logger: Logger): ApiLimits {
   const limits = {
     ...defaultApiLimits,
     connectionsMax: connectionsMax(logger),
+    addressConnectionsPercent: config.addressConnectionsPercent,
+    shedding: { ...defaultApiLimits.shedding, backlogMax: config.backlogMax },
     requestTimeoutMs: config.requestTimeoutMs,
     acquireHoldMsMax: config.acquireHoldMsMax,
     valueBytesMax: config.bodyBytesMax,

@@ -6,8 +6,8 @@
 import { valueBytesMax } from "../machine/limits.ts";
 import { nodeIdPattern } from "../raft/types.ts";
 import { mapBytesMin } from "../storage/budget.ts";
+import { budgetOptions } from "./budget-options.ts";
 import { jwtOptions } from "./jwt-options.ts";
-import { principalOptions } from "./principal-options.ts";
 import { tlsOptions } from "./tls-options.ts";
 import type { OptionSpec } from "./values.ts";
 
@@ -332,7 +332,7 @@ export const options = {
     default: valueBytesMax,
     reason: "The largest value that this node takes in. Batches and transactions have 1 MiB, other bodies 64 KiB.",
   },
-  ...principalOptions,
+  ...budgetOptions,
   watchesMax: {
     kind: "integer",
     env: "KEYHOLD_WATCHES_MAX",

@@ -23,6 +23,16 @@ export type PendingLimits = {
   readonly pendingReadsMax: number;
 };
 
+/** What keeps a lock, or gives it back, is urgent: a flood of other writes must not cost a holder its lock. */
+export type Urgency = "usual" | "urgent";
+
+const urgentKinds: ReadonlySet<CommandBody["kind"]> = new Set(["leaseRenew", "leaseRevoke", "lockRelease", "lockCancel"]);
+
+/** How urgent a write is. */
+export function urgencyOf({ kind }: CommandBody): Urgency {
+  return urgentKinds.has(kind) ? "urgent" : "usual";
+}
+
 /** Counts the requests that have entered and not left yet, and their bytes. */
 export class Gate {
   readonly #limits: GateLimits;
@@ -39,12 +49,13 @@ export class Gate {
 
   /**
    * Returns a function to be called at the request's end (a second call does nothing), or why there is no room. A first one always
-   * fits.
+   * fits. For those that are `urgent` there is as much room again.
    */
-  enter(bytes: number): Result<() => void, Overloaded> {
+  enter(bytes: number, urgency: Urgency = "usual"): Result<() => void, Overloaded> {
     const { count, bytes: weight } = this.#limits;
-    if (this.#count >= count.max) return err({ kind: "overloaded", ...count });
-    if (this.#count > 0 && this.#bytes + bytes > weight.max) return err({ kind: "overloaded", ...weight });
+    const room = urgency === "urgent" ? 2 : 1;
+    if (this.#count >= room * count.max) return err({ kind: "overloaded", ...count });
+    if (this.#count > 0 && this.#bytes + bytes > room * weight.max) return err({ kind: "overloaded", ...weight });
     this.#count += 1;
     this.#bytes += bytes;
     let isIn = true;

@@ -18,7 +18,7 @@ import { ClusterChanges } from "./cluster-changes.ts";
 import { contained } from "./contained.ts";
 import { Driver } from "./driver.ts";
 import type { DriverEvents, DriverOptions, DriverPorts, ProtocolFault } from "./driver-options.ts";
-import { type Gate, gatesOf, leaving, weightOf } from "./gate.ts";
+import { type Gate, gatesOf, leaving, urgencyOf, weightOf } from "./gate.ts";
 import { type GenesisView, genesisOf, instanceOf, isRemoved } from "./members/genesis.ts";
 import { loggedInstances } from "./members/logged-instances.ts";
 import type { ChangeEnd } from "./members/membership-changes.ts";
@@ -197,7 +197,7 @@ export class KeyholdNode implements KeyholdService {
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
   ): Promise<Result<Answers[Kind], ServiceError>> {
-    const entered = this.#writes.enter(weightOf(command));
+    const entered = this.#writes.enter(weightOf(command), urgencyOf(command));
     if (!entered.ok) return Promise.resolve(entered);
     return new Promise((settled, failed) => {
       const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];

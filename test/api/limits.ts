@@ -7,6 +7,8 @@ import { options } from "../../src/config/options.ts";
 /** To be spread over where a test needs another bound. */
 export const testLimits: ApiLimits = {
   ...defaultApiLimits,
+  addressConnectionsPercent: options.addressConnectionsPercent.default,
+  shedding: { ...defaultApiLimits.shedding, backlogMax: options.backlogMax.default },
   requestTimeoutMs: options.requestTimeoutMs.default,
   acquireHoldMsMax: options.acquireHoldMsMax.default,
   valueBytesMax: options.bodyBytesMax.default,

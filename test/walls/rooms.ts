@@ -205,7 +205,7 @@ export const rooms: readonly Room[] = [
       "src/config/jwt-options.ts": [],
       "src/config/options.ts": [],
       "src/config/peer-settings.ts": [],
-      "src/config/principal-options.ts": [],
+      "src/config/budget-options.ts": [],
       "src/config/tls-options.ts": [],
     },
   },
@@ -355,7 +355,7 @@ export const rooms: readonly Room[] = [
     world: "free",
     imports: [
       ...["openapi/client/index.ts", "openapi/generated", "src/base/exact-json.ts", "src/base/result.ts"],
-      "src/cli/documents/three-way.ts",
+      ...["src/cli/cluster/grants.ts", "src/cli/documents/three-way.ts"],
     ],
     packages: ["@preact/signals", "esbuild", "marked", "node:fs", "node:path", "node:url", "preact", "typescript"],
   },

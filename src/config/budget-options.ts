@@ -1,12 +1,32 @@
 /**
- * This file is the part of the table of options that bounds what one principal takes of a node, so that the others do not notice.
+ * This file is the part of the table of options that bounds what callers take of a node: all together, one address, and one principal.
  */
 import type { OptionSpec } from "./values.ts";
 
 const MIB = 1024 * 1024;
 
 /** To be spread into the table. */
-export const principalOptions = {
+export const budgetOptions = {
+  backlogMax: {
+    kind: "integer",
+    env: "KEYHOLD_BACKLOG_MAX",
+    flag: "--backlog-max",
+    min: 64,
+    max: 1_000_000,
+    unit: "requests",
+    default: 1024,
+    reason: "When so many requests stay unanswered for a second, the node refuses what it cannot serve at its usual speed.",
+  },
+  addressConnectionsPercent: {
+    kind: "integer",
+    env: "KEYHOLD_ADDRESS_CONNECTIONS_PERCENT",
+    flag: "--address-connections-percent",
+    min: 1,
+    max: 100,
+    unit: "per cent",
+    default: 75,
+    reason: "The share of the node's connections that one address may have. 100 where all clients come through one proxy.",
+  },
   principalRequestsPerSecond: {
     kind: "integer",
     env: "KEYHOLD_PRINCIPAL_REQUESTS_PER_SECOND",
