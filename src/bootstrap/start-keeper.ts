@@ -46,10 +46,12 @@ export function createStartKeeper(options: StartKeeperOptions): StartKeeper {
   if (damaged !== undefined)
     options.onRefused({ damaged }, "what was remembered of other nodes' starts is lost; it is gathered again");
   const register = new StartRegister(starts, { patienceMs: patienceTimeouts * peerTimeoutMs });
+  const isFirst = own(options.first, options.nodeId) !== undefined;
   const uncounted = new UncountedRuns(options.nodeId, register, {
     vouched: vouchedIn(starts),
     // A run that could send messages was let in by others, which are remembered since; so one without any has lost them.
-    remembersBeginning: own(options.first, options.nodeId) !== undefined && (starts.size > 0 || options.self.start === 1),
+    remembersBeginning: isFirst && (starts.size > 0 || options.self.start === 1),
+    formedWith: isFirst && options.self.start === 1 && damaged === undefined ? options.first : {},
   });
   const keep = (nodeId: NodeId, start: KnownStart, vouches: "vouches" | null = null) => {
     const kept = new Map<NodeId, PeerStart>();

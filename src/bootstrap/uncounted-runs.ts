@@ -10,6 +10,7 @@
  * A node that let in the first run of a folder was there all the time. From then on it vouches for all later runs of the folder, also
  * after restarts.
  */
+import { own } from "../base/own.ts";
 import type { Membership, NodeId } from "../raft/types.ts";
 import type { KnownStart, StartClaim, StartRegister } from "./starts.ts";
 
@@ -27,11 +28,21 @@ export type MembersNow = {
   readonly instanceOf: (id: NodeId) => string | undefined;
 };
 
+type Remembered = {
+  /** The nodes for whose remembered folder this one already vouched before this start. */
+  readonly vouched?: Iterable<NodeId>;
+  /** This node was there when the cluster began, and has forgotten nothing since. */
+  readonly remembersBeginning: boolean;
+  /** The folders of the first members, if this is one of them and takes part for the first time (DECISIONS 114). */
+  readonly formedWith?: Readonly<Record<string, string>>;
+};
+
 /** What one node knows besides its register: which members have reported in its present run, and which runs it let in without counting. */
 export class UncountedRuns {
   readonly #self: NodeId;
   readonly #register: StartRegister;
   readonly #remembersBeginning: boolean;
+  readonly #formedWith: Readonly<Record<string, string>>;
   /** The folder of each node for whose runs this one vouches. */
   readonly #vouched: Map<NodeId, string>;
   /** The members that have reported the starts they have seen. */
@@ -39,18 +50,11 @@ export class UncountedRuns {
   /** The last run of each node that was let in and does not count yet. */
   readonly #waiting = new Map<NodeId, KnownStart>();
 
-  /**
-   * `vouched`: the nodes for whose remembered folder this one already vouched before this start. `remembersBeginning`: this node was there when
-   * the cluster began, and has forgotten nothing since.
-   */
-  constructor(
-    self: NodeId,
-    register: StartRegister,
-    { vouched = [], remembersBeginning }: { readonly vouched?: Iterable<NodeId>; readonly remembersBeginning: boolean },
-  ) {
+  constructor(self: NodeId, register: StartRegister, { vouched = [], remembersBeginning, formedWith = {} }: Remembered) {
     this.#self = self;
     this.#register = register;
     this.#remembersBeginning = remembersBeginning;
+    this.#formedWith = formedWith;
     this.#vouched = new Map();
     for (const id of vouched) {
       const known = register.known.get(id);
@@ -106,6 +110,7 @@ export class UncountedRuns {
 
   /** Whether this node would know of a run later than the claim's if one had sent messages. */
   isConclusive(claim: StartClaim, now: MembersNow): boolean {
+    if (own(this.#formedWith, claim.nodeId) === claim.instanceId) return true;
     return this.#isFirstToSpeak(claim, now) || this.isVouched(claim.nodeId, claim) || this.#hasEnoughReports(claim.nodeId, now);
   }
 
