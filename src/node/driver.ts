@@ -3,6 +3,7 @@
  * and carries out its effects (DECISIONS 1). Everything that a turn needs in the log is one write, and what is collected during a write
  * shares the next one: that is the group commit.
  */
+
 import { assert, unreachable } from "../base/assert.ts";
 import { encodeCommand } from "../codec/command-codec.ts";
 import { loggedCaller } from "../machine/caller.ts";
@@ -11,6 +12,7 @@ import { pastRowsMaxDefault, StagedTables } from "../machine/state/staged-tables
 import { createRaftNode, type RaftNode, type RaftView } from "../raft/index.ts";
 import type { Effect, Entry, Input, LogIndex, Message, NodeId, SnapshotMeta, Term } from "../raft/types.ts";
 import { type DriverEvents, type DriverOptions, type DriverPorts, refusalMax } from "./driver-options.ts";
+import { urgencyOf } from "./gate.ts";
 import { type ChangeRequest, MembershipChanges } from "./members/membership-changes.ts";
 import { peersOf } from "./members/peers.ts";
 import { type TransferRequest, Transfers } from "./members/transfers.ts";
@@ -166,7 +168,7 @@ export class Driver {
     }
     // A repeated renewal does no harm, so nothing is remembered under a request id (DECISIONS 8).
     if (body.kind === "leaseRenew") this.#renewals.add({ caller, leaseIds: body.leaseIds, deadlineMs, settle });
-    else this.#proposals.add({ command, deadlineMs, settle });
+    else this.#proposals.add({ command, deadlineMs, settle }, urgencyOf(body));
     this.#turnSoon();
   }
 
@@ -262,7 +264,7 @@ export class Driver {
   #collectProposals(inputs: Input[]): void {
     for (const { caller, leaseIds, deadlineMs, settle } of this.#renewals.take(this.#ports.clock.monotonicMs())) {
       const command = encodeCommand({ caller, request: null, body: { kind: "leaseRenew", leaseIds } });
-      this.#proposals.add({ command, deadlineMs, settle });
+      this.#proposals.add({ command, deadlineMs, settle }, "urgent");
     }
     if (!this.#proposals.isReady(this.#raft.status)) return;
     for (const proposals of this.#proposals.take(this.#options.forwardBytesMax))

@@ -8,6 +8,7 @@
  * barrier finds that out (`raft/barrier.ts`, DECISIONS 24); it is requested when the stream to the leader broke, or when a proposal
  * takes as long as an election.
  */
+
 import { unreachable } from "../../base/assert.ts";
 import { err, type Result } from "../../base/result.ts";
 import type { Origin } from "../../machine/audit.ts";
@@ -15,6 +16,7 @@ import type { Caller } from "../../machine/caller.ts";
 import type { Checked, CommandBody, CommandName, Outcome } from "../../machine/command.ts";
 import type { RaftOptions, RaftStatus } from "../../raft/index.ts";
 import type { Effect, LogIndex, NodeId, Proposal, RefusalReason, Term } from "../../raft/types.ts";
+import type { Urgency } from "../gate.ts";
 
 /** How a proposal ended; all but `applied` and `outcomeUnknown` mean that it was definitely not carried out. */
 export type ProposalEnd =
@@ -40,6 +42,7 @@ export type ProposalRequest = {
 };
 
 type Pending = {
+  readonly urgency: Urgency;
   readonly command: Uint8Array;
   readonly deadlineMs: number;
   readonly settle: (end: ProposalEnd) => void;
@@ -122,8 +125,8 @@ export class Proposals {
   }
 
   /** Takes a command; `settle` is called exactly once, by `deadlineMs` (monotonic) at the latest. `Gate` has bounded how many may wait. */
-  add({ command, deadlineMs, settle }: Pick<Pending, "command" | "deadlineMs" | "settle">): void {
-    this.#waiting.push({ command, deadlineMs, settle, placedIn: null, epoch: 0, placedTick: 0 });
+  add({ command, deadlineMs, settle }: Pick<Pending, "command" | "deadlineMs" | "settle">, urgency: Urgency = "usual"): void {
+    this.#waiting.push({ urgency, command, deadlineMs, settle, placedIn: null, epoch: 0, placedTick: 0 });
   }
 
   /** The epoch that requests carry from now on. */
@@ -222,7 +225,7 @@ export class Proposals {
   }
 
   /**
-   * Definitely not accepted: those refused without a leader try again, those refused by a limit end. They do not try again at once,
+   * Definitely not accepted: those refused without a leader try again, those refused by a limit end unless they are urgent. They do not try again at once,
    * unless there is a later leader than the one that refused: two nodes that each believe the other to be the leader would do nothing
    * else.
    */
@@ -239,7 +242,8 @@ export class Proposals {
           break;
         case "uncommittedLimit":
         case "applyLag":
-          this.#end(pending, { kind: "overloaded", limit: refusal.reason, max: refusal.max });
+          if (pending.urgency === "urgent") this.#refused.push({ ...pending, placedIn: null });
+          else this.#end(pending, { kind: "overloaded", limit: refusal.reason, max: refusal.max });
           break;
         default:
           unreachable(refusal.reason);
@@ -275,6 +279,7 @@ export class Proposals {
 
   /** Ends what is past its deadline. */
   expire(nowMs: number): void {
+    if (this.count === 0) return;
     for (const [sequence, pending] of this.#pending) {
       if (pending.deadlineMs > nowMs) continue;
       this.#pending.delete(sequence);
