@@ -23,8 +23,9 @@ export function nextDeadline(tables: TableReader, until?: ClusterTimeMs): Cluste
 /** Whether something is due at the last applied time and was not ended: another entry should go on with it. */
 export function hasBacklog(tables: TableReader): boolean {
   const { dueFrom, leaseCount, clusterTimeMs } = readMeta(tables);
+  if (leaseCount === 0) return false;
   const below = deadlinesAfter(clusterTimeMs);
-  if (leaseCount === 0 || dueFrom >= below) return false;
+  if (dueFrom >= below) return false;
   for (const _ of tables.range("deadlines", { from: dueFrom, below, limit: 1 })) return true;
   return false;
 }

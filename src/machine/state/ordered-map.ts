@@ -34,8 +34,8 @@ export class OrderedMap<Value> {
   }
 
   set(key: string, value: Value): void {
-    if (!this.#values.has(key)) this.#fresh.push(key);
-    this.#values.set(key, value);
+    const before = this.#values.size;
+    if (this.#values.set(key, value).size > before) this.#fresh.push(key);
   }
 
   delete(key: string): void {

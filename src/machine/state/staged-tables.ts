@@ -36,6 +36,7 @@ export class StagedTables implements TableWriter {
   readonly requestIds = new RequestIds();
   readonly #base: CachedTables;
   #accumulating: Layer = emptyLayer();
+  #accumulatedRows = 0;
   #accumulatedBytes = 0;
   #inFlight: Layer | undefined = undefined;
   readonly #past: PastRows;
@@ -81,23 +82,23 @@ export class StagedTables implements TableWriter {
 
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
     this.#past.beforeWrite(table, key);
-    this.#accumulating[table].set(key, { table, key, record });
+    this.#stage({ table, key, record });
     this.#accumulatedBytes += valueBytes(record);
   }
 
   delete(table: TableName, key: string): void {
     this.#past.beforeWrite(table, key);
-    this.#deleteFrom(table, key);
+    this.#stage({ table, key, record: undefined });
   }
 
   /** Whether there is something to seal. */
   get dirty(): boolean {
-    return tableNames.some((table) => this.#accumulating[table].size > 0);
+    return this.#accumulatedRows > 0;
   }
 
   /** Rows that the next `seal` would return. */
   get accumulatedRows(): number {
-    return tableNames.reduce((rows, table) => rows + this.#accumulating[table].size, 0);
+    return this.#accumulatedRows;
   }
 
   /** Bytes of the config values that were put since the last `seal`, also of those that were replaced since. */
@@ -116,6 +117,7 @@ export class StagedTables implements TableWriter {
     const layer = this.#accumulating;
     this.#inFlight = layer;
     this.#accumulating = emptyLayer();
+    this.#accumulatedRows = 0;
     this.#accumulatedBytes = 0;
     const writes: TableWrite[] = [];
     for (const table of tableNames) for (const row of layer[table].values()) writes.push(row as TableWrite);
@@ -133,6 +135,7 @@ export class StagedTables implements TableWriter {
   /** Drops all staged writes: the base was replaced by another state, to which they do not belong. */
   reset(): void {
     this.#accumulating = emptyLayer();
+    this.#accumulatedRows = 0;
     this.#accumulatedBytes = 0;
     this.#inFlight = undefined;
     this.#base.forget();
@@ -140,8 +143,11 @@ export class StagedTables implements TableWriter {
     this.requestIds.forget();
   }
 
-  #deleteFrom<Name extends TableName>(table: Name, key: string): void {
-    this.#accumulating[table].set(key, { table, key, record: undefined });
+  #stage<Name extends TableName>(row: StagedRow<Name>): void {
+    const rows = this.#accumulating[row.table];
+    const before = rows.size;
+    rows.set(row.key, row);
+    this.#accumulatedRows += rows.size - before;
   }
 
   /**
