@@ -12,6 +12,8 @@ AUTH ?=
 # For `simulate` and `soak`: make simulate SEED=7; make soak MINUTES=60. Every soak plays other seeds.
 SEED ?= 1
 VIRTUAL_SECONDS ?= 60
+# --sdk or --service-only; by default the seed decides how clients reach the nodes.
+MODE ?=
 MINUTES ?= 10
 FROM ?= $(shell date +%s)
 # For `fuzz`: make fuzz FRAMES=100000 SEED=7
@@ -98,11 +100,11 @@ bench: build ## Measure a cluster on this machine (BENCH="load --help" lists wha
 	@node dist/test/bench/main.js $(BENCH)
 
 simulate: $(installed) ## Replay one simulated run exactly and print its story (SEED=, VIRTUAL_SECONDS=)
-	@$(or $(wildcard test/versions/node_modules/node-24-*/bin/node),node) --import tsx test/simulation/main.ts --seed $(SEED) --virtual-seconds $(VIRTUAL_SECONDS) --shrink
+	@$(or $(wildcard test/versions/node_modules/node-24-*/bin/node),node) --import tsx test/simulation/main.ts --seed $(SEED) --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --shrink
 
 soak: $(installed) ## Simulate clusters on all cores, then stop (MINUTES=, FROM=); what fails is made small and kept
 	@node --import tsx test/simulation/main.ts --minutes $(MINUTES) --from $(FROM) --workers $$(nproc) \
-	  --virtual-seconds $(VIRTUAL_SECONDS) --twice-every 20 --shrink
+	  --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --twice-every 20 --shrink
 
 access: $(installed) ## Try what roles grant, at random (PAIRS=, SEED=)
 	@node --import tsx test/machine/access/main.ts $(PAIRS) $(SEED)

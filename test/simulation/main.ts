@@ -7,6 +7,7 @@
  *   --workers N          processes that share the seeds (1)
  *   --virtual-seconds N  faults and load in each run (60)
  *   --sdk                programs with the SDK in every run (a quarter of them)
+ *   --service-only       neither the API nor the SDK in any run: the same faults in less time
  *   --twice-every N      play every Nth seed twice and compare the hashes
  *   --until-failure      end with the first failing seed
  *   --shrink             when seeds fail, find the part of the first one's tape that is needed, and save it
@@ -35,6 +36,7 @@ const { values } = parseArgs({
     workers: { type: "string", default: "1" },
     "virtual-seconds": { type: "string", default: "60" },
     sdk: { type: "boolean", default: false },
+    "service-only": { type: "boolean", default: false },
     "twice-every": { type: "string", default: "0" },
     "until-failure": { type: "boolean", default: false },
     shrink: { type: "boolean", default: false },
@@ -42,7 +44,9 @@ const { values } = parseArgs({
     report: { type: "boolean", default: false },
   },
 });
-const limits = { durationMs: Number(values["virtual-seconds"]) * 1000, sdk: values.sdk };
+const limits = { durationMs: Number(values["virtual-seconds"]) * 1000, sdk: values.sdk, serviceOnly: values["service-only"] };
+/** What a seed must be played with to be the same run. */
+const modeFlags = (["sdk", "service-only"] as const).filter((name) => values[name]).map((name) => `--${name}`);
 const progressEveryMs = 5000;
 const parent = process.ppid;
 const write = (text: string): void => void process.stdout.write(`${text}\n`);
@@ -116,7 +120,7 @@ async function playInWorkers(): Promise<BatchTotals> {
   if (values.minutes !== undefined) arguments_.push("--minutes", values.minutes, "--seeds-min", seedsMin);
   else arguments_.push("--seeds", String(Math.ceil(Number(values.seeds ?? 100) / workers)));
   if (values["until-failure"]) arguments_.push("--until-failure");
-  if (values.sdk) arguments_.push("--sdk");
+  arguments_.push(...modeFlags);
   return await playWithWorkers({
     workers,
     from: Number(values.from),
@@ -135,7 +139,8 @@ function tellProgress(totals: BatchTotals, told: Told): void {
     if (told.failures.has(failure.seed) || values.json) continue;
     told.failures.add(failure.seed);
     write(`seed ${failure.seed} FAILED: ${failure.findings.map(findingText).join(" | ")}`);
-    write(`  replay: make simulate SEED=${failure.seed} VIRTUAL_SECONDS=${values["virtual-seconds"]}`);
+    const mode = modeFlags.length === 0 ? "" : ` MODE="${modeFlags.join(" ")}"`;
+    write(`  replay: make simulate SEED=${failure.seed} VIRTUAL_SECONDS=${values["virtual-seconds"]}${mode}`);
   }
   const nowMs = performance.now();
   if (nowMs - told.atMs < progressEveryMs || values.json) return;

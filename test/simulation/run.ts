@@ -258,6 +258,8 @@ class Run {
   #agree(): boolean {
     const leader = this.#cluster.leader();
     if (leader === null) return false;
+    // This is asked after every event, and most of the time the state waits for its next write.
+    if (leader.durableAppliedIndex !== leader.appliedIndex) return false;
     const members = membersOf(leader.membership);
     const nodes = this.#cluster.nodes.filter((node) => members.includes(node.id) && !node.gone);
     const first = leader;

@@ -326,7 +326,8 @@ export class Invariants {
   #checkHeld(node: NodeView, memory: Memory): void {
     const first = node.disk.bare.base.lastIncludedIndex;
     const { heldTo } = memory;
-    if (heldTo > first && node.termAt(heldTo) !== undefined && node.termAt(heldTo) !== this.#committedTerms[heldTo]) {
+    const heldTerm = heldTo > first ? node.termAt(heldTo) : undefined;
+    if (heldTerm !== undefined && heldTerm !== this.#committedTerms[heldTo]) {
       if (node.term >= at(this.#committedIn, heldTo))
         this.#report(node, "commit and apply", `committed entry ${heldTo} is overwritten`);
       memory.heldTo = 0;

@@ -12,6 +12,7 @@ import type { Report } from "../checks/finding.ts";
 import type { ClusterView } from "../world/cluster-view.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
+import { type OpenChange, possibleVoters, votersAfter } from "./open-changes.ts";
 import type { Fault } from "./plan.ts";
 import { askForChange, askForTransfer } from "./rest-operators.ts";
 
@@ -27,6 +28,7 @@ export class Operators {
   readonly counts: Record<string, number> = { rotted: 0, changesAsked: 0, transfersAsked: 0 };
   /** Changes of which somebody was told that they are made. */
   readonly agreed: MembershipChange[] = [];
+  readonly #open = new Set<OpenChange>();
   readonly #cluster: ClusterView;
   readonly #rest: Report | null;
   /** How long leaders will hear nothing when they have handed over. */
@@ -59,7 +61,8 @@ export class Operators {
   /** Nodes that were removed while they were cut off may never hear of it; they are not judged any more. */
   retireRemoved(): void {
     const { living } = this.#cluster;
-    const removed = new Set(living.flatMap((node) => (node.alive ? (node.committedMembership?.removed ?? []) : [])));
+    const removed = new Set<NodeId>();
+    for (const node of living) if (node.alive) for (const id of node.committedMembership?.removed ?? []) removed.add(id);
     for (const node of living) if (removed.has(node.id)) node.retire();
   }
 
@@ -73,7 +76,7 @@ export class Operators {
     for (const node of this.#cluster.living) if (!members.includes(node.id)) node.retire();
   }
 
-  /** Whether `core` holds a majority of every membership that may be in force anywhere. */
+  /** Whether `core` holds a majority of every membership that may be in force anywhere, now or by a change that is under way. */
   canDecide(core: ReadonlySet<number>): boolean {
     const isForgetful = (node: SimNode): boolean => this.#cluster.impostors.isForgetful(node);
     const holds = (half: readonly NodeId[]): boolean => {
@@ -83,7 +86,10 @@ export class Operators {
       });
       return half.length === 0 || 2 * there.length > half.length;
     };
-    return this.#memberships().every(({ voters, votersOutgoing }) => holds(voters) && holds(votersOutgoing));
+    const { nowMs } = this.#cluster.scheduler;
+    return this.#memberships().every(
+      ({ voters, votersOutgoing }) => possibleVoters(voters, this.#open, nowMs).every(holds) && holds(votersOutgoing),
+    );
   }
 
   /** Asks whoever leads to hand over, to anybody when null; returns the leader that was asked. */
@@ -198,7 +204,10 @@ export class Operators {
       const learner = this.#nodeOf(change.id);
       if (!learner.up) learner.start();
     }
+    const open = { change, untilMs: this.#cluster.scheduler.nowMs + patienceMs };
+    this.#open.add(open);
     const told = (ended: string): void => {
+      if (["made", "unchanged", "refused"].includes(ended)) this.#open.delete(open);
       this.#count(`change.${ended}`);
       if (ended === "made") this.#count(`made.${change.kind}`);
       if (ended === "made" || ended === "unchanged") this.agreed.push(change);
@@ -378,17 +387,4 @@ export class Operators {
 /** Where a node would listen. */
 export function addressOf(id: string): MemberAddress {
   return { peerUrl: `http://${id}:1`, apiUrl: `http://${id}:2` };
-}
-
-function votersAfter(change: MembershipChange, voters: readonly NodeId[]): readonly NodeId[] {
-  switch (change.kind) {
-    case "addLearner":
-      return voters;
-    case "promote":
-      return [...voters, change.id];
-    case "remove":
-      return voters.filter((id) => id !== change.id);
-    case "replace":
-      return [...voters.filter((id) => id !== change.id), change.by];
-  }
 }

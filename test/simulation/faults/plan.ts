@@ -155,6 +155,8 @@ export type PlanLimits = {
   readonly durationMs: number;
   /** Programs with the SDK in every run. */
   readonly sdk?: boolean;
+  /** Neither the API nor the SDK in any run: all clients call the service. */
+  readonly serviceOnly?: boolean;
 };
 
 /** Draws the plan of `seed`; the same seed and limits give the same plan. */
@@ -224,12 +226,12 @@ export function drawPlan(seed: number, limits: PlanLimits): Plan {
     logEntriesMax: swarm.pick([12, 80, 1_000_000]),
     readLeases: false,
     remadeForMs: streams.checks.chance(0.1) ? streams.checks.between(2000, 6000) : 0,
-    wire: streams.wire.chance(wireShare),
+    wire: limits.serviceOnly !== true && streams.wire.chance(wireShare),
   };
   if (clockRegime === "bounded" && swarm.chance(0.5)) options = { ...options, readLeases: true };
   const hoards = filling.hoards.map((hoard) => ({ kind: "fault", ...hoard }) as const);
   const tape: TapeItem[] = [...drawFaults(options, streams), ...hoards, ...drawOperations(options, streams.workload)];
-  const sdk = drawSdk(options, streams.sdk, limits.sdk === true);
+  const sdk = limits.serviceOnly === true ? null : drawSdk(options, streams.sdk, limits.sdk === true);
   if (sdk !== null) options = { ...options, sdk: sdk.options };
   tape.push(...(sdk?.acts ?? []));
   tape.sort((a, b) => a.atMs - b.atMs);
