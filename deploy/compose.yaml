@@ -1,7 +1,8 @@
-# Three nodes on one machine, which encrypt everything:
+# Three nodes on one machine, which use TLS among each other and with clients:
 #   docker compose -f deploy/compose.yaml up --build
 #   docker compose -f deploy/compose.yaml cp n1:/certs/ca.crt . && curl --cacert ca.crt https://localhost:7001/readyz
-# The API does not ask who calls, so its ports are published on loopback only.
+# Callers need a token. The log says which node has written that of the first admin:
+#   docker compose -f deploy/compose.yaml exec n1 cat /var/lib/keyhold/admin-token
 
 x-node: &node
   image: keyhold
@@ -22,8 +23,7 @@ x-environment: &environment
   KEYHOLD_PEER_HOST: 0.0.0.0
   KEYHOLD_PEER_PORT: "7101"
   KEYHOLD_CLUSTER_CA_FILE: /certs/ca.crt
-  # Everybody who reaches the API may use it.
-  KEYHOLD_INSECURE: "true"
+  KEYHOLD_AUTH: required
   KEYHOLD_CLUSTER_NAME: keyhold
   KEYHOLD_INITIAL_CLUSTER: >-
     n1=https://n1:7101|https://n1:7001,

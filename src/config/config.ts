@@ -187,12 +187,9 @@ function unprotected(values: Values): ConfigError | undefined {
   if (open !== undefined) {
     return { option: "apiHost", exitCode: 78, message: `apiHost: ${values.apiHost} is not loopback and ${open}, ${ways}` };
   }
-  if (!isLoopback(values.peerHost) && lacksSecret(values)) {
-    return {
-      option: "peerHost",
-      exitCode: 78,
-      message: `peerHost: ${values.peerHost} is not loopback and there is neither a certificate for peers nor a peer secret: set KEYHOLD_PEER_CERT_FILE, KEYHOLD_PEER_SECRET or KEYHOLD_PEER_SECRET_FILE, ${ways}`,
-    };
+  if (!isLoopback(values.peerHost) && values.peerCertFile === "") {
+    const why = "what nodes send each other is not encrypted: set KEYHOLD_PEER_CERT_FILE";
+    return { option: "peerHost", exitCode: 78, message: `peerHost: ${values.peerHost} is not loopback and ${why}, ${ways}` };
   }
   return undefined;
 }
@@ -204,7 +201,7 @@ function apiFault({ apiCertFile, apiClientCaFile, auth }: Values): string | unde
   return isAsked ? undefined : "the API does not ask who calls: set KEYHOLD_AUTH=required or KEYHOLD_API_CLIENT_CA_FILE";
 }
 
-/** The placeholder of `deploy/systemd/keyhold.env.example`. */
+/** What templates of settings have in place of a secret. */
 const placeholderSecret = /^(replace|change)-?me/i;
 
 const publicSecret: ConfigError = {

@@ -232,11 +232,11 @@ const refusals = [
     message: "peerSecretFile: peerSecret is set, too: give one of them",
   },
   {
-    name: "peers beyond loopback without a secret",
-    env: { KEYHOLD_PEER_HOST: "10.0.0.1" },
+    name: "peers beyond loopback without a certificate",
+    env: { KEYHOLD_PEER_HOST: "10.0.0.1", KEYHOLD_PEER_SECRET: secret },
     exitCode: 78,
     message:
-      "peerHost: 10.0.0.1 is not loopback and there is neither a certificate for peers nor a peer secret: set KEYHOLD_PEER_CERT_FILE, KEYHOLD_PEER_SECRET or KEYHOLD_PEER_SECRET_FILE, listen on loopback, or pass --insecure (KEYHOLD_INSECURE=true) where no stranger can reach this network",
+      "peerHost: 10.0.0.1 is not loopback and what nodes send each other is not encrypted: set KEYHOLD_PEER_CERT_FILE, listen on loopback, or pass --insecure (KEYHOLD_INSECURE=true) where no stranger can reach this network",
   },
 ];
 for (const { name, env, exitCode, message } of refusals) {
@@ -261,8 +261,20 @@ test("a secret that is too short is refused without being shown", () => {
   );
 });
 
-test("peers beyond loopback are allowed with a secret", () => {
-  expect(load({ env: { KEYHOLD_PEER_HOST: "10.0.0.1", KEYHOLD_PEER_SECRET: secret } }).ok).toBe(true);
+test("peers beyond loopback are allowed with a secret where no stranger can reach the network", () => {
+  expect(load({ env: { KEYHOLD_PEER_HOST: "10.0.0.1", KEYHOLD_PEER_SECRET: secret, KEYHOLD_INSECURE: "true" } }).ok).toBe(true);
+});
+
+test.each([
+  ["https://id.example.org/keys", true],
+  ["http://127.0.0.1:9000/keys", true],
+  ["/etc/keyhold/jwks.json", true],
+  ["http://id.example.org/keys", false],
+  ["http://localhost.example.org/keys", false],
+  ["http://localhost:1@example.org/keys", false],
+  ["", false],
+])("with an issuer of JWTs, keys from %j are allowed: %s", (keys, isAllowed) => {
+  expect(load({ env: { KEYHOLD_JWT_ISSUER: "i", KEYHOLD_JWT_AUDIENCE: "a", KEYHOLD_JWT_KEYS: keys } }).ok).toBe(isAllowed);
 });
 
 test("the secret may be in a file, with white space around it, and is not shown when it is wrong", () => {
@@ -313,4 +325,9 @@ test("every default is inside its own bounds, and no two options share a variabl
   expect(load({}).ok).toBe(true);
   const variables = Object.values(options).map((spec) => spec.env);
   expect(new Set(variables).size).toBe(variables.length);
+});
+
+test("a placeholder is no peer secret", () => {
+  const loaded = load({ env: { KEYHOLD_PEER_SECRET: "replace-me-with-the-output-of-openssl-rand" } });
+  expect(loaded).toMatchObject({ ok: false, error: { exitCode: 78, message: expect.stringContaining("placeholder") } });
 });

@@ -19,7 +19,6 @@ const variables: ReadonlySet<string> = new Set([
   ...Object.values(options).map((spec) => spec.env),
   ...Object.keys(commandVariables),
 ]);
-const secret = "0123456789abcdef0123456789abcdef";
 
 function load(env: Readonly<Record<string, string>>) {
   const result = loadConfig({ flags: {}, env, configFile: undefined, readText: () => "" });
@@ -90,6 +89,7 @@ describe("compose.yaml", () => {
 
   test("it starts three nodes whose settings are valid, in one cluster", () => {
     const configs = nodes.map(([, service]) => load(service.environment));
+    for (const config of configs) expect(config).toMatchObject({ auth: "required", insecure: false });
     expect(configs.map((config) => config.nodeId)).toEqual(["n1", "n2", "n3"]);
     expect(new Set(configs.map(({ clusterName, members }) => JSON.stringify([clusterName, members]))).size).toBe(1);
     expect(configs[0]?.members.map((member) => member.id)).toEqual(["n1", "n2", "n3"]);
@@ -149,16 +149,16 @@ describe("compose.yaml", () => {
 });
 
 describe("systemd", () => {
-  test("the example settings are valid once the secret is set", () => {
+  test("the example settings are valid, and protect the node", () => {
     const lines = read("deploy/systemd/keyhold.env.example").split("\n");
     const settings = lines.filter((line) => /^[A-Z]/.test(line)).map((line) => line.split(/=(.*)/s, 2) as [string, string]);
     const example = Object.fromEntries(settings);
-    expect(() => load(example)).toThrow(/^peerSecret: the placeholder .*openssl rand -hex 32/);
-    const config = load({ ...example, KEYHOLD_PEER_SECRET: secret });
+    const config = load(example);
+    expect(config).toMatchObject({ auth: "required", insecure: false });
     expect(config.members.find((member) => member.id === config.nodeId)).toEqual({
       id: "n1",
-      peerUrl: `http://${config.peerHost}:${config.peerPort}`,
-      apiUrl: `http://${config.apiHost}:${config.apiPort}`,
+      peerUrl: `https://${config.peerHost}:${config.peerPort}`,
+      apiUrl: `https://${config.apiHost}:${config.apiPort}`,
     });
   });
 
