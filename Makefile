@@ -33,10 +33,10 @@ pinned := test/versions/node_modules/.package-lock.json
 sources := $(shell find api src openapi test \( -name node_modules -o -name dist \) -prune -o -name '*.ts' -print)
 pages := $(wildcard api/ui/*)
 
-.PHONY: help run cluster test check types contract lint unused versions fix generate build declarations bench simulate soak access fuzz clean packages node
+.PHONY: help run cluster test check types contract lint unused sbom signatures versions fix generate build declarations bench simulate soak access fuzz clean packages node
 
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {  printf "  make %-9s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {  printf "  make %-10s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 run: build ## Install, build, start three nodes, say how to use them; Ctrl-C stops them
 	@exec node dist/bin/keyhold.js dev --nodes $(NODES) --data-dir "$(DATA)" --base-port $(BASE_PORT) $(if $(TLS),--tls) $(if $(AUTH),--auth)
@@ -47,7 +47,7 @@ cluster: ## Start the nodes as last built (DATA=, NODES=, BASE_PORT=)
 
 # What only looks and what compiles share two cores; after them the tests have all of them.
 test: $(installed) packages ## Check, build, run every test on the oldest supported Node.js, and what meets Node.js itself on the others
-	@$(MAKE) -j2 types build contract lint unused $(pinned)
+	@$(MAKE) -j2 types build contract lint unused sbom signatures $(pinned)
 	@.ci/versions all
 
 versions: build $(pinned) ## Run the tests that meet Node.js itself on each supported version (Linux)
@@ -70,6 +70,12 @@ lint: $(installed)
 unused: $(installed)
 	@$(bin)/knip
 	@$(bin)/knip --production
+
+sbom: $(installed) ## List the packages that a node runs with, in dist/sbom.cdx.json (CycloneDX)
+	@mkdir -p dist && npm sbom --sbom-format cyclonedx --omit dev > dist/sbom.cdx.json
+
+signatures: $(installed) ## Verify the registry's signatures of the installed packages
+	@.ci/signatures
 
 fix: $(installed) ## Format and repair what a tool can repair
 	@$(bin)/biome check --write .
