@@ -67,6 +67,7 @@ export function createResponder({ service, metrics, logger, answers, closing, po
     readonly route: string;
     readonly status: number;
     readonly ms: number;
+    readonly requestId?: string;
     readonly principal?: string | null;
     /** Whom the certificate of the connection names. */
     readonly client?: string | null;
@@ -127,6 +128,7 @@ export function createResponder({ service, metrics, logger, answers, closing, po
         route: response.route,
         status: reply.status,
         ms: ports.clock.monotonicMs() - response.startedAtMs,
+        requestId: requestIdOf(response.req),
         principal: response.caller?.kind === "principal" ? response.caller.name : null,
         client: callerUriOf(response.req.socket),
       });

@@ -80,7 +80,7 @@ export function createWatchGateway(context: ApiContext): WatchGateway {
 async function admitSocket(socket: Socket, context: ApiContext, next: (error?: Error) => void): Promise<void> {
   try {
     const { token } = socket.handshake.auth;
-    const credentials = token === undefined ? undefined : `Bearer ${String(token)}`;
+    const credentials = token === undefined ? undefined : `Bearer ${typeof token === "string" ? token : ""}`;
     const found = await callerOf(credentials, socket.request, context, context.limits.requestTimeoutMs);
     if (found.ok) (socket.data as SocketData).caller = found.value;
     else if (found.error.code === "unauthenticated")

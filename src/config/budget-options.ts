@@ -14,7 +14,7 @@ export const budgetOptions = {
     min: 64,
     max: 1_000_000,
     unit: "requests",
-    default: 1024,
+    default: 512,
     reason: "When so many requests stay unanswered for a second, the node refuses what it cannot serve at its usual speed.",
   },
   addressConnectionsPercent: {

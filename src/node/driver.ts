@@ -174,11 +174,8 @@ export class Driver {
 
   /** Calls `settle` when `tables` is fit for a linearizable read, within the call. */
   readIndex(read: { readonly deadlineMs: number; readonly settle: (end: ReadEnd) => void }): void {
-    if (this.#stopped) {
-      read.settle({ kind: "shuttingDown" });
-      return;
-    }
-    this.#reads.add(read);
+    if (this.#stopped) read.settle({ kind: "shuttingDown" });
+    else this.#reads.add(read);
     this.#turnSoon();
   }
 
