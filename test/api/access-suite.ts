@@ -2,12 +2,14 @@
  * This file asks for every operation of the document as everybody: without a token, with one that does not count, with one right too few, and
  * with just enough. What an operation takes is read from its `x-permission`, so that this and what is checked cannot differ.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createContract, type OperationId } from "../../api/contract/contract.ts";
 import { document } from "../../openapi/generated/document.ts";
-import { type Grant, thisNode } from "../../src/node/service.ts";
+import type { Grant } from "../../src/node/service.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
 import { samples } from "./samples.ts";
+import { voidTokens } from "./void-tokens.ts";
 
 const contract = createContract(document);
 const kinds = ["config", "lock", "lease", "cluster", "identity", "audit"] as const;
@@ -53,37 +55,9 @@ export function describeAccess(): void {
   });
 
   describe("a token that does not count is answered 401, by every operation", () => {
-    const timeoutMs = 10_000;
-    const tokens: Record<string, () => Promise<string | null>> = {
-      none: async () => null,
-      "no token at all": async () => "khk",
-      "the wrong secret": async () => `khk_first_${"t".repeat(43)}`,
-      "a token of another cluster": async () => `khk_elsewhere_${"s".repeat(43)}`,
-      "an expired one": async () => {
-        const token = await api().principal([], "expired");
-        const { service } = api().on;
-        const options = { caller: thisNode, requestId: null, timeoutMs };
-        await service.execute<"tokenRevoke">({ kind: "tokenRevoke", id: "expired" }, options);
-        const { digestOf } = await import("../../src/node/service.ts");
-        const digest = digestOf("s".repeat(43));
-        const label = null;
-        await service.execute<"tokenCreate">(
-          { kind: "tokenCreate", id: "expired", principal: "expired", digest, expiresAtMs: 1, label },
-          options,
-        );
-        return token;
-      },
-      "a revoked one": async () => {
-        const token = await api().principal([], "revoked");
-        expect((await sendAs(api().on, token, samples.getSelf)).status).toBe(200);
-        const revoked = await sendAs(api().on, api().admin, { method: "DELETE", path: "/v1/identity/tokens/revoked" });
-        expect(revoked.status).toBe(200);
-        return token;
-      },
-    };
-    for (const [name, make] of Object.entries(tokens)) {
+    for (const [name, make] of Object.entries(voidTokens)) {
       test(name, async () => {
-        const token = await make();
+        const token = await make(api());
         const details = new Set<unknown>();
         for (const { id } of closed) {
           const answer = await ask(token, id);

@@ -62,6 +62,25 @@ export function describeAudit(): void {
     expect((await admin("GET", "/v1/audit?cursor=x")).status).toBe(400);
   });
 
+  test("the trail is watched from any record on, oldest first, for as long as the watcher may read it", async () => {
+    const token = await api().principal([{ kind: "audit", verbs: ["read"], prefix: "" }], "collector");
+    await Promise.all(Array.from({ length: 50 }, () => api().principal([])));
+    const numbersIn = (text: string) => [...text.matchAll(/^id: (\d+)\nevent: audit\n/gm)].map((found) => Number(found[1]));
+    const present = await sendAs(api().on, token, { method: "GET", path: "/v1/watch?kind=audit&from=3&waitMs=0" });
+    expect(numbersIn(present.text)).toEqual((await records("?after=2&limit=1000")).map(({ number }) => number).reverse());
+
+    const live = await fetch(`${api().on.url}/v1/watch?kind=audit`, { headers: { authorization: `Bearer ${token}` } });
+    await admin("PUT", "/v1/identity/roles/watched", { grants: [] });
+    let text = "";
+    for await (const piece of live.body ?? []) {
+      text += Buffer.from(piece).toString();
+      if (text.includes("watched")) await admin("PUT", "/v1/identity/roles/collector", { grants: [] });
+    }
+    expect(text).toMatch(
+      /^id: \d+\n\nid: \d+\nevent: audit\ndata: .*"watched".*\n\nevent: end\ndata: .*permission_denied.*\n\n$/,
+    );
+  });
+
   test("refusals are in the log of the node, once for many, and not in the trail", async () => {
     const token = await api().principal([{ kind: "config", verbs: ["read"], prefix: "" }], "reader");
     const before = await records();

@@ -1,7 +1,9 @@
 /**
  * This file starts an API that asks its callers who they are, and makes principals with tokens there.
  */
+
 import { digestOf, type Grant, thisNode, tokenText } from "../../src/node/service.ts";
+import { newVerifier } from "../jwt/provider.ts";
 import { type Answer, type StartOptions, send, startApi, type TestApi } from "./harness.ts";
 import type { Sample } from "./samples.ts";
 
@@ -19,7 +21,8 @@ export type GuardedApi = {
 
 /** Starts it. It is stopped by `on.stop()`. */
 export async function startGuardedApi(options: StartOptions = {}): Promise<GuardedApi> {
-  const on = await startApi({ ...options, auth: "required" });
+  const verifier = newVerifier();
+  const on = await startApi({ ...options, auth: "required", verifyJwt: (token) => verifier.verify(token) });
   const run = async (body: Parameters<typeof on.service.execute>[0]): Promise<void> => {
     const done = await on.service.execute(body, { caller: thisNode, requestId: null, timeoutMs });
     if (!done.ok) throw new Error(`${body.kind}: ${done.error.kind}`);

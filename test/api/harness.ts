@@ -8,10 +8,12 @@ import supertest from "supertest";
 import type { ApiLimits } from "../../api/context.ts";
 import { createContract } from "../../api/contract/contract.ts";
 import type { Pages } from "../../api/page-files.ts";
+import type { ApiPorts } from "../../api/ports.ts";
 import type { ApiTls } from "../../api/secure-port.ts";
 import { type ApiServer, createApiServer } from "../../api/server.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { realApiPorts } from "../../src/composition/api-ports.ts";
+import { refuseSecretsIn } from "../logged-secrets.ts";
 import { type Observed, record } from "./contract-recorder.ts";
 import { FaultyService } from "./faulty-service.ts";
 import { testLimits } from "./limits.ts";
@@ -40,6 +42,7 @@ export type StartOptions = {
   readonly auth?: "off" | "required";
   readonly etcdFace?: boolean;
   readonly tls?: ApiTls;
+  readonly verifyJwt?: ApiPorts["verifyJwt"];
 };
 
 const contract = createContract(document);
@@ -52,7 +55,7 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
   const log = (level: string) => (fields: object, message: string) => void logged.push({ level, message, fields });
   const api = await createApiServer({
     service,
-    ports: realApiPorts(),
+    ports: { ...realApiPorts(), verifyJwt: options.verifyJwt },
     document,
     contract,
     logger: { debug: log("debug"), info: log("info"), warn: log("warn"), error: log("error") },
@@ -74,6 +77,9 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
     async stop() {
       await api.close(1_000);
       await real.stop();
+      refuseSecretsIn(
+        logged.map((line) => JSON.stringify(line, (_, field) => (field instanceof Error ? field.stack : field))).join("\n"),
+      );
     },
   };
 }

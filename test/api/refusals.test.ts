@@ -274,6 +274,24 @@ test("one connection too many is answered so, and is taken when another one ends
   }
 });
 
+test.runIf(process.platform === "linux")(
+  "one address has its share of the connections, and leaves the rest to others",
+  async () => {
+    const small = await startApi({ limits: { connectionsMax: 4, addressConnectionsPercent: 50 } });
+    const own = [await open(small), await open(small)];
+    try {
+      expect(only(await exchange("", small)).body).toMatchObject({ code: "overloaded", limit: "connectionsPerAddress", max: 2 });
+      const other = connect({ port: small.api.port, host: "127.0.0.1", localAddress: "127.0.0.2" });
+      own.push(other);
+      other.write(`GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${small.api.port}\r\n\r\n`);
+      expect(String(await new Promise((resolve) => other.once("data", resolve)))).toMatch(/^HTTP\/1.1 200/);
+    } finally {
+      for (const socket of own) socket.destroy();
+      await small.stop();
+    }
+  },
+);
+
 test("the document lists every refusal, and no other", () => {
   const refusals = [...answersSeen()].filter((name) => name.startsWith("refused ")).sort();
   expect(refusals).toEqual([

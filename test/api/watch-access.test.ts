@@ -2,9 +2,11 @@
  * This file sends every message of the watch protocol as somebody without a token, with one that does not count, with too little, and with just
  * enough; and sees what becomes of a connection when rights go.
  */
+
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { document } from "../../openapi/generated/document.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
+import { voidTokens } from "./void-tokens.ts";
 import { WatchClient } from "./watch-client.ts";
 
 let api: GuardedApi;
@@ -34,13 +36,8 @@ async function connected(token: string): Promise<WatchClient> {
 const watchOf = (watchId: string, target: object) => ({ watchId, targets: [target], from: "snapshot" });
 
 describe("a connection", () => {
-  test.each([
-    ["without a token", undefined],
-    ["with a wrong secret", `khk_first_${"t".repeat(43)}`],
-    ["with a token that nobody knows", `khk_none_${"s".repeat(43)}`],
-    ["with a token that is none", "Bearer"],
-  ])("%s is refused, and hears nothing", async (_, token) => {
-    const client = connect(token);
+  test.each(Object.entries(voidTokens))("with %s is refused, and hears nothing", async (_, make) => {
+    const client = connect((await make(api)) ?? undefined);
     const error = await new Promise<Error & { data?: object }>((resolve) => client.socket.on("connect_error", resolve));
     expect([error.message, error.data, client.heard]).toEqual([
       "unauthenticated",

@@ -27,6 +27,8 @@ export async function runOverload(options: OverloadOptions): Promise<void> {
   const phase = { seconds, warmupSeconds, use: () => undefined };
   const usual = await closedLoop((client) => succeed(http, putOf(client)), { ...phase, clients });
   const perSecond = usual.latenciesMs.length / usual.seconds;
+  // Node.js accepts one connection in each turn, so under load they would wait in the kernel, where the node does not see them.
+  await Promise.all(Array.from({ length: options.connections }, () => http.send({ method: "GET", path: "/livez" })));
   const before = await term();
   const { leaseId } = await succeed(holder, { method: "POST", path: "/v1/leases", body: '{"ttlMs":5000}' });
   const renew = () => succeed(holder, { method: "POST", path: `/v1/leases/${leaseId}/keepalive` });

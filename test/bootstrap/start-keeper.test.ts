@@ -156,3 +156,11 @@ describe("what a member says of the starts of others", () => {
     ]);
   });
 });
+
+test("a first member that takes part late counts for another one that was restarted, though the third is lost", () => {
+  const judged = (start: number) =>
+    createStartKeeper({ ...optionsIn(temporaryFolder()), self: said(n1, start) }).admit(said(n2, 3), { alive: false });
+  expect(judged(1)).toEqual({ kind: "admitted", counts: true });
+  // One that took part before and remembers nobody has forgotten whom it let in.
+  expect(judged(2)).toEqual({ kind: "admitted", counts: false });
+});

@@ -73,6 +73,20 @@ test("who did that is told, and exported line by line", async () => {
   expect(numbers).toEqual(numbers.map((_, i) => numbers.length + 2 - i));
 });
 
+test("the trail is followed, oldest record first, also while the token in its file is replaced", async () => {
+  const create = async () => (await keyhold("token", "create", "collector", "--role", "admin")).stdout;
+  const first = await create();
+  writeFileSync(join(folder, "collector"), first);
+  const following = new Running(["audit", "--follow", "-o", "raw", "--token", "@collector"], { env, cwd: folder });
+  await expect.poll(() => following.stdout).toMatch(/^1\n2\n/);
+  writeFileSync(join(folder, "collector"), await create());
+  expect(await keyhold("token", "revoke", first.split("_")[1] ?? "")).toMatchObject({ status: 0 });
+  const all = (await keyhold("audit", "-o", "raw")).stdout.trim().split("\n").reverse();
+  await expect.poll(() => following.stdout.trim().split("\n")).toEqual(all);
+  await following.end();
+  expect(await following.ended()).toMatchObject({ status: 0 });
+});
+
 test("a context knows the token of its cluster, in a file of its owner alone", async () => {
   const [endpoints = "", token = ""] = [env["KEYHOLD_ENDPOINTS"], env["KEYHOLD_TOKEN"]];
   expect(await keyhold("context", "set", "prod", endpoints, "--token", token)).toMatchObject({ status: 0 });

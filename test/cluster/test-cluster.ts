@@ -1,10 +1,12 @@
 /**
  * This file starts clusters of real processes on loopback, each node with a data folder of its own.
  */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { at } from "../../src/base/at.ts";
+import { refuseSecretsIn } from "../logged-secrets.ts";
 import { freePorts } from "./ports.ts";
 import { TestNode } from "./test-node.ts";
 import { get, tlsSettings } from "./tls-files.ts";
@@ -131,7 +133,9 @@ export class TestCluster {
     const nodes = [...this.nodes, ...this.#joined];
     for (const node of nodes) node.resume();
     await Promise.all(nodes.map((node) => node.kill()));
+    const logs = nodes.map((node) => node.output);
     if (this.#folder !== undefined) rmSync(this.#folder, { recursive: true, force: true });
+    for (const log of logs) refuseSecretsIn(log);
   }
 }
 

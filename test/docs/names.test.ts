@@ -78,7 +78,16 @@ describe("error codes", () => {
 });
 
 test("every field, header and message that a page names is one of the contract or of the client", () => {
-  const folders = ["openapi/client", "openapi/node", "openapi/redis", "api", "src/config", "src/machine"].flatMap((folder) => {
+  const folders = [
+    "openapi/client",
+    "openapi/node",
+    "openapi/redis",
+    "api",
+    "src/config",
+    "src/encryption",
+    "src/jwt",
+    "src/machine",
+  ].flatMap((folder) => {
     const files = readdirSync(join(root, folder), { recursive: true, encoding: "utf8" });
     return files.filter((name) => name.endsWith(".ts")).map((name) => readPage(`${folder}/${name}`));
   });

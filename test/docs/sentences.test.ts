@@ -13,7 +13,7 @@ const settings = toSettings({ endpoints: ["http://127.0.0.1:7001"] });
 const { watch } = defaultApiLimits;
 const number = (value: number) => value.toLocaleString("en-US");
 const found = (page: string, pattern: RegExp) => pattern.exec(readPage(page))?.[1] ?? `nothing in ${page}`;
-const entriesMax = found("src/composition/start-node.ts", /promoteLagEntriesMax: (\d+)/);
+const entriesMax = found("src/composition/node-options.ts", /promoteLagEntriesMax: (\d+)/);
 const unit = "deploy/systemd/keyhold.service";
 const mebibyte = 1024 * 1024;
 

@@ -44,7 +44,6 @@ const later = toRevision(999_999);
 
 const kinds: readonly { name: string; limit: string; ask: () => Promise<{ ok: boolean; error?: unknown }> }[] = [
   { name: "put", limit: "pendingProposalsMax", ask: () => write(put) },
-  { name: "renewal", limit: "pendingProposalsMax", ask: () => write({ kind: "leaseRenew", leaseIds: [leaseId] }) },
   { name: "grant", limit: "pendingProposalsMax", ask: () => write({ kind: "leaseGrant", ttlMs: 1_000, owner: null }) },
   {
     name: "acquire",
@@ -87,6 +86,17 @@ describe("a node without a majority", () => {
     const all = kinds.flatMap(({ ask }) => Array.from({ length: 6 }, ask));
     expect(real.node.status()).toMatchObject({ pendingProposals: max, pendingReads: max });
     await Promise.all(all);
+  });
+
+  test("has as much room again for renewals when other writes have taken all", async () => {
+    const puts = Array.from({ length: 50 }, () => write(put));
+    const renewals = await Promise.all(Array.from({ length: 50 }, () => write({ kind: "leaseRenew", leaseIds: [leaseId] })));
+    expect(renewals.map((end) => !end.ok && end.error.kind)).toEqual([
+      ...Array(10).fill("noLeader"),
+      ...Array(40).fill("overloaded"),
+    ]);
+    await Promise.all(puts);
+    expect(real.node.status().pendingProposals).toBe(0);
   });
 
   test("does not go on counting what could not be proposed", async () => {

@@ -251,3 +251,15 @@ describe("a proposal that may be lost on its way to the leader", () => {
     expect(take()).toEqual([3]);
   });
 });
+
+test("an urgent proposal that the leader has no room for is proposed again at the next tick", () => {
+  const { proposals, ends, add, take } = setUp();
+  add("put");
+  proposals.add({ command: new Uint8Array(1), deadlineMs: 1000, settle: ({ kind }) => ends.push(`renewal: ${kind}`) }, "urgent");
+  proposals.refused(take(), { reason: "uncommittedLimit", max: 1 });
+  expect(take()).toEqual([]);
+  proposals.tick(null, { silenceMax: 10, repeat: 10 });
+  expect(take()).toEqual([3]);
+  proposals.applied(3, outcome);
+  expect(ends).toEqual(["put: overloaded", "renewal: applied"]);
+});

@@ -1,11 +1,13 @@
 /**
- * This file runs the storage contract on LMDB, once with all entries cached and once with almost none, and proves that
+ * This file runs the storage contract on LMDB, with all entries cached, with almost none, and encrypted, and proves that
  * the storage fits the port that the node declares.
  */
+
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, truncateSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, expectTypeOf, onTestFinished, test } from "vitest";
+import { keyringOf, newKey } from "../../src/encryption/keyring.ts";
 import type { Disk, LogWrite as PortLogWrite } from "../../src/node/ports.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
@@ -15,13 +17,18 @@ import { describeStorage, written } from "../contracts/storage-contract.ts";
 import { optionsFor } from "./storage-options.ts";
 import { temporaryFolder } from "./temporary-folder.ts";
 
-for (const logCacheBytesMax of [1024 * 1024, 200]) {
-  describeStorage(`the storage on LMDB, caching ${logCacheBytesMax} bytes of log`, async () => {
+const variants = [
+  { logCacheBytesMax: 1024 * 1024 },
+  { logCacheBytesMax: 200 },
+  { logCacheBytesMax: 200, cipher: keyringOf([newKey()]) },
+];
+for (const { logCacheBytesMax, cipher } of variants) {
+  describeStorage(`the storage on LMDB, caching ${logCacheBytesMax} bytes of log${cipher ? ", encrypted" : ""}`, async () => {
     const directory = mkdtempSync(join(tmpdir(), "keyhold-storage-"));
     let storage: LmdbStorage | undefined;
     return {
       open: async () => {
-        storage = await LmdbStorage.open({ ...optionsFor(directory), logCacheBytesMax });
+        storage = await LmdbStorage.open({ ...optionsFor(directory), logCacheBytesMax, cipher });
         return storage;
       },
       receiveSnapshot: async ({ meta, rows }) => {

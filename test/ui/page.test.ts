@@ -7,13 +7,13 @@ import { gzipSync } from "node:zlib";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readPages } from "../../src/composition/page-files.ts";
-import { startGuardedApi } from "../api/guarded-api.ts";
+import { type GuardedApi, sendAs, startGuardedApi } from "../api/guarded-api.ts";
 import { call } from "../cluster/rest.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { projectRoot, type TestNode } from "../cluster/test-node.ts";
 import { findings, hasBrowser, openPage, startBrowser } from "./browser.ts";
 
-const views = ["cluster", "config/app/pool", "locks", "leases", "live"] as const;
+const views = ["cluster", "config/app/pool", "locks", "leases", "live", "access"] as const;
 
 test("everything that the page loads is below 80 kB when it is packed", () => {
   const packed = ["ui.html", "main.js", "style.css", "icon.svg"].map(
@@ -215,6 +215,7 @@ test.skipIf(!hasBrowser)(
       await page.getByRole("button", { name: "Sign out" }).click();
       await signIn(`${api.admin}\n`);
       await page.getByText("leader").first().waitFor();
+      await giveAndTakeBack(page, api);
       expect(await page.evaluate("[localStorage.length, document.cookie]")).toEqual([0, ""]);
       expect(objections).toEqual([]);
     } finally {
@@ -223,3 +224,28 @@ test.skipIf(!hasBrowser)(
     }
   },
 );
+
+/** As an admin: makes a role, a principal and its token, and revokes that. */
+async function giveAndTakeBack(page: Page, api: GuardedApi): Promise<void> {
+  const submit = async (title: string, fields: Readonly<Record<string, string>>) => {
+    const form = page.getByRole("region", { name: title }).locator("form");
+    for (const [label, text] of Object.entries(fields)) await form.getByLabel(label).fill(text);
+    await form.getByRole("button").click();
+  };
+  await page.getByRole("link", { name: "Access" }).click();
+  await submit("Roles", { Name: "billing", Grants: "reed:config" });
+  await page.getByText("reed:config is no grant").waitFor();
+  await submit("Roles", { Grants: "read:config:billing/* acquire:lock" });
+  await page.getByRole("rowheader", { name: "billing" }).waitFor();
+  await submit("Principals", { Name: "invoices", Roles: "billing" });
+  await page.getByRole("rowheader", { name: "invoices" }).waitFor();
+  await submit("Tokens", { Principal: "invoices", "Days valid": "30" });
+  const token = await page.getByTestId("secret").innerText();
+  const self = () => sendAs(api.on, token, { method: "GET", path: "/v1/identity/self" });
+  expect((await self()).body).toMatchObject({ principal: "invoices", grants: [{ prefix: "billing/" }, { kind: "lock" }] });
+  expect(await findings(page)).toEqual([]);
+  await page.getByRole("button", { name: `Revoke ${token.split("_")[1]}` }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Revoke" }).click();
+  await page.getByText("tokenRevoked").waitFor();
+  expect((await self()).status).toBe(401);
+}

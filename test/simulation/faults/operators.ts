@@ -193,6 +193,8 @@ export class Operators {
     if (change.kind !== "replace") return this.#drawChange({ ...membership, voters }, random);
     // Two steps away from the present majority.
     const ids = voters.filter((id) => id !== change.by);
+    // The learner may have become the only other voter since the change was drawn.
+    if (ids.length === 0) return null;
     const remove: MembershipChange = { kind: "remove", id: random.pick(ids) };
     return this.#bearable(remove, voters) ? remove : null;
   }

@@ -7,6 +7,14 @@ import { edit, fixed, type Mutant } from "./mutant.ts";
 /** Bugs in recognizing copies of data folders. */
 export const startMutants: readonly Mutant[] = [
   {
+    name: "late-first-member-counts-for-nobody",
+    why: "two intact members of three elect no leader when one began late, one was restarted, and the third is lost",
+    edits: [
+      edit("src/bootstrap/uncounted-runs", "if (own(this.#formedWith, claim.nodeId) === claim.instanceId) return true;", ""),
+    ],
+    suite: fixed("bootstrap/start-keeper"),
+  },
+  {
     name: "line-of-a-copy-not-asked-for",
     why: "an older copy that is started often enough has a higher number than what was seen, and is no later run for that",
     edits: [

@@ -86,8 +86,8 @@ const ofWatches: readonly Mutant[] = [
     edits: [
       edit(
         "src/machine/state/staged-tables",
-        "    this.#past.beforeWrite(table, key);\n    this.#deleteFrom(table, key);",
-        "    this.#deleteFrom(table, key);",
+        "    this.#past.beforeWrite(table, key);\n    this.#stage({ table, key, record: undefined });",
+        "    this.#stage({ table, key, record: undefined });",
       ),
     ],
   },
