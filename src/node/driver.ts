@@ -12,7 +12,6 @@ import { pastRowsMaxDefault, StagedTables } from "../machine/state/staged-tables
 import { createRaftNode, type RaftNode, type RaftView } from "../raft/index.ts";
 import type { Effect, Entry, Input, LogIndex, Message, NodeId, SnapshotMeta, Term } from "../raft/types.ts";
 import { type DriverEvents, type DriverOptions, type DriverPorts, refusalMax } from "./driver-options.ts";
-import { urgencyOf } from "./gate.ts";
 import { type ChangeRequest, MembershipChanges } from "./members/membership-changes.ts";
 import { peersOf } from "./members/peers.ts";
 import { type TransferRequest, Transfers } from "./members/transfers.ts";
@@ -22,6 +21,7 @@ import { type ReadEnd, Reads } from "./waits/reads.ts";
 import { type RevisionWait, RevisionWaits } from "./waits/revision-waits.ts";
 import { WaitList } from "./waits/wait-list.ts";
 import type { SnapshotTables } from "./watches/watch-snapshot.ts";
+import { urgencyOf } from "./write-gates.ts";
 import { Applier } from "./writes/applier.ts";
 import { Commands } from "./writes/commands.ts";
 import { DiskWriter, type Written } from "./writes/disk-writer.ts";

@@ -23,16 +23,6 @@ export type PendingLimits = {
   readonly pendingReadsMax: number;
 };
 
-/** What keeps a lock, or gives it back, is urgent: a flood of other writes must not cost a holder its lock. */
-export type Urgency = "usual" | "urgent";
-
-const urgentKinds: ReadonlySet<CommandBody["kind"]> = new Set(["leaseRenew", "leaseRevoke", "lockRelease", "lockCancel"]);
-
-/** How urgent a write is. */
-export function urgencyOf({ kind }: CommandBody): Urgency {
-  return urgentKinds.has(kind) ? "urgent" : "usual";
-}
-
 /** Counts the requests that have entered and not left yet, and their bytes. */
 export class Gate {
   readonly #limits: GateLimits;
@@ -49,13 +39,12 @@ export class Gate {
 
   /**
    * Returns a function to be called at the request's end (a second call does nothing), or why there is no room. A first one always
-   * fits. For those that are `urgent` there is as much room again.
+   * fits.
    */
-  enter(bytes: number, urgency: Urgency = "usual"): Result<() => void, Overloaded> {
+  enter(bytes: number): Result<() => void, Overloaded> {
     const { count, bytes: weight } = this.#limits;
-    const room = urgency === "urgent" ? 2 : 1;
-    if (this.#count >= room * count.max) return err({ kind: "overloaded", ...count });
-    if (this.#count > 0 && this.#bytes + bytes > room * weight.max) return err({ kind: "overloaded", ...weight });
+    if (this.#count >= count.max) return err({ kind: "overloaded", ...count });
+    if (this.#count > 0 && this.#bytes + bytes > weight.max) return err({ kind: "overloaded", ...weight });
     this.#count += 1;
     this.#bytes += bytes;
     let isIn = true;
@@ -121,11 +110,10 @@ export function weightOf(body: CommandBody): number {
   }
 }
 
-/** The gates of writes and of reads, in this order, with a node's options. */
-export function gatesOf(options: PendingLimits): readonly [writes: Gate, reads: Gate] {
-  const { pendingProposalsMax, pendingBytesMax, pendingReadsMax } = options;
-  const bytes = { limit: "pendingBytesMax", max: pendingBytesMax };
-  const writes = new Gate({ count: { limit: "pendingProposalsMax", max: pendingProposalsMax }, bytes });
-  // What a read weighs while it waits is bounded by their number.
-  return [writes, new Gate({ count: { limit: "pendingReadsMax", max: pendingReadsMax }, bytes })];
+/** The gate of reads, with a node's options. What a read weighs while it waits is bounded by their number. */
+export function readGateOf({ pendingReadsMax, pendingBytesMax }: PendingLimits): Gate {
+  return new Gate({
+    count: { limit: "pendingReadsMax", max: pendingReadsMax },
+    bytes: { limit: "pendingBytesMax", max: pendingBytesMax },
+  });
 }

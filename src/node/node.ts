@@ -1,6 +1,7 @@
 /**
  * This file is a running node: the driver with its clocks and timers, behind the service that the API calls (DECISIONS 39).
  */
+
 import { own } from "../base/own.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import { type AccessRefusal, type Caller, thisNode } from "../machine/caller.ts";
@@ -18,7 +19,7 @@ import { ClusterChanges } from "./cluster-changes.ts";
 import { contained } from "./contained.ts";
 import { Driver } from "./driver.ts";
 import type { DriverEvents, DriverOptions, DriverPorts, ProtocolFault } from "./driver-options.ts";
-import { type Gate, gatesOf, leaving, urgencyOf, weightOf } from "./gate.ts";
+import { type Gate, leaving, readGateOf } from "./gate.ts";
 import { type GenesisView, genesisOf, instanceOf, isRemoved } from "./members/genesis.ts";
 import { loggedInstances } from "./members/logged-instances.ts";
 import type { ChangeEnd } from "./members/membership-changes.ts";
@@ -50,6 +51,7 @@ import { TicketWaits } from "./waits/ticket-waits.ts";
 import { GuardedWatches } from "./watches/guarded-watches.ts";
 import { WatchHub } from "./watches/watch-hub.ts";
 import { openSnapshot } from "./watches/watch-snapshot.ts";
+import { WriteGates } from "./write-gates.ts";
 import { ExaminedProposals } from "./writes/examined-proposals.ts";
 import { type ProposalEnd, resultOf } from "./writes/proposals.ts";
 
@@ -107,7 +109,7 @@ export class KeyholdNode implements KeyholdService {
   readonly #guarded: GuardedWatches;
   readonly #changes: ClusterChanges;
   /** Writes without an end, and reads without an answer, whatever each waits for. */
-  readonly #writes: Gate;
+  readonly #writes: WriteGates;
   readonly #reads: Gate;
   readonly #publication: SelfPublication | undefined;
   #stopTicking: () => void = () => undefined;
@@ -118,7 +120,8 @@ export class KeyholdNode implements KeyholdService {
     this.#events = events;
     this.#ports = ports;
     this.#answers = new AnswerQueue(ports);
-    [this.#writes, this.#reads] = gatesOf(options.driver);
+    this.#writes = new WriteGates(options.driver);
+    this.#reads = readGateOf(options.driver);
     const driverEvents: DriverEvents = {
       ...events,
       onBatches: (batches) => {
@@ -135,7 +138,7 @@ export class KeyholdNode implements KeyholdService {
     this.#driver = new Driver(options.driver, ports, driverEvents);
     const [{ tables }, { clock }] = [this.#driver, ports];
     this.#access = new Access(this.#driver, clock);
-    this.#proposals = new ExaminedProposals(this.#driver, { ...ports, gate: this.#writes });
+    this.#proposals = new ExaminedProposals(this.#driver, { ...ports, gate: this.#writes.usual });
     this.#present = new PresentState(this.#driver, { clock, answers: this.#answers, access: this.#access });
     this.#guarded = new GuardedWatches(this.#access);
     const execute: KeyholdService["execute"] = (command, asked) => this.execute(command, asked);
@@ -197,7 +200,7 @@ export class KeyholdNode implements KeyholdService {
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
   ): Promise<Result<Answers[Kind], ServiceError>> {
-    const entered = this.#writes.enter(weightOf(command), urgencyOf(command));
+    const entered = this.#writes.enter(command, options.caller);
     if (!entered.ok) return Promise.resolve(entered);
     return new Promise((settled, failed) => {
       const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];
@@ -221,7 +224,7 @@ export class KeyholdNode implements KeyholdService {
 
   #acquire(command: Acquire, options: AcquireOptions): Promise<Result<Answers["lockAcquire"], ServiceError>> {
     const endsByMs = this.#nowMs() + options.timeoutMs + options.holdMs;
-    const entered = this.#writes.enter(weightOf(command));
+    const entered = this.#writes.enter(command, options.caller);
     if (!entered.ok) return Promise.resolve(entered);
     return new Promise((settled, failed) => {
       const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import { Gate } from "../../src/node/gate.ts";
 import { type CommandBody, parseLeaseId, type ReadOptions, toRevision } from "../../src/node/service.ts";
+import { WriteGates } from "../../src/node/write-gates.ts";
 import { startRealNode } from "../api/real-node.ts";
 
 const max = 10;
@@ -138,4 +139,23 @@ describe("a gate", () => {
     for (let i = 0; i < 3; i++) expect(gate.enter(30).ok).toBe(true);
     expect(gate.enter(1)).toEqual({ ok: false, error: { kind: "overloaded", limit: "many", max: 3 } });
   });
+});
+
+test("a principal that floods a node with urgent writes leaves room for the puts and renewals of others, and for its own end", () => {
+  const gates = new WriteGates({ pendingProposalsMax: 8, pendingBytesMax: 1_000_000, pendingReadsMax: 1 });
+  const enter = (name: string, body: CommandBody) =>
+    Array.from({ length: 20 }, () => gates.enter(body, { kind: "principal", name, credential: { kind: "jwt" } })).filter(
+      (end) => end.ok,
+    );
+  for (let lap = 0; lap < 2; lap++) {
+    const entered = [
+      enter("eve", { kind: "leaseRevoke", leaseId }),
+      enter("ann", put),
+      enter("ann", { kind: "leaseRenew", leaseIds: [leaseId] }),
+      enter("admin", { kind: "principalDelete", name: "eve" }),
+    ];
+    expect(entered.map(({ length }) => length)).toEqual([2, 8, 2, 2]);
+    for (const { value: leave } of entered.flat()) leave();
+    expect(gates.count).toBe(0);
+  }
 });

@@ -16,7 +16,7 @@ import type { Caller } from "../../machine/caller.ts";
 import type { Checked, CommandBody, CommandName, Outcome } from "../../machine/command.ts";
 import type { RaftOptions, RaftStatus } from "../../raft/index.ts";
 import type { Effect, LogIndex, NodeId, Proposal, RefusalReason, Term } from "../../raft/types.ts";
-import type { Urgency } from "../gate.ts";
+import type { Urgency } from "../write-gates.ts";
 
 /** How a proposal ended; all but `applied` and `outcomeUnknown` mean that it was definitely not carried out. */
 export type ProposalEnd =
