@@ -35,8 +35,8 @@ export type Cipher = {
   decrypt(record: Uint8Array, place: string): Result<Buffer, Undecryptable>;
 };
 
-/** Keys of which the first encrypts, and all decrypt. `keyId` names the first in 8 hex digits, and is no secret. */
-export type Keyring = Cipher & { readonly keyId: string };
+/** Keys of which the first encrypts, and all decrypt. `keyId` names the first in 8 hex digits, and is no secret; `keyIds` names all. */
+export type Keyring = Cipher & { readonly keyId: string; readonly keyIds: readonly string[] };
 
 /** A new random key. */
 export function newKey(): Buffer {
@@ -52,6 +52,7 @@ export function keyringOf(keys: readonly Uint8Array[]): Keyring {
   const nextNonce = nonces();
   return {
     keyId,
+    keyIds: named.map(([id]) => id),
     encrypt(plain, place) {
       const nonce = nextNonce();
       const cipher = createCipheriv(algorithm, first, nonce).setAAD(Buffer.from(place));

@@ -15,7 +15,7 @@ const replaceAdvice = "replace this node by one with a new id and an empty folde
 export type DataKeys = Cipher & {
   /**
    * Unless the first of `masterKeys` is in use: makes it the only key that opens the folder, and begins a new data key. Durable when it
-   * returns; when it throws (NoRoom), records are encrypted as before.
+   * returns; when it throws (NoRoom, or `wrongKey` because the key in use is not among them), records are encrypted as before.
    */
   rotate(masterKeys: Keyring): void;
 };
@@ -51,6 +51,11 @@ export function openDataKeys(directory: string, masterKeys: Keyring | undefined)
       throw wrongKey(`${why}. Put the right file back, or ${replaceAdvice}`);
     },
     rotate(next) {
+      // A file that was overwritten by mistake would make the key that the operator has kept useless.
+      if (!next.keyIds.some((id) => id === stored.masterKeyId))
+        throw wrongKey(
+          `key ${stored.masterKeyId}, which is in use, must stay in the file below the new one until that has taken its place`,
+        );
       // Stored before it is used: no record may reach the disk ahead of its key.
       stored = rotated(path, stored, next);
       keyring = keyringIn(stored);

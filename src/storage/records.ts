@@ -100,7 +100,8 @@ export function encodedIn(bytes: Uint8Array, table: string, key: number | string
   if (cipher === undefined) return body;
   const plain = cipher.decrypt(body, `${table}/${key}`);
   if (!plain.ok) throw new CorruptRecord(table, key, "it does not decrypt");
-  return plain.value;
+  // Not as a Buffer, or the bytes in the record would be decoded as Buffers, unlike those of a plain folder.
+  return new Uint8Array(plain.value.buffer, plain.value.byteOffset, plain.value.byteLength);
 }
 
 /** The sealed record in `bytes`, not decoded and in the same memory; throws CorruptRecord when the checksum is wrong. */

@@ -19,6 +19,7 @@ import { temporaryFolder } from "./temporary-folder.ts";
 
 const [oldKey, nextKey] = [newKey(), newKey()];
 const [old, next] = [keyringOf([oldKey]), keyringOf([nextKey])];
+const both = keyringOf([nextKey, oldKey]);
 const entry = (index: number): Entry => ({
   ...noop(index, 1),
   payload: { kind: "command", id: { runId: "r", sequence: index }, command: new TextEncoder().encode(privateValue) },
@@ -49,7 +50,7 @@ test("after a rotation the new key alone opens all that was written, and the old
   {
     const cipher = openDataKeys(folder, old);
     await using storage = await LmdbStorage.open({ ...optionsFor(folder), cipher });
-    cipher?.rotate(next);
+    cipher?.rotate(both);
     await write(storage, 2);
   }
   await expect(open(folder, old)).rejects.toThrow(`is encrypted with key ${next.keyId}`);
@@ -71,13 +72,20 @@ test("a rotation that cannot be stored changes nothing, and one that a node has 
     const cipher = openDataKeys(folder, old);
     await using storage = await LmdbStorage.open({ ...optionsFor(folder), cipher });
     mkdirSync(join(folder, "KEYS.new"));
-    expect(() => cipher?.rotate(next)).toThrow();
+    expect(() => cipher?.rotate(both)).toThrow();
     rmSync(join(folder, "KEYS.new"), { recursive: true });
     await write(storage, 2);
   }
-  openDataKeys(folder, keyringOf([nextKey, oldKey]));
+  openDataKeys(folder, both);
   await using storage = await open(folder, next);
   expect(storage.tables.get("requestOrder", "k2")).toBe(privateValue);
+});
+
+test("a key file that has lost the key in use rotates nothing", async () => {
+  const folder = await filledFolder(old);
+  expect(() => openDataKeys(folder, old)?.rotate(next)).toThrow("must stay in the file");
+  await using storage = await open(folder, old);
+  expect(storage.tables.get("requestOrder", "k1")).toBe(privateValue);
 });
 
 test.each([
