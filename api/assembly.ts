@@ -12,6 +12,7 @@ import type { Contract } from "./contract/contract.ts";
 import { type Problem, problemReply } from "./contract/problem.ts";
 import { bindEtcdFace } from "./etcd/face.ts";
 import { createHostCheck } from "./hosts.ts";
+import { JwtConnections } from "./jwt-connections.ts";
 import { LoadShedding } from "./load-shedding.ts";
 import type { Metrics } from "./metrics.ts";
 import { type AppResponse, createNativeClasses, type NativeClasses } from "./native-classes.ts";
@@ -101,6 +102,7 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     logger,
     limits,
     auth: options.auth,
+    jwts: ports.verifyJwt && new JwtConnections(ports.verifyJwt, ports),
     closing: () => closing,
     endless: new Set(),
     noLeaderAdvice: options.noLeaderAdvice,
@@ -130,6 +132,7 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     },
     close() {
       answers.close();
+      context.jwts?.close();
       stopMetering();
     },
   };

@@ -21,7 +21,7 @@ const forwardedPrincipal = "keyhold-forwarded-principal";
 export function callerOf(
   credentials: string | undefined,
   request: Pick<IncomingMessage, "headers" | "socket"> | null,
-  { auth, service, ports }: Pick<ApiContext, "auth" | "service" | "ports">,
+  { auth, service, jwts }: Pick<ApiContext, "auth" | "service" | "jwts">,
   timeoutMs: number,
 ): Result<Caller, Problem> | Promise<Result<Caller, Problem>> {
   if (auth === "off") return ok(anyone);
@@ -29,7 +29,7 @@ export function callerOf(
   const certified = credentials === undefined && request !== null ? certifiedIn(request) : undefined;
   const proof = certified === undefined ? (token ?? "") : { certified };
   // Our own tokens have no dot.
-  const verified = token?.includes(".") ? ports.verifyJwt?.(token) : undefined;
+  const verified = token?.includes(".") ? jwts?.verify(token, request?.socket) : undefined;
   const identified =
     verified?.then((jwt) => (jwt.ok ? service.identify(jwt.value, { timeoutMs }) : jwt)) ??
     service.identify(proof, { timeoutMs });

@@ -7,6 +7,7 @@ import type { UnprovenLimits } from "../src/intake/unproven-connections.ts";
 import { type KeyholdService, renewalsMax } from "../src/node/service.ts";
 import type { Authentication } from "./callers.ts";
 import type { Contract } from "./contract/contract.ts";
+import type { JwtConnections } from "./jwt-connections.ts";
 import type { LoadShedding, SheddingLimits } from "./load-shedding.ts";
 import type { Metrics } from "./metrics.ts";
 import type { Pages } from "./page-files.ts";
@@ -189,6 +190,8 @@ export type ApiContext = {
   readonly limits: ApiLimits;
   /** Whether callers must say who they are. */
   readonly auth: Authentication;
+  /** Undefined when no identity provider is trusted. */
+  readonly jwts: JwtConnections | undefined;
   /** True from the moment this node began to close. */
   readonly closing: () => boolean;
   /** What ends the answers that have no end of their own; called when this node begins to close. */

@@ -29,9 +29,12 @@ export type ApiPorts = {
   /** 256 random bits as base64url, for a token: nobody can guess them. */
   readonly newSecret: () => string;
   readonly callNode: CallNode;
-  /** What a JWT proves. Default: no identity provider is trusted. */
-  readonly verifyJwt?: ((token: string) => Promise<Result<Proof, ServiceError>>) | undefined;
+  /** Default: no identity provider is trusted. */
+  readonly verifyJwt?: VerifyJwt | undefined;
 };
+
+/** What a JWT proves. Tokens that must wait for their check take turns by `source`. Never rejects. */
+export type VerifyJwt = (token: string, source: string) => Promise<Result<Extract<Proof, { vouched: string }>, ServiceError>>;
 
 /** A request to the API of another node. */
 export type NodeCall = {

@@ -115,6 +115,8 @@ class WatchRun {
   #snapshotsOvertaken = 0;
   /** With which the present session began. */
   #authorization: string | undefined;
+  /** In a row, before their session had begun to work. */
+  #tokensRefused = 0;
 
   constructor(
     transport: Transport,
@@ -187,6 +189,7 @@ class WatchRun {
           continue;
         }
         workedForAWhile = true;
+        this.#tokensRefused = 0;
         endpoints.answered(endpoint);
         this.#futureSinceMs = undefined;
         // Looked at before each item: what was closed while the consumer had one ends with that.
@@ -263,8 +266,11 @@ class WatchRun {
       }
       case "unauthenticated": {
         const isReplaced = this.#transport.settings.authorization?.() !== this.#authorization;
-        // Once after a session that worked: a function that signs a new token each time would be asked for ever.
-        return isReplaced && workedForAWhile ? { next: "retry", workedForAWhile, detail: error.detail } : { next: "fail", error };
+        // A function that signs a new token each time must not be asked for ever.
+        this.#tokensRefused = workedForAWhile ? 0 : this.#tokensRefused + 1;
+        return isReplaced && this.#tokensRefused < 2
+          ? { next: "retry", workedForAWhile, detail: error.detail }
+          : { next: "fail", error };
       }
       case "invalid_request":
       case "permission_denied":

@@ -33,7 +33,7 @@ export async function openIdentityProvider(config: Config, logger: EventLogger):
     if (suppressed !== undefined) logger.warn({ why, suppressed }, "a JWT was refused");
   };
   const verifier = new JwtVerifier({ issuer, audience, principalClaim, principalPrefix }, { keys, wallTimeMs, onRefused });
-  return { verify: (token) => verifier.verify(token), look: () => keys.look(), close: () => keys.close() };
+  return { verify: (token, source) => verifier.verify(token, source), look: () => keys.look(), close: () => keys.close() };
 }
 
 async function openKeySource(source: string, logger: EventLogger): Promise<KeySource & Followed> {

@@ -1,8 +1,10 @@
 /**
  * This file finds out which principal a JWT names, and until when.
  */
+
 import { errors, type JWTPayload, jwtVerify } from "jose";
 import { err, ok, type Result } from "../base/result.ts";
+import { FairQueue } from "./fair-queue.ts";
 import type { KeySet, KeySource } from "./key-set.ts";
 
 /** What a token must say, and how it names a principal: `principalPrefix` and then the value of `principalClaim`. */
@@ -30,12 +32,11 @@ type Verdict = Result<Vouched, JwtRefusal>;
 const algorithms = [...["RS", "PS", "ES"].flatMap((family) => [256, 384, 512].map((bits) => family + bits)), "EdDSA", "Ed25519"];
 /** By so much the clock of the provider may be ahead (`nbf`). The end of a token is not extended. */
 const clockToleranceSeconds = 60;
-/** Tokens that wait for their check, and that wait for keys. */
-const waitingMax = 256;
+/** Tokens that wait for their check: of one source, and of all, beyond which a source may have only one. */
+const waitingMax = { ofSource: 256, all: 2_048 };
 /** Of all tokens that are remembered; beyond it the oldest is checked again. */
 const knownCharactersMax = 16 * 1024 * 1024;
-/** What can be looked up as the name of a principal. */
-const namePattern = /^[\x21-\x7e]{1,128}$/;
+const nameLengthMax = 128;
 
 /** Verifies the tokens of one provider. */
 export class JwtVerifier {
@@ -45,44 +46,46 @@ export class JwtVerifier {
   readonly #known = new Map<string, Vouched>();
   #knownKeys: KeySet | undefined;
   #knownCharacters = 0;
-  readonly #checks = new Map<string, Promise<Verdict | "unknownKey">>();
-  #lastCheck: Promise<unknown> = Promise.resolve();
-  #waitingForKeys = 0;
+  /** One check at a time: signatures are checked by the threads that also write the log. */
+  readonly #turns = new FairQueue();
+  readonly #checks = new Map<string, Promise<Verdict>>();
+  readonly #checksBySource = new Map<string, number>();
 
   constructor(rules: JwtRules, ports: JwtPorts) {
     this.#rules = rules;
     this.#ports = ports;
   }
 
-  /** Never rejects. A token that was verified before waits for nothing. */
-  async verify(token: string): Promise<Verdict> {
+  /** Never rejects. A token that was verified before waits for nothing; the others take turns by `source`, such as their address. */
+  async verify(token: string, source = ""): Promise<Verdict> {
     const { keys, wallTimeMs } = this.#ports;
     const known = keys.current === this.#knownKeys ? this.#known.get(token) : undefined;
-    let verdict = known === undefined ? await this.#checkInTurn(token) : ok(known);
-    if (verdict === "unknownKey") verdict = await this.#checkWithNewKeys(token);
+    const verdict = known === undefined ? await (this.#checks.get(token) ?? this.#begin(token, source)) : ok(known);
     return verdict.ok && verdict.value.expiresAtMs <= wallTimeMs() ? this.#refuse("it has expired") : verdict;
   }
 
-  async #checkWithNewKeys(token: string): Promise<Verdict> {
-    const { keys } = this.#ports;
-    if (this.#waitingForKeys >= waitingMax) return err({ kind: "overloaded", limit: "jwtChecks", max: waitingMax });
-    this.#waitingForKeys += 1;
-    await keys.refresh?.();
-    this.#waitingForKeys -= 1;
-    if (keys.current === undefined) return err({ kind: "overloaded", limit: "jwtKeys", max: 0 });
-    const verdict = await this.#checkInTurn(token);
-    return verdict === "unknownKey" ? this.#refuse("its key is not among KEYHOLD_JWT_KEYS") : verdict;
+  async #begin(token: string, source: string): Promise<Verdict> {
+    const waiting = () => this.#checksBySource.get(source) ?? 0;
+    const max = this.#checks.size < waitingMax.all ? waitingMax.ofSource : 1;
+    if (waiting() >= max) return err({ kind: "overloaded", limit: "jwtChecks", max });
+    const check = this.#checkInTurn(token, source).finally(() => {
+      this.#checks.delete(token);
+      if (waiting() === 1) this.#checksBySource.delete(source);
+      else this.#checksBySource.set(source, waiting() - 1);
+    });
+    this.#checks.set(token, check);
+    this.#checksBySource.set(source, waiting() + 1);
+    return check;
   }
 
-  /** One at a time: signatures are checked by the threads that also write the log. */
-  async #checkInTurn(token: string): Promise<Verdict | "unknownKey"> {
-    const begun = this.#checks.get(token);
-    if (begun !== undefined) return begun;
-    if (this.#checks.size >= waitingMax) return err({ kind: "overloaded", limit: "jwtChecks", max: waitingMax });
-    const check = this.#lastCheck.then(() => this.#check(token)).finally(() => this.#checks.delete(token));
-    this.#checks.set(token, check);
-    this.#lastCheck = check;
-    return check;
+  async #checkInTurn(token: string, source: string): Promise<Verdict> {
+    const { keys } = this.#ports;
+    const first = await this.#turns.run(source, () => this.#check(token));
+    if (first !== "unknownKey") return first;
+    await keys.refresh?.();
+    if (keys.current === undefined) return err({ kind: "overloaded", limit: "jwtKeys", max: 0 });
+    const second = await this.#turns.run(source, () => this.#check(token));
+    return second === "unknownKey" ? this.#refuse("its key is not among KEYHOLD_JWT_KEYS, or cannot be used") : second;
   }
 
   async #check(token: string): Promise<Verdict | "unknownKey"> {
@@ -96,19 +99,23 @@ export class JwtVerifier {
       if (verdict.ok) this.#remember(token, { keys, vouched: verdict.value });
       return verdict;
     } catch (error) {
-      return error instanceof errors.JWKSNoMatchingKey ? "unknownKey" : this.#refuse(reasonOf(error));
+      // What is no error of the library comes from a key that cannot be imported, and the provider may have mended that.
+      return error instanceof errors.JWKSNoMatchingKey || !(error instanceof errors.JOSEError)
+        ? "unknownKey"
+        : this.#refuse(reasonOf(error));
     }
   }
 
   #principalIn(payload: JWTPayload): Verdict {
     const { principalClaim, principalPrefix } = this.#rules;
-    const name = payload[principalClaim];
-    if (typeof name !== "string" || name === "" || !namePattern.test(principalPrefix + name))
+    const claim = payload[principalClaim];
+    const name = typeof claim === "string" && /^[ -~]+$/.test(claim) ? principalPrefix + escaped(claim) : undefined;
+    if (name === undefined || name.length > nameLengthMax)
       return this.#refuse(`its claim "${principalClaim}" is not the name of a principal`);
     // Many providers let users enter any address.
     if (principalClaim === "email" && payload["email_verified"] !== true)
       return this.#refuse('its claim "email_verified" is not true');
-    return ok({ vouched: principalPrefix + name, expiresAtMs: (payload.exp ?? 0) * 1000 });
+    return ok({ vouched: name, expiresAtMs: (payload.exp ?? 0) * 1000 });
   }
 
   #remember(token: string, { keys, vouched }: { readonly keys: KeySet; readonly vouched: Vouched }): void {
@@ -128,6 +135,11 @@ export class JwtVerifier {
   }
 }
 
+/** Writes what no name of a principal has as `+` and its code: `/` is `+2F`. So is `+` itself, or two subjects could be one principal. */
+function escaped(claim: string): string {
+  return claim.replaceAll(/[^\w.:@-]/g, (character) => `+${character.charCodeAt(0).toString(16).toUpperCase()}`);
+}
+
 /** Not the message of the error, which may quote the token's header. */
 function reasonOf(error: unknown): string {
   if (error instanceof errors.JWTExpired) return "it has expired";
@@ -135,5 +147,5 @@ function reasonOf(error: unknown): string {
   if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is wrong";
   if (error instanceof errors.JOSEAlgNotAllowed) return "its algorithm is not an asymmetric signature";
   if (error instanceof errors.JWKSMultipleMatchingKeys) return 'several keys fit it: it needs a "kid"';
-  return "it is malformed, or its key cannot be used";
+  return "it is malformed";
 }

@@ -22,7 +22,7 @@ export type GuardedApi = {
 /** Starts it. It is stopped by `on.stop()`. */
 export async function startGuardedApi(options: StartOptions = {}): Promise<GuardedApi> {
   const verifier = newVerifier();
-  const on = await startApi({ ...options, auth: "required", verifyJwt: (token) => verifier.verify(token) });
+  const on = await startApi({ verifyJwt: (token, source) => verifier.verify(token, source), ...options, auth: "required" });
   const run = async (body: Parameters<typeof on.service.execute>[0]): Promise<void> => {
     const done = await on.service.execute(body, { caller: thisNode, requestId: null, timeoutMs });
     if (!done.ok) throw new Error(`${body.kind}: ${done.error.kind}`);

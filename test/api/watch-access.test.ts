@@ -3,8 +3,9 @@
  * enough; and sees what becomes of a connection when rights go.
  */
 
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { document } from "../../openapi/generated/document.ts";
+import { newProvider, newVerifier, provider } from "../jwt/provider.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
 import { voidTokens } from "./void-tokens.ts";
 import { WatchClient } from "./watch-client.ts";
@@ -99,4 +100,18 @@ test("an open connection loses everything with its token", async () => {
     ok: false,
     error: { code: "unauthenticated" },
   });
+});
+
+test("a connection ends when the key of its JWT is withdrawn", async () => {
+  const keys = { current: provider.keys };
+  const verifier = newVerifier({ keys });
+  const own = await startGuardedApi({ verifyJwt: (token) => verifier.verify(token) });
+  onTestFinished(() => own.on.stop());
+  await sendAs(own.on, own.admin, { method: "PUT", path: "/v1/identity/principals/jwt:ann", body: { roles: ["admin"] } });
+  const client = new WatchClient(own.on, { auth: { token: provider.tokenOf() } });
+  await client.until(() => client.of("hello").length === 1);
+  const stream = await fetch(`${own.on.url}/v1/watch`, { headers: { authorization: `Bearer ${provider.tokenOf()}` } });
+  keys.current = newProvider("two").keys;
+  await expect(stream.text()).rejects.toThrow();
+  await client.until(() => client.socket.disconnected);
 });

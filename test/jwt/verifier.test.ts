@@ -46,6 +46,25 @@ test.each([
   expect(told).toEqual([expect.stringContaining(why)]);
 });
 
+test.each([
+  ["repo:o/r", "jwt:repo:o+2Fr"],
+  ["repo:o+2Fr", "jwt:repo:o+2B2Fr"],
+  ["auth0|7", "jwt:auth0+7C7"],
+])("the subject %s is the principal %s", async (sub, vouched) => {
+  expect(await newVerifier().verify(provider.tokenOf({ sub }))).toMatchObject({ value: { vouched } });
+});
+
+test("a key that cannot be used is asked for again", async () => {
+  const broken = parseKeySet(JSON.stringify({ keys: [{ ...provider.jwk, x: "AA" }] }));
+  const keys = {
+    current: broken.ok ? broken.value : expect.unreachable(),
+    async refresh() {
+      keys.current = provider.keys;
+    },
+  };
+  expect(await newVerifier({ keys }).verify(provider.tokenOf())).toEqual(ann);
+});
+
 test("an address counts only when the provider has verified it", async () => {
   const verifier = newVerifier({}, { principalClaim: "email" });
   expect(await verifier.verify(provider.tokenOf({ email: "ann" }))).toEqual(nobody);
@@ -66,11 +85,12 @@ test("a token that is remembered ends at its time, and with its key", async () =
   expect(await verifier.verify(long)).toEqual(nobody);
 });
 
-test("a flood of forged tokens is bounded, and does not delay one that is known", async () => {
+test("a flood of forged tokens is bounded, and does not delay one that is known, or comes from elsewhere", async () => {
   const [verifier, known] = [newVerifier(), provider.tokenOf()];
   await verifier.verify(known);
   const flood = Array.from({ length: 300 }, (_, jti) => verifier.verify(forger.tokenOf({ jti })));
   expect(await Promise.race([flood[0], verifier.verify(known)])).toEqual(ann);
+  expect(await Promise.race([flood[5], verifier.verify(provider.tokenOf({ jti: "new" }), "elsewhere")])).toEqual(ann);
   const kinds = (await Promise.all(flood)).map((verdict) => !verdict.ok && verdict.error.kind);
   expect(kinds).toEqual([...Array(256).fill("unauthenticated"), ...Array(44).fill("overloaded")]);
 });
