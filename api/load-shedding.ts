@@ -2,6 +2,7 @@
  * This file refuses part of the load when a node is asked for more than it can serve, so that what it accepts is answered as fast as usual
  * (DECISIONS 113). A burst is queued and served; only a backlog that stands is overload.
  */
+import { at } from "../src/base/at.ts";
 import { type Problem, serviceProblem } from "./contract/problem.ts";
 import type { ApiPorts } from "./ports.ts";
 
@@ -16,8 +17,12 @@ export type SheddingLimits = {
   readonly refusalDelayMsMax: number;
 };
 
-/** Requests are counted in periods of so many milliseconds. One that outlasts two waits for something else than this node, and counts no more. */
+/**
+ * Requests are counted by the period in which they began. One that takes long may wait for something else than this node: after half a second it
+ * keeps no other out, and after two it is no backlog.
+ */
 const periodMs = 250;
+const periodsCounted = { served: 2, backlog: 8 };
 /** The refusal of a larger request is not held back, because its body would stay in memory meanwhile. */
 const heldBytesMax = 16 * 1024;
 /** Its multiples spread evenly between 0 and 1. */
@@ -32,9 +37,8 @@ type Ports = Pick<ApiPorts, "clock" | "timers"> & {
 export class LoadShedding {
   readonly #limits: SheddingLimits;
   readonly #ports: Ports;
-  /** Requests under way that began in the present period, and in the one before. */
-  #present = { period: 0, served: 0 };
-  #before = { period: 0, served: 0 };
+  /** Requests under way, the present period first. */
+  #periods = [{ period: 0, open: 0 }];
   #heldBack = 0;
   #refused = 0;
   /** Since when the backlog has been too long; undefined when it is not. */
@@ -54,8 +58,11 @@ export class LoadShedding {
   isFull(): boolean {
     const { backlogMax, standingMs, servedMax } = this.#limits;
     const nowMs = this.#ports.clock.monotonicMs();
-    const served = this.#servedAt(nowMs);
-    const backlog = served + this.#heldBack + this.#ports.unread();
+    const period = Math.floor(nowMs / periodMs);
+    if (period !== at(this.#periods, 0).period)
+      this.#periods = [{ period, open: 0 }, ...this.#periods].slice(0, periodsCounted.backlog);
+    const served = this.#openAfter(period - periodsCounted.served);
+    const backlog = this.#openAfter(period - periodsCounted.backlog) + this.#heldBack + this.#ports.unread();
     if (backlog >= backlogMax) this.#longSinceMs ??= nowMs;
     else if (backlog < backlogMax / 2) this.#longSinceMs = undefined;
     return this.#longSinceMs !== undefined && nowMs - this.#longSinceMs >= standingMs && served >= servedMax;
@@ -63,10 +70,10 @@ export class LoadShedding {
 
   /** Counts a request as served until the function returned is called, once. To be called right after `isFull`. */
   enter(): () => void {
-    const counted = this.#present;
-    counted.served += 1;
+    const counted = at(this.#periods, 0);
+    counted.open += 1;
     return () => {
-      counted.served -= 1;
+      counted.open -= 1;
     };
   }
 
@@ -90,9 +97,7 @@ export class LoadShedding {
     this.#heldBack -= 1;
   }
 
-  #servedAt(nowMs: number): number {
-    const period = Math.floor(nowMs / periodMs);
-    if (period !== this.#present.period) [this.#before, this.#present] = [this.#present, { period, served: 0 }];
-    return this.#present.served + (this.#before.period === period - 1 ? this.#before.served : 0);
+  #openAfter(last: number): number {
+    return this.#periods.reduce((sum, { period, open }) => (period > last ? sum + open : sum), 0);
   }
 }

@@ -54,7 +54,9 @@ export class PrincipalBudgets {
   meter(caller: Caller, connection: Socket, lasting: Pick<Socket | ServerResponse, "once">): void {
     if (this.#limits.bytesPerSecond === 0 || caller.kind !== "principal") return;
     const charge = (): void => this.#charge(caller, connection);
-    this.#meters.add(charge);
+    // Its client may have left while it was found out who that is, and then `close` does not come again.
+    if (connection.destroyed) charge();
+    else this.#meters.add(charge);
     lasting.once("close", () => {
       this.#meters.delete(charge);
       charge();

@@ -34,7 +34,8 @@ export function describeAccess(error: AccessError): Description {
   switch (error.kind) {
     case "unauthenticated":
       return {
-        detail: "Send a token that is valid: Authorization: Bearer khk_... (keyhold token create makes one).",
+        detail:
+          "Send a token that is valid: Authorization: Bearer khk_... (an admin makes one: keyhold token create). Why a JWT is refused is in the log of the node.",
         headers: ["WWW-Authenticate", "Bearer"],
       };
     case "permissionDenied": {

@@ -2,12 +2,15 @@
  * This file sends the audit trail as server-sent events, oldest record first. Records have no revision and do not pass the watch hub, so a
  * stream reads this node's state a few times a second, each time with the present rights of its caller.
  */
-import { ok, type Result } from "../../src/base/result.ts";
+
+import { err, ok, type Result } from "../../src/base/result.ts";
 import type { Caller, ServiceError } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
+import { invalidRequest, type Problem } from "../contract/problem.ts";
 import type { BodyStream } from "../contract/reply.ts";
 import { endOf } from "../contract/watch-end.ts";
 import { recordShape } from "./audit-route.ts";
+import { refuse } from "./exchange-options.ts";
 
 const lookMs = 250;
 /** Records that are read at a time. */
@@ -23,14 +26,17 @@ export type AuditWatch = {
 };
 
 /** Opens a stream that holds every record from `from` on that was committed before, and is still kept. */
-export async function openAuditStream(watch: AuditWatch, context: ApiContext): Promise<Result<BodyStream, ServiceError>> {
+export async function openAuditStream(watch: AuditWatch, context: ApiContext): Promise<Result<BodyStream, Problem>> {
   const { caller, timeoutMs, from } = watch;
   const newest = await context.service.read<"auditList">(
     { ...wholeTrail, limit: 1 },
     { caller, timeoutMs, consistency: "linearizable", minRevision: null },
   );
-  if (!newest.ok) return newest;
-  const after = from === undefined ? (newest.value.items[0]?.number ?? 0) : Math.max(0, from - 1);
+  if (!newest.ok) return refuse(newest.error, context);
+  const last = newest.value.items[0]?.number ?? 0;
+  const after = from === undefined ? last : Math.max(0, from - 1);
+  if (after > last)
+    return err(invalidRequest(`The trail ends with record ${last}. That of a restored store begins with 1 again.`, "query/from"));
   return ok(new AuditStream({ ...watch, after }, context));
 }
 

@@ -40,10 +40,7 @@ async function streamChanges(exchange: Exchange<"streamChanges">, context: ApiCo
   const first = last === undefined ? query.from : Math.min(last + 1, Number.MAX_SAFE_INTEGER);
   const from = first === undefined ? null : toRevision(first);
   const kind = defaulted(query.kind);
-  if (kind === "audit") {
-    const trail = await openAuditStream({ caller, from: first, waitMs: query.waitMs, timeoutMs: exchange.timeoutMs }, context);
-    return trail.ok ? trail : refuse(trail.error, context);
-  }
+  if (kind === "audit") return openAuditStream({ caller, from: first, waitMs: query.waitMs, timeoutMs: leftMs() }, context);
   const target: WatchTarget = kind === "member" ? { kind } : { kind, prefix: query.prefix ?? "" };
   if (query.waitMs !== undefined) {
     // Who asks for what is there already gets what was acknowledged anywhere.

@@ -52,6 +52,18 @@ export type ResponderOptions = {
   readonly closing: () => boolean;
 };
 
+/** A line of the access log. */
+type Answered = {
+  readonly method: string;
+  readonly route: string;
+  readonly status: number;
+  readonly ms: number;
+  readonly requestId?: string;
+  readonly principal?: string | null;
+  /** Whom the certificate of the connection names. */
+  readonly client?: string | null;
+};
+
 /** Makes the responder of one node. */
 export function createResponder({ service, metrics, logger, answers, closing, ports }: ResponderOptions): Responder {
   const constantHeaders = ["Cache-Control", "no-store", ...collectSecurityHeaders(nothing)];
@@ -62,16 +74,7 @@ export function createResponder({ service, metrics, logger, answers, closing, po
   const commonLines = (request: IncomingMessage | undefined, position: Position, isPage = false): string =>
     `${isPage ? pageLines : positionLines(position)}Keyhold-Request-Id: ${requestIdOf(request)}\r\n`;
   const noteFull = quotaWarning({ service, logger, nowMs: ports.clock.monotonicMs });
-  const observe = (answered: {
-    readonly method: string;
-    readonly route: string;
-    readonly status: number;
-    readonly ms: number;
-    readonly requestId?: string;
-    readonly principal?: string | null;
-    /** Whom the certificate of the connection names. */
-    readonly client?: string | null;
-  }): void => {
+  const observe = (answered: Answered): void => {
     const { method, route, status, ms } = answered;
     metrics.observeRequest({ method, route, status, seconds: ms / 1000 });
     logger.debug(answered, "answered");

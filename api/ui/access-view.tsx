@@ -32,9 +32,17 @@ export function AccessView() {
       <Tokens />
       <Listing
         title="Audit trail"
-        heads={["Number", "At", "By", "Action", "Target"]}
+        heads={["Number", "At", "By", "Action", "Target", "About", "From"]}
         read={identity.audit}
-        cellsOf={({ number, at, principal, action, target }) => [String(number), at, principal ?? "-", action, target]}
+        cellsOf={({ number, at, principal, action, target, about, address }) => [
+          String(number),
+          at,
+          principal ?? "-",
+          action,
+          target,
+          about.join(" "),
+          address ?? "-",
+        ]}
       />
     </section>
   );

@@ -68,6 +68,7 @@ export function describeAudit(): void {
     const numbersIn = (text: string) => [...text.matchAll(/^id: (\d+)\nevent: audit\n/gm)].map((found) => Number(found[1]));
     const present = await sendAs(api().on, token, { method: "GET", path: "/v1/watch?kind=audit&from=3&waitMs=0" });
     expect(numbersIn(present.text)).toEqual((await records("?after=2&limit=1000")).map(({ number }) => number).reverse());
+    expect((await admin("GET", "/v1/watch?kind=audit&from=9999")).status).toBe(400);
 
     const live = await fetch(`${api().on.url}/v1/watch?kind=audit`, { headers: { authorization: `Bearer ${token}` } });
     await admin("PUT", "/v1/identity/roles/watched", { grants: [] });

@@ -61,6 +61,14 @@ test("requests that wait for something else do not keep the others out", async (
   expect([await served(1400, 100), await served(1500, 100)]).toEqual([0, 2]);
 });
 
+test("requests that were read and are slow are a backlog, too", async () => {
+  const { shedding, served } = setUp();
+  for (let atMs = 0; atMs <= 2_000; atMs += 10) {
+    expect(await served(atMs, 0), `at ${atMs}`).toBe(atMs < 1_910 ? 10 : 0);
+    shedding.enter();
+  }
+});
+
 test("a node that has time for nothing else still renews, releases, and answers its operator", async () => {
   const api = await startApi({
     etcdFace: true,

@@ -1,6 +1,7 @@
 /**
  * This file tests what one principal may ask of a node each second: that the others do not notice, and that locks are kept and given back.
  */
+import { Socket } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { PrincipalBudgets } from "../../api/principal-budgets.ts";
 import type { Caller } from "../../src/node/service.ts";
@@ -157,4 +158,14 @@ test("a principal has as many watches and waits on a node as it may, whatever th
     client.close();
     await few.on.stop();
   }
+});
+
+test("a connection that closed before its caller was known is not metered for ever", () => {
+  let looks = 0;
+  const budgets = new PrincipalBudgets({ requestsPerSecond: 0, bytesPerSecond: 100 }, () => looks++);
+  const gone = new Socket().destroy();
+  budgets.meter({ kind: "principal", name: "ann", credential: { kind: "jwt" } }, gone, new Socket());
+  budgets.tick();
+  budgets.tick();
+  expect(looks).toBe(1);
 });
