@@ -25,7 +25,9 @@ export function define(command: Command): void {
     );
   command
     .command("client")
-    .description("make the certificate of a principal, which needs no token then, and print the settings that use it")
+    .description(
+      "make the certificate of a principal, which needs no token at nodes with KEYHOLD_API_CLIENT_CA_FILE, and print the settings that use it",
+    )
     .argument("<principal>", "whom nodes take its owner for", principalName)
     .option("--dir <dir>", "where the CA and the certificates are", "certs")
     .option("--days <count>", "how long it is valid", integer(1, 3650), 365)

@@ -46,7 +46,9 @@ export const save = onCluster<SaveFlags, [string]>(async ({ place, flags }, file
     await handle.close();
     await rename(draft, file);
     await syncFolder(dirname(file));
-    say(`${file}: ${sentenceOf(contents)}`);
+    say(
+      `${file}: ${sentenceOf(contents)} ${keys.value === undefined ? "Not encrypted" : `Encrypted with key ${keys.value.keyId}`}.`,
+    );
     return "ok";
   } catch (error) {
     await handle?.close().catch(() => undefined);
@@ -125,7 +127,8 @@ function restoreFailure(file: string, error: unknown): Exit {
 async function checked(file: string, masterKeys: Keyring | undefined): Promise<Contents | undefined> {
   try {
     const reader = readSnapshot();
-    for await (const piece of contentOf(file, masterKeys)) reader.take(piece);
+    const warn = () => masterKeys && say(`${file} is not encrypted, so the key does not prove where it is from.`);
+    for await (const piece of contentOf(file, masterKeys, warn)) reader.take(piece);
     return reader.end();
   } catch (error) {
     const what = error instanceof BadSnapshot ? `${file} ${error.message}` : `${file} cannot be read: ${reasonOf(error)}`;

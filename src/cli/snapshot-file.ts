@@ -13,7 +13,7 @@ const portionBytes = 4 * 1024 * 1024;
 
 /** The keys that the flag names; undefined without it. The error is a sentence. */
 export function masterKeysOf({ encryptionKeyFile: path }: KeyFlags): Result<Keyring | undefined, string> {
-  if (path === undefined) return ok(undefined);
+  if (path === undefined || path === "") return ok(undefined);
   try {
     const keys = parseKeyFile(readFileSync(path, "utf8"));
     return keys.ok ? keys : err(`${path}: ${keys.error}`);
@@ -22,8 +22,8 @@ export function masterKeysOf({ encryptionKeyFile: path }: KeyFlags): Result<Keyr
   }
 }
 
-/** The snapshot in `file` as a node sent it. Throws BadSnapshot when it is encrypted and `masterKeys` do not open it. */
-export async function* contentOf(file: string, masterKeys: Keyring | undefined): AsyncIterable<Uint8Array> {
+/** The snapshot in `file` as a node sent it. Throws BadSnapshot when it is encrypted and `masterKeys` do not open it; calls `onPlain` when it is not. */
+export async function* contentOf(file: string, masterKeys: Keyring | undefined, onPlain?: () => void): AsyncIterable<Uint8Array> {
   const pieces: AsyncIterableIterator<Buffer> = createReadStream(file, { highWaterMark: portionBytes }).iterator();
   const first = await pieces.next();
   if (first.done === true) return;
@@ -32,8 +32,10 @@ export async function* contentOf(file: string, masterKeys: Keyring | undefined):
     yield* pieces;
   })();
   try {
-    if (!streamMark.equals(first.value.subarray(0, streamMark.byteLength))) yield* all;
-    else if (masterKeys === undefined) throw new BadSnapshot("is encrypted: name its key with --encryption-key-file");
+    if (!streamMark.equals(first.value.subarray(0, streamMark.byteLength))) {
+      onPlain?.();
+      yield* all;
+    } else if (masterKeys === undefined) throw new BadSnapshot("is encrypted: name its key with --encryption-key-file");
     else yield* decryptStream(all, masterKeys);
   } catch (cause) {
     throw cause instanceof UndecryptableStream ? new BadSnapshot(cause.message, { cause }) : cause;

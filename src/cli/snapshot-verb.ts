@@ -1,11 +1,11 @@
 /**
  * This file describes `keyhold snapshot`: a whole store in a file, and a new cluster that goes on from it.
  */
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { withClusterFlags } from "./cluster/on-cluster.ts";
 import { examples } from "./terminal/messages.ts";
 
-const keyFileFlag = "--encryption-key-file <file>";
+const keyFile = (what: string) => new Option("--encryption-key-file <file>", what).env("KEYHOLD_ENCRYPTION_KEY_FILE");
 
 /** Describes the verbs. */
 export function define(command: Command): void {
@@ -13,14 +13,14 @@ export function define(command: Command): void {
     .description("write everything that the store holds at one moment to a file, while the cluster serves")
     .argument("<file>", "replaced only once the new snapshot is complete")
     .option("--stale", "take what the node has, without asking a leader: for the last node of a lost cluster")
-    .option(keyFileFlag, "encrypt the snapshot with the first key in this file")
+    .addOption(keyFile("encrypt the snapshot with the first key in this file"))
     .addHelpText("after", examples("keyhold snapshot save store.keyhold"))
     .action(async (...given: readonly unknown[]) => (await import("./snapshot-command.ts")).save(...given));
   command
     .command("inspect")
     .description("check a snapshot, and say what is in it")
     .argument("<file>")
-    .option(keyFileFlag, "a file with the key that the snapshot is encrypted with")
+    .addOption(keyFile("a file with the key that the snapshot is encrypted with"))
     .addHelpText("after", examples("keyhold snapshot inspect store.keyhold"))
     .action(async (file: string, flags: KeyFlags) => (await import("./snapshot-command.ts")).inspect(file, flags));
   command
@@ -30,7 +30,7 @@ export function define(command: Command): void {
     .requiredOption("--to <folder>", "where the folders are made, one for each member; none of them may exist")
     .requiredOption("--members <list>", "who is to begin: id=peerUrl|apiUrl, with commas, as in KEYHOLD_INITIAL_CLUSTER")
     .option("--cluster-name <name>", "as the nodes are given it", "keyhold")
-    .option(keyFileFlag, "encrypt the folders with the first key in this file; any of its keys may open the snapshot")
+    .addOption(keyFile("encrypt the folders with the first key in this file; any of its keys may open the snapshot"))
     .addHelpText(
       "after",
       examples("keyhold snapshot restore store.keyhold --to restored --members 'n1=http://127.0.0.1:7101|http://127.0.0.1:7001'"),

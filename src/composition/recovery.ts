@@ -20,7 +20,7 @@ export const recoveredTokenFile = "recovered-token";
 
 const retryMs = 500;
 const timeoutMs = 5_000;
-const approvalForm = /^([0-9a-z]{1,64})\.([\w-]{43})\.(.+)$/;
+const approvalForm = /^([0-9a-z]{1,64})\.([\w-]{43})\.([A-Za-z0-9][\w.:@+-]{0,127})$/;
 
 /** What is wanted as one word, for the machines of other nodes. It is no secret. */
 export function approvalText({ principal, id, digest }: WantedToken): string {

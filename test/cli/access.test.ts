@@ -87,6 +87,18 @@ test("the trail is followed, oldest record first, also while the token in its fi
   expect(await following.ended()).toMatchObject({ status: 0 });
 });
 
+test("a new token does not change the roles of older ones, and a collector is told when it is beyond the end of the trail", async () => {
+  expect(await keyhold("token", "create", "collector", "--role", "billing")).toMatchObject({
+    status: 2,
+    stdout: "",
+    stderr: expect.stringContaining("has other roles (admin)"),
+  });
+  expect(await keyhold("audit", "--follow", "--after", "1200")).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("it ends with record"),
+  });
+});
+
 test("a context knows the token of its cluster, in a file of its owner alone", async () => {
   const [endpoints = "", token = ""] = [env["KEYHOLD_ENDPOINTS"], env["KEYHOLD_TOKEN"]];
   expect(await keyhold("context", "set", "prod", endpoints, "--token", token)).toMatchObject({ status: 0 });

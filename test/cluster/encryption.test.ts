@@ -56,7 +56,8 @@ test("no value reaches a disk in clear, and none is lost when the key is replace
   await cluster.startAll();
   await expectAll();
 
-  const snapshot = (...args: readonly string[]) => keyhold(["snapshot", ...args, "--encryption-key-file", keyFile]);
+  const snapshot = (...args: readonly string[]) =>
+    keyhold(["snapshot", ...args], { env: { KEYHOLD_ENCRYPTION_KEY_FILE: keyFile } });
   expect(await snapshot("save", saved, "--endpoints", cluster.urls.join())).toMatchObject({ status: 0 });
   expect(await keyhold(["snapshot", "inspect", saved])).toMatchObject({
     status: 2,

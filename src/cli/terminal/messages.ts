@@ -41,7 +41,7 @@ const wayOut: Readonly<Record<string, string>> = {
   not_caught_up: "wait and try again; keyhold status shows how far it is",
   instance_unknown: "start the node and try again; keyhold status shows whether it answers",
   unauthenticated:
-    "name a token: --token, KEYHOLD_TOKEN, or keyhold context set --token; the first one is in the data folder of a node",
+    "name a token, or @ and its file: --token, KEYHOLD_TOKEN, or keyhold context set --token; the first one is in the data folder of a node",
   permission_denied: "keyhold whoami shows what you may do",
   compacted: "the oldest revision that is kept is shown by keyhold status -o json (compactRevision)",
   not_found: "the node is older or newer than this command",

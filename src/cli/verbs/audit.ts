@@ -1,9 +1,11 @@
 /**
  * This file is `keyhold audit`: who changed identity and members, and who broke locks.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import type { AuditOptions, AuditRecord } from "../../../openapi/client/index.ts";
+import { err } from "../../base/result.ts";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
@@ -66,8 +68,13 @@ async function follow(session: Session<Flags>): Promise<Exit> {
 }
 
 /** The newest first. */
-function recordsAfter(after: number, { client, flags: { principal, action } }: Session<Flags>, options: AuditOptions = {}) {
+async function recordsAfter(after: number, { client, flags: { principal, action } }: Session<Flags>, options: AuditOptions = {}) {
   const asked = { after, limit: 1000, ...(principal && { principal }), ...(action && { action }), ...options };
+  const newest = await client.identity.audit({ limit: 1, ...options });
+  if (!newest.ok) return newest;
+  const last = newest.value.items[0]?.number ?? 0;
+  const detail = `it ends with record ${last}; that of a restored store begins with 1 again`;
+  if (after > last) return err({ code: "invalid_request", detail } as const);
   return allItems((next) => client.identity.audit({ ...asked, ...next }));
 }
 

@@ -1,11 +1,14 @@
 /**
  * This file is `keyhold token`: what principals prove with who they are.
  */
+
 import type { Command } from "commander";
+import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
 import { lifetime } from "../terminal/flag-values.ts";
-import { examples, failWith, say } from "../terminal/messages.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
 
 type CreateFlags = { readonly role?: readonly string[]; readonly expires?: number; readonly label?: string };
 
@@ -38,15 +41,15 @@ export function define(command: Command): void {
   withClusterFlags(command.command("create"), "raw")
     .description("print a new token, which is shown nowhere again; older ones go on to count until they are revoked")
     .argument("<principal>")
-    .option("--role <names...>", "first make the principal, with these roles and no others")
+    .option("--role <names...>", "first make the principal with these roles; refused if it has others")
     .option("--expires <time>", "it counts so long, such as 12h or 30d; default: until it is revoked", lifetime)
     .option("--label <text>", "where it is used, for people who look")
     .addHelpText("after", examples("keyhold token create invoices --role billing --expires 30d > token"))
     .action(
       onCluster<CreateFlags, [string]>(async ({ client, flags, print }, principal) => {
         const { role, expires, label } = flags;
-        const made = role === undefined ? undefined : await client.identity.putPrincipal(principal, role);
-        if (made?.ok === false) return failWith(principal, made.error);
+        const made = role === undefined ? "ok" : await makePrincipal(client, { name: principal, roles: role });
+        if (made !== "ok") return made;
         const options = { ...(expires === undefined ? {} : { expiresInMs: expires }), ...(label === undefined ? {} : { label }) };
         const created = await client.identity.createToken({ principal, ...options });
         if (!created.ok) return failWith(principal, created.error);
@@ -66,4 +69,23 @@ export function define(command: Command): void {
         return "ok";
       }),
     );
+}
+
+/** Roles belong to the principal, so other ones would count for the tokens that it has as well. */
+async function makePrincipal(
+  { identity }: KeyholdClient,
+  { name, roles }: { readonly name: string; readonly roles: readonly string[] },
+): Promise<Exit> {
+  const all = await allItems((next) => identity.principals({ limit: 1000, ...next }));
+  if (!all.ok) return failWith("the principals", all.error);
+  const present = all.value.items.find((principal) => principal.name === name)?.roles;
+  if (present === undefined) {
+    const made = await identity.putPrincipal(name, roles);
+    return made.ok ? "ok" : failWith(name, made.error);
+  }
+  if (present.toSorted().join() === roles.toSorted().join()) return "ok";
+  return fail(
+    "usage",
+    `${name} has other roles (${present.join(" ") || "none"}), which all its tokens share: take another name, or change them with keyhold principal set`,
+  );
 }

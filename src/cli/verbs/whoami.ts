@@ -17,7 +17,7 @@ export function define(command: Command): void {
         const { principal, roles, grants, token } = self.value;
         const until = token === null || token.expiresAt === null ? "" : `, until ${token.expiresAt}`;
         const people = [
-          `${principal}, by token ${token?.id ?? "none"}${until}`,
+          `${principal}, by ${token === null ? "a certificate or a JWT" : `token ${token.id}`}${until}`,
           `roles   ${roles.join(" ") || "none"}`,
           `grants  ${grants.map(grantText).join("\n        ") || "nothing"}`,
         ];
