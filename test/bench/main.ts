@@ -77,6 +77,7 @@ bench
   .option("--connections <count>", "over which they are offered", count, 2000)
   .option("--seconds <count>", "how long each is measured", count, 8)
   .option("--warmup <count>", "seconds before that", count, 8)
+  .option("--reads", "stale reads in place of puts")
   .action(runOverload);
 
 bench

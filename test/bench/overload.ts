@@ -7,10 +7,15 @@ import { closedLoop, percentile } from "./closed-loop.ts";
 import { type Call, HttpClient } from "./http-client.ts";
 
 /** `times` the rate that `clients` reach is offered over at most `connections`; each phase is measured for `seconds`, after `warmup`. */
-export type OverloadOptions = Readonly<Record<"clients" | "times" | "connections" | "seconds" | "warmup", number>>;
+export type OverloadOptions = Readonly<Record<"clients" | "times" | "connections" | "seconds" | "warmup", number>> & {
+  /** Stale reads in place of puts. */
+  readonly reads?: true;
+};
 
 const body = JSON.stringify("v".repeat(254));
 const putOf = (number: number): Call => ({ method: "PUT", path: `/v1/config/load/${number % 1000}`, body });
+const callOf = (number: number, { reads }: OverloadOptions): Call =>
+  reads ? { method: "GET", path: "/v1/config/load/0?consistency=stale" } : putOf(number);
 
 /** Prints the usual load, and the overload. */
 export async function runOverload(options: OverloadOptions): Promise<void> {
@@ -25,7 +30,8 @@ export async function runOverload(options: OverloadOptions): Promise<void> {
   };
   const term = async (): Promise<number> => (await succeed(holder, { method: "GET", path: "/v1/cluster" })).term;
   const phase = { seconds, warmupSeconds, use: () => undefined };
-  const usual = await closedLoop((client) => succeed(http, putOf(client)), { ...phase, clients });
+  await succeed(http, putOf(0));
+  const usual = await closedLoop((client) => succeed(http, callOf(client, options)), { ...phase, clients });
   const perSecond = usual.latenciesMs.length / usual.seconds;
   // Node.js accepts one connection in each turn, so under load they would wait in the kernel, where the node does not see them.
   await Promise.all(Array.from({ length: options.connections }, () => http.send({ method: "GET", path: "/livez" })));
@@ -52,14 +58,15 @@ export async function runOverload(options: OverloadOptions): Promise<void> {
 }
 
 /** An open loop, which takes no notice of `Retry-After`. A put that finds all connections in use is given up. */
-async function offer(http: HttpClient, perSecond: number, { connections, seconds, warmup }: OverloadOptions) {
+async function offer(http: HttpClient, perSecond: number, options: OverloadOptions) {
+  const { connections, seconds, warmup } = options;
   const newCounts = () => ({ acceptedMs: [] as number[], refused: 0, failed: 0, unsent: 0 });
   const [warming, measured] = [newCounts(), newCounts()];
   const underWay = new Set<Promise<void>>();
   const beganMs = performance.now();
   const put = async (number: number, counts: typeof measured): Promise<void> => {
     const sentMs = performance.now();
-    const { status } = await http.send(putOf(number)).catch(() => ({ status: 0 }));
+    const { status } = await http.send(callOf(number, options)).catch(() => ({ status: 0 }));
     if (status === 200 || status === 201) counts.acceptedMs.push(performance.now() - sentMs);
     else counts[status === 503 ? "refused" : "failed"] += 1;
   };

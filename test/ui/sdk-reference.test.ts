@@ -16,6 +16,7 @@ test("every name that a program can import is on the page, once", () => {
   const ids = idsIn(page);
   expect(new Set(ids).size).toBe(ids.length);
   const ofApi = [
+    "AuditRecord",
     "ClusterNodes",
     "ClusterStatus",
     "ErrorCode",

@@ -60,7 +60,9 @@ export async function startSystem(name: SystemName, { nodes, folder }: SystemOpt
 }
 
 async function startKeyhold({ nodes: count, folder }: SystemOptions): Promise<System> {
-  const cluster = await TestCluster.start({ nodes: count, dataDir: folder, environment: { KEYHOLD_LOG_LEVEL: "warn" } });
+  // Thousands of clients are queued, as etcd does it, and not refused.
+  const environment = { KEYHOLD_LOG_LEVEL: "warn", KEYHOLD_BACKLOG_MAX: "10000" };
+  const cluster = await TestCluster.start({ nodes: count, dataDir: folder, environment });
   const nodes = cluster.nodes.map(systemNode);
   return {
     name: "keyhold",

@@ -130,7 +130,9 @@ class Judge {
     switch (change.kind) {
       case "configPut": {
         const { leaseId, author } = change.record;
-        const isTied = leaseId === null || this.#isMine(this.#leaseOf(leaseId));
+        // Whoever may write a key may leave it on the lease that it has.
+        const isTied =
+          leaseId === null || leaseId === this.#before.get("config", change.key)?.leaseId || this.#isMine(this.#leaseOf(leaseId));
         return this.#may("write", "config", change.key) && isTied && (author === "me" || why.body.kind !== "configPut");
       }
       case "configDeleted":
