@@ -1,6 +1,7 @@
 /**
  * This file shows who may do what, and changes it: roles, principals and tokens, with the newest records of the audit trail.
  */
+
 import { useState } from "preact/hooks";
 import type { Grant } from "../../openapi/client/index.ts";
 import { err } from "../../src/base/result.ts";
@@ -8,6 +9,7 @@ import { grantText, parseGrant } from "../../src/cli/cluster/grants.ts";
 import { client } from "./cluster.ts";
 import { usePolled } from "./countdown.tsx";
 import { Listing } from "./listing.tsx";
+import { Ways } from "./parts.tsx";
 
 const { identity } = client;
 const dayMs = 86_400_000;
@@ -42,6 +44,13 @@ export function AccessView() {
           target,
           about.join(" "),
           address ?? "-",
+        ]}
+      />
+      <Ways
+        title="The same with"
+        ways={[
+          { name: "keyhold", text: "keyhold token create invoices --role billing --expires 30d" },
+          { name: "SDK", text: 'await client.identity.createToken({ principal: "invoices" });' },
         ]}
       />
     </section>

@@ -69,31 +69,33 @@ type Table = {
 function Rows({ heads, rows, removal, tell }: Table & Telling) {
   if (rows.length === 0) return <p class="soft">There are none.</p>;
   return (
-    <table>
-      <thead>
-        <tr>
-          {heads.map((head) => (
-            <th scope="col" key={head}>
-              {head}
-            </th>
-          ))}
-          {removal && <td />}
-        </tr>
-      </thead>
-      <tbody>
-        {rows.map(([name = "", ...cells]) => (
-          <tr key={name}>
-            <th scope="row">{name}</th>
-            {heads.slice(1).map((head, column) => (
-              <td data-label={head} key={head}>
-                {cells[column]}
-              </td>
+    <div class="scroll">
+      <table>
+        <thead>
+          <tr>
+            {heads.map((head) => (
+              <th scope="col" key={head}>
+                {head}
+              </th>
             ))}
-            {removal && <Remove {...removal} name={name} tell={tell} />}
+            {removal && <td />}
           </tr>
-        ))}
-      </tbody>
-    </table>
+        </thead>
+        <tbody>
+          {rows.map(([name = "", ...cells]) => (
+            <tr key={name}>
+              <th scope="row">{name}</th>
+              {heads.slice(1).map((head, column) => (
+                <td data-label={head} key={head}>
+                  {cells[column]}
+                </td>
+              ))}
+              {removal && <Remove {...removal} name={name} tell={tell} />}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
   );
 }
 

@@ -3,6 +3,8 @@
  */
 
 const counts = new Intl.NumberFormat("en");
+/** Made once: `toLocaleDateString` with options makes one at each call, for each row of a table. */
+const days = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", year: "numeric" });
 
 /** `12,345`. */
 export function count(value: number): string {
@@ -32,9 +34,7 @@ export function span(ms: number): string {
 
 /** `18 Dec 2026, 14:03:22`. */
 export function moment(iso: string | number): string {
-  const date = new Date(iso);
-  const day = date.toLocaleDateString("en-GB", { day: "numeric", month: "short", year: "numeric" });
-  return `${day}, ${clock(iso)}`;
+  return `${days.format(new Date(iso))}, ${clock(iso)}`;
 }
 
 /** `14:03:22`. */
