@@ -85,7 +85,9 @@ test("a policy is set, shown, asked of writes, and taken away", { timeout: 120_0
     status: 2,
     stderr: expect.stringContaining("policy rm flags/"),
   });
-  expect((await keyhold("policy", "ls")).stdout).toMatch(/^flags\/ +1 +1 +\{.*"keysMax":1\} *$/m);
+  expect((await keyhold("policy", "ls")).stdout).toMatch(
+    /^flags\/ +1 +1 +\{.*"keysMax":1,"keptVersionsMax":50,"keptMsMax":86400000\} *$/m,
+  );
   expect(await keyhold("policy", "rm", "flags/")).toMatchObject({ status: 0 });
   expect(await keyhold("put", "flags/b", "1")).toMatchObject({ status: 0 });
 });
