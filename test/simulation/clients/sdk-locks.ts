@@ -6,6 +6,9 @@ import type { Hold, HoldToken } from "../../../openapi/client/index.ts";
 import type { SdkHold } from "../checks/sdk-records.ts";
 import { cancelMs, requestTimeoutMs, type SdkRig } from "./sdk-rig.ts";
 
+/** Under one hold. At its end a run waits two minutes for programs, and nodes come to no rest while one renews a lease. */
+const workMsMax = 60_000;
+
 /** Takes a lock and uses it, if it gets it; or goes on with one that another program had. */
 export async function useLock(rig: SdkRig): Promise<void> {
   const { random, client, world } = rig;
@@ -112,7 +115,7 @@ function noteHold(rig: SdkRig, hold: Hold, calledAtMs: number): SdkHold {
 /** Looks whether the lock is held, and writes, until enough was done or it is not held any more. */
 async function workUnder(rig: SdkRig, noted: SdkHold, hold: Hold): Promise<void> {
   const { random, world } = rig;
-  const endsAtMs = world.nowMs() + random.exponential(random.pick([0.5, 2, 8]) * hold.ttlMs);
+  const endsAtMs = world.nowMs() + Math.min(random.exponential(random.pick([0.5, 2, 8]) * hold.ttlMs), workMsMax);
   while (world.nowMs() < endsAtMs) {
     const isHeld = random.chance(0.7) ? !hold.signal.aborted : hold.remainingMs() > 0;
     if (isHeld) noted.believedAtMs = world.nowMs();
