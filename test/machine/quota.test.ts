@@ -2,12 +2,14 @@
  * This file tests that a state keeps within its quota: the count is that of the rows, what grows it is refused at the quota
  * and nothing else is, and deleting makes room.
  */
+
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { at } from "../../src/base/at.ts";
-import { quotaBytesDefault } from "../../src/machine/limits.ts";
+import { quotaBytesDefault, requestsMax } from "../../src/machine/limits.ts";
 import { readMeta, writeInitialState } from "../../src/machine/state/meta.ts";
 import { tableNames } from "../../src/machine/state/tables.ts";
+import { requestShareBytes } from "../../src/machine/state/usage.ts";
 import { type Membership, toNodeId } from "../../src/raft/types.ts";
 import { mapBytesMin, planBudget } from "../../src/storage/budget.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
@@ -184,4 +186,8 @@ test("whatever is written and deleted, the count is that of the rows, and never 
     }),
     { numRuns: 60 },
   );
+});
+
+test("remembered requests cannot fill the smallest quota, also not that of an encrypted folder", () => {
+  expect(planBudget(mapBytesMin, { isEncrypted: true }).stateBytesMax).toBeGreaterThan(1.5 * requestsMax * requestShareBytes);
 });

@@ -2,7 +2,10 @@
  * This file writes marks: writes that must succeed soon, by which a run knows that a part of the cluster serves. Where the
  * state is full, room is made first, as an operator would.
  */
+
 import type { CommandBody } from "../../../src/machine/command.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
+import { requestShareBytes } from "../../../src/machine/state/usage.ts";
 import type { Cluster } from "../world/cluster.ts";
 import { isFull } from "./hoarders.ts";
 
@@ -11,14 +14,15 @@ export class Marks {
   #count = 0;
 
   /** Writes through any node of `core` until one write is acknowledged; what it returns says whether one was. */
-  write({ clients, streams, electionMs, hoarders }: Cluster, core: ReadonlySet<number>): () => boolean {
+  write(cluster: Cluster, core: ReadonlySet<number>): () => boolean {
+    const { clients, streams, electionMs, hoarders } = cluster;
     let written = false;
     const nodes = [...core];
     const write = (): void => {
       const node = streams.checks.pick(nodes);
       const body = markOf(`mark${++this.#count}`);
       clients.execute<"configPut">(body, { node, requestId: null, timeoutMs: 2 * electionMs }, (answer) => {
-        if (answer.kind === "ok") written = true;
+        if (answer.kind === "ok" || (isFull(answer) && isFullOfRequests(cluster))) written = true;
         else if (isFull(answer)) hoarders.makeRoom(node, write);
         else clients.after(10, write);
       });
@@ -26,6 +30,17 @@ export class Marks {
     write();
     return () => written;
   }
+}
+
+/**
+ * Whether remembered requests alone fill the quota, which no delete helps against; then a refusal, which is committed too, shows that the
+ * cluster serves. Only the tiny quotas of runs allow this: the smallest real one holds all requests with room to spare (`quota.test.ts`).
+ */
+function isFullOfRequests(cluster: Cluster): boolean {
+  const tables = cluster.leader()?.process?.service.inside.tables;
+  if (tables === undefined) return false;
+  const { requestFirst, requestNext, quotaBytes } = readMeta(tables);
+  return (requestNext - requestFirst) * requestShareBytes > 0.95 * quotaBytes;
 }
 
 function markOf(text: string): Extract<CommandBody, { readonly kind: "configPut" }> {
