@@ -117,7 +117,7 @@ export const defaultApiLimits: FixedApiLimits = {
   keepAliveTimeoutMs: 65_000,
   connectionsMax: 10_000,
   // Enough writes at a time to share a sync; a second outlasts an election, and clients that all come back at once.
-  shedding: { standingMs: 1_000, servedMax: 32, refusalDelayMsMax: 2_000 },
+  shedding: { standingMs: 1_000, servedMax: 32, refusalDelayMsMax: 4_000 },
   // Options of the node, for whoever knows what is too much.
   principals: { requestsPerSecond: 0, bytesPerSecond: 0, watchesMax: 0, waitersMax: 0 },
   // More than the kernel hands over at once, so that clients which all come back together do not push each other out.

@@ -84,14 +84,14 @@ export class LoadShedding {
   }
 
   /**
-   * Settles when a refusal may be sent, within half of the time that its client waits. A refusal costs a good part of what an answer does, so
+   * Settles when a refusal may be sent, well before its client gives up. A refusal costs a good part of what an answer does, so
    * clients that ask again at once would take all the time of the node; but a connection has only one request at a time.
    */
   async holdBack({ timeoutMs, bytes }: { readonly timeoutMs: number; readonly bytes: Uint8Array }): Promise<void> {
     if (bytes.byteLength > heldBytesMax) return;
     // Those that came together must not come back together.
     const share = (1 + ((this.#refused * goldenRatio) % 1)) / 2;
-    const delayMs = Math.ceil(share * Math.min(this.#limits.refusalDelayMsMax, timeoutMs / 2));
+    const delayMs = Math.ceil(share * Math.min(this.#limits.refusalDelayMsMax, 0.8 * timeoutMs));
     this.#heldBack += 1;
     await new Promise<void>((resolve) => this.#ports.timers.after(delayMs, resolve));
     this.#heldBack -= 1;

@@ -42,7 +42,7 @@ test("a burst is served; a backlog that stands is shed until half of it is gone"
   for (const [atMs, unread, expected] of steps) expect(await served(atMs, unread), `at ${atMs}`).toBe(expected);
 });
 
-test("refusals are part of the backlog until they are sent, within half of the time that their clients wait", async () => {
+test("refusals are part of the backlog until they are sent, before their clients give up", async () => {
   const { shedding, served } = setUp();
   await served(0, 100);
   await served(1000, 100);
@@ -50,7 +50,7 @@ test("refusals are part of the backlog until they are sent, within half of the t
     shedding.refuse();
     void shedding.holdBack({ timeoutMs: 1_000, bytes: new Uint8Array(0) });
   }
-  expect([await served(1200, 0), await served(1500, 0)]).toEqual([2, 10]);
+  expect([await served(1200, 0), await served(1800, 0)]).toEqual([2, 10]);
 });
 
 test("requests that wait for something else do not keep the others out", async () => {
