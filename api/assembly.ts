@@ -24,6 +24,7 @@ import { createAdmission } from "./refusals.ts";
 import { Answers } from "./rest/answers.ts";
 import { createApp } from "./rest/app.ts";
 import { BodyBudget } from "./rest/body-budget.ts";
+import { createBulkTurns } from "./rest/bulk-turns.ts";
 import { createResponder } from "./rest/respond.ts";
 import { Slices } from "./slices.ts";
 
@@ -91,6 +92,7 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     answers,
     slices,
     bodies: new BodyBudget(limits.bodies, ports.clock.monotonicMs),
+    bulkTurns: createBulkTurns(ports, () => service.status().pendingProposals),
     budgets,
     shedding: new LoadShedding(limits.shedding, { ...ports, unread: options.unread ?? (() => 0) }),
     watches: new Places({

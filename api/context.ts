@@ -16,6 +16,7 @@ import type { ApiPorts } from "./ports.ts";
 import type { PrincipalBudgets, RateLimits } from "./principal-budgets.ts";
 import type { AnswerLimits, Answers } from "./rest/answers.ts";
 import type { BodyBudget, BodyLimits } from "./rest/body-budget.ts";
+import type { BulkTurns } from "./rest/bulk-turns.ts";
 import type { Responder } from "./rest/respond.ts";
 import type { Slices } from "./slices.ts";
 import type { InboundLimits } from "./watch/inbound-gate.ts";
@@ -179,6 +180,7 @@ export type ApiContext = {
   /** Gives clients that are sent much their turns: sockets with watches, and answers that are made while they are sent. */
   readonly slices: Slices;
   readonly bodies: BodyBudget;
+  readonly bulkTurns: BulkTurns;
   readonly budgets: PrincipalBudgets;
   readonly shedding: LoadShedding;
   /** Of open watches, whatever they are sent over. */

@@ -87,6 +87,10 @@ async function answerOf(
   const body = await takeBytes({ request, response }, size, context.bodies);
   if (body === null) return null;
   if (!body.ok) return refuseWith(body.error);
+  if (response.route === "/v3/kv/txn") {
+    const turn = await context.bulkTurns({ bytes: body.value.length, timeoutMs: leftMs() });
+    if (!turn.ok) return refuseWith(turn.error);
+  }
   const json = body.value.length === 0 ? ok({}) : parseJson(body.value);
   if (!json.ok) return refuseWith(json.error);
   const { shedding } = context;

@@ -42,7 +42,7 @@ export function bindBatchRoute(router: Router, context: ApiContext): void {
       carriedOut += batch.value.operations.length;
       return runBatch(batch.value, { exchange, context, check });
     },
-    { rawBody: { bytesMax: batchBytesMax, what: "A batch", wayOut: "Send it in parts." } },
+    { isBulk: true, rawBody: { bytesMax: batchBytesMax, what: "A batch", wayOut: "Send it in parts." } },
   );
 }
 

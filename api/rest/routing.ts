@@ -45,6 +45,8 @@ export type RouteOptions = {
   readonly waitsForRoom?: "never" | "beforeMade" | "onceMade";
   /** The body may have any media type and stays bytes; the handler checks it. Default: JSON that the document describes. */
   readonly rawBody?: BodySize;
+  /** The raw body holds many operations, and takes turns with others that do. */
+  readonly isBulk?: true;
 };
 
 /** Binds handlers to operations. */
@@ -169,7 +171,9 @@ async function answer<Id extends OperationId>(route: Route<Id>, request: Request
   }
   const leave = isShed || waitsForOthers(checked) ? undefined : shedding.enter();
   try {
-    const result = await route.handler({ caller: caller.value, ...checked, timeoutMs, isShed, request, response });
+    const turn = route.options.isBulk ? await context.bulkTurns({ bytes: bytes.length, timeoutMs }) : ok(timeoutMs);
+    if (!turn.ok) return problemReply(turn.error);
+    const result = await route.handler({ caller: caller.value, ...checked, timeoutMs: turn.value, isShed, request, response });
     return result.ok ? result.value : problemReply(result.error);
   } finally {
     leave?.();

@@ -31,6 +31,7 @@ export function bindTransactionRoute(router: Router, context: ApiContext): void 
       return checked.ok ? transact(checked.value, exchange, context) : err(invalidByContract(checked.error));
     },
     {
+      isBulk: true,
       rawBody: {
         bytesMax: batchBytesMax,
         what: "A transaction",

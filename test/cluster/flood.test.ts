@@ -2,7 +2,9 @@
  * This file tests that clients who send more than a node can take in at once are slowed down, and nobody else: the leader
  * leads on, and whoever behaves is answered. FLOOD=full sends what is said in brackets.
  */
+
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { HttpClient } from "../bench/http-client.ts";
 import { behave, connectOften, grantLeases, keepAlive, type Latencies, pipeline, putLarge } from "./flood.ts";
 import { TestCluster } from "./test-cluster.ts";
 import type { TestNode } from "./test-node.ts";
@@ -49,6 +51,19 @@ test("values of 850 KB for one key, from twenty clients at once", async () => {
   const { result } = await underFlood("large values", (url) =>
     putLarge(url, { clients: 20, bytes: 850_000, ms: full ? 15_000 : 3_000 }),
   );
+  expect(result).toBeGreaterThan(0);
+});
+
+test("full batches from eighty clients at once", async () => {
+  const operations = Array.from({ length: 512 }, (_, value) => ({ operation: "putConfig", key: `bulk/${value}`, value }));
+  const batch = { method: "POST", path: "/v1/batch", body: JSON.stringify({ operations }) };
+  const { result } = await underFlood("batches", async (url) => {
+    const http = new HttpClient(url);
+    // The connections first, so that the batches arrive together.
+    await Promise.all(Array.from({ length: 80 }, () => http.send({ method: "GET", path: "/livez" })));
+    const answers = await Promise.all(Array.from({ length: 80 }, () => http.send(batch))).finally(() => http.close());
+    return answers.filter(({ status }) => status === 200).length;
+  });
   expect(result).toBeGreaterThan(0);
 });
 
