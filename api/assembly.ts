@@ -99,7 +99,10 @@ export function assembleApi(options: AssemblyOptions): Assembly {
       all: { limit: "watchesPerNode", max: limits.watch.watchesMax },
       each: { limit: "watchesPerPrincipal", max: principals.watchesMax },
     }),
-    waiters: new Places({ each: { limit: "waitersPerPrincipal", max: principals.waitersMax } }),
+    waiters: new Places({
+      all: { limit: "waitersPerNode", max: limits.waitersMax },
+      each: { limit: "waitersPerPrincipal", max: principals.waitersMax },
+    }),
     metrics,
     logger,
     limits,

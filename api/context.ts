@@ -44,6 +44,8 @@ export type ApiLimits = {
   readonly bodyTimeoutMs: number;
   readonly keepAliveTimeoutMs: number;
   readonly connectionsMax: number;
+  /** Acquires that wait through this node. */
+  readonly waitersMax: number;
   /** Per cent of `connectionsMax` that one address may have. */
   readonly addressConnectionsPercent: number;
   readonly shedding: SheddingLimits;
@@ -117,6 +119,8 @@ export const defaultApiLimits: FixedApiLimits = {
   bodyTimeoutMs: 15_000,
   keepAliveTimeoutMs: 65_000,
   connectionsMax: 10_000,
+  // Two full queues; one socket can have them all.
+  waitersMax: 20_000,
   // Enough writes at a time to share a sync; a second outlasts an election, and clients that all come back at once.
   shedding: { standingMs: 1_000, servedMax: 32, refusalDelayMsMax: 4_000 },
   // Options of the node, for whoever knows what is too much.

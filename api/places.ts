@@ -12,21 +12,21 @@ export type Leave = () => void;
 
 /** Places for things that stay open. */
 export class Places {
-  readonly #all: PlaceLimit | undefined;
+  readonly #all: PlaceLimit;
   readonly #each: PlaceLimit;
   #count = 0;
   /** By principal; those that have none are left out. */
   readonly #counts = new Map<string, number>();
 
-  /** `each` is for one principal; 0 is no bound. Callers without a name share `all`, which is left out where something else bounds them. */
-  constructor({ all, each }: { readonly all?: PlaceLimit; readonly each: PlaceLimit }) {
+  /** `each` is for one principal; 0 is no bound. Callers without a name share `all`. */
+  constructor({ all, each }: { readonly all: PlaceLimit; readonly each: PlaceLimit }) {
     this.#all = all;
     this.#each = each;
   }
 
   /** Takes a place, or says which bound has none left. */
   enter(caller: Caller): Result<Leave, PlaceLimit> {
-    if (this.#all !== undefined && this.#count >= this.#all.max) return err(this.#all);
+    if (this.#count >= this.#all.max) return err(this.#all);
     const name = caller.kind === "principal" ? caller.name : undefined;
     if (name !== undefined && this.#each.max > 0 && this.#countOf(name) >= this.#each.max) return err(this.#each);
     this.#add(name, 1);

@@ -48,6 +48,8 @@ tags:
     description: A lease ends unless it is renewed. It never expires before its TTL has passed, whatever fails.
   - name: locks
     description: Locks for one holder, or for several (`limit`), with a FIFO queue inside the replicated state and a fence for every hold.
+  - name: coordination
+    description: Elections, groups and barriers.
   - name: batch
     description: Many operations on config, leases and locks in one request.
   - name: cluster
@@ -75,6 +77,10 @@ paths:
           in: query
           description: Leave the values out.
           schema: { type: boolean, default: false }
+        - name: revision
+          in: query
+          description: List the keys as they were at this revision. A cursor has its own.
+          schema: { $ref: "#/components/schemas/Revision" }
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
         - $ref: "#/components/parameters/Timeout"
@@ -125,6 +131,10 @@ paths:
           in: query
           description: Read the key as it was at this revision.
           schema: { $ref: "#/components/schemas/Revision" }
+        - name: waitMs
+          in: query
+          description: A long poll. For up to so many ms the answer is held back while it would be 304, or, without `If-None-Match`, 404. Not with `revision`.
+          schema: { type: integer, minimum: 0, maximum: 60000 }
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
         - $ref: "#/components/parameters/Timeout"
@@ -157,6 +167,7 @@ paths:
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "404": { $ref: "#/components/responses/KeyNotFound" }
         "410": { $ref: "#/components/responses/Compacted" }
+        "429": { $ref: "#/components/responses/LimitReached" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
@@ -195,6 +206,8 @@ paths:
           in: header
           description: The reason for the change, for people. UTF-8, percent-encoded where a header cannot carry it (and `%` itself as `%25`).
           schema: { type: string, maxLength: 1024 }
+        - $ref: "#/components/parameters/GuardLock"
+        - $ref: "#/components/parameters/GuardFence"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
         - $ref: "#/components/parameters/Store"
@@ -237,6 +250,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "404": { $ref: "#/components/responses/LeaseNotFound" }
+        "409": { $ref: "#/components/responses/WriteRefused" }
         "412": { $ref: "#/components/responses/RevisionMismatch" }
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
@@ -286,6 +300,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "404": { $ref: "#/components/responses/KeyNotFound" }
+        "409": { $ref: "#/components/responses/ApprovalRequired" }
         "412": { $ref: "#/components/responses/RevisionMismatch" }
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
@@ -302,6 +317,8 @@ paths:
       description: Without `If-Match` a key that does not exist answers 404; with it 412 (`actual` null).
       parameters:
         - $ref: "#/components/parameters/IfMatch"
+        - $ref: "#/components/parameters/GuardLock"
+        - $ref: "#/components/parameters/GuardFence"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
         - $ref: "#/components/parameters/Store"
@@ -326,6 +343,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "404": { $ref: "#/components/responses/KeyNotFound" }
+        "409": { $ref: "#/components/responses/WriteRefused" }
         "412": { $ref: "#/components/responses/RevisionMismatch" }
         "422": { $ref: "#/components/responses/RequestMismatch" }
         "428": { $ref: "#/components/responses/PreconditionRequired" }
@@ -341,6 +359,10 @@ paths:
       summary: List leases
       description: Leases in the order of their grant. Each page is read at its own revision.
       parameters:
+        - name: owner
+          in: query
+          description: Only those with this owner.
+          schema: { $ref: "#/components/schemas/Owner" }
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
         - $ref: "#/components/parameters/Consistency"
@@ -575,10 +597,7 @@ paths:
         With a `limit` above 1 others may hold the lock as well. Nobody passes the queue: while somebody waits who must be alone, everybody
         who comes later waits, too.
       parameters:
-        - name: holdMs
-          in: query
-          description: How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`.
-          schema: { type: integer, minimum: 0, maximum: 60000, default: 60000 }
+        - $ref: "#/components/parameters/HoldMs"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
         - $ref: "#/components/parameters/Store"
@@ -630,7 +649,7 @@ paths:
       x-permission: lock:acquire
       tags: [locks]
       summary: Release a hold
-      description: The next waiter is granted in the same log entry, at a revision of its own. A hold's own lease ends with it.
+      description: The next waiter is granted in the same log entry, at a revision of its own. A hold's own lease ends with it. A hold that was entered several times ends with as many releases, so give each an `Idempotency-Key`.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -748,6 +767,10 @@ paths:
         For administrators. Of several holders it ends the one who has had the lock for longest. The old holder may still believe for a while that it holds the lock; only fences protect against
         that. A free lock answers 409 `not_holder`.
       parameters:
+        - name: reason
+          in: query
+          description: Why. The audit trail records it, and watchers get it as the `comment` of the release.
+          schema: { type: string, minLength: 1, maxLength: 256 }
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
         - $ref: "#/components/parameters/Timeout"
@@ -912,7 +935,7 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "404": { $ref: "#/components/responses/LeaseNotFound" }
-        "409": { $ref: "#/components/responses/OutOfRange" }
+        "409": { $ref: "#/components/responses/NotAddedTo" }
         "412": { $ref: "#/components/responses/RevisionMismatch" }
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
@@ -1092,7 +1115,19 @@ paths:
         - name: kind
           in: query
           description: What is watched. Members and the audit trail have no names, so `prefix` says nothing there.
-          schema: { type: string, enum: [config, lock, lease, member, audit], default: config }
+          schema: { type: string, enum: [config, lock, lease, election, group, member, audit], default: config }
+        - name: key
+          in: query
+          description: One name instead of a prefix. An election and a group need it.
+          schema: { $ref: "#/components/schemas/Key" }
+        - name: events
+          in: query
+          description: Only these kinds of events, with commas between them.
+          schema: { type: string, maxLength: 256, example: configDeleted }
+        - name: previous
+          in: query
+          description: Changes of config come with the version that they ended.
+          schema: { type: boolean, default: false }
         - name: from
           in: query
           description: The first revision of interest; by default the next one. `Last-Event-ID` comes before it.
@@ -1140,6 +1175,8 @@ paths:
         when they are written. Watchers get them as one batch. With a `lock` and its `fence` among the conditions, a write counts only while its
         author still holds that lock: whoever was paused, and lost it, changes nothing.
 
+        `reads` are answered as the keys are at the `revision` of the transaction, after its writes, each as `getConfig` would be: one that fails undoes nothing.
+
         A schema and the values that it asks for can be written together: they are held against the schemas as they will be.
 
         Up to 64 conditions and 64 writes in at most 1 MiB; a list writes each key once. A write that is refused (an unknown lease, no room)
@@ -1172,12 +1209,841 @@ paths:
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "404": { $ref: "#/components/responses/LeaseNotFound" }
+        "409": { $ref: "#/components/responses/ApprovalRequired" }
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
         "422": { $ref: "#/components/responses/RefusedWrite" }
         "428": { $ref: "#/components/responses/PreconditionRequired" }
         "429": { $ref: "#/components/responses/LimitReached" }
         "507": { $ref: "#/components/responses/NoRoom" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+
+  /v1/acquire:
+    post:
+      operationId: acquireLocks
+      x-permission: lock:acquire
+      tags: [locks]
+      summary: Acquire several locks, all or none
+      description: |
+        Tries once, in one log entry: either all locks are granted, each with a fence of its own, or none is, and `lock_held` names the first that is taken.
+        It never holds one lock while it waits for another, so it cannot deadlock; to wait, queue for the lock that was named, and ask for the others with its lease.
+
+        With `ttlMs`, or with the lease that a hold owns, the locks also end together: releasing or breaking any of them ends all, and the lease.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/acquire\" -H 'content-type: application/json' -d '{\"names\":[\"accounts/1\",\"accounts/2\"],\"ttlMs\":15000}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/LocksRequest" }
+            example: {"names": ["accounts/1", "accounts/2"], "ttlMs": 15000}
+      responses:
+        "200":
+          description: All are held.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/LocksGranted" }
+              example: { locks: [{ name: accounts/1, fence: 44 }, { name: accounts/2, fence: 45 }], storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/LeaseNotFound" }
+        "409": { $ref: "#/components/responses/NotFree" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "429": { $ref: "#/components/responses/LimitReached" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        "507": { $ref: "#/components/responses/QuotaExceeded" }
+
+  /v1/keepalive:
+    post:
+      operationId: keepAliveLeases
+      x-permission: authenticated
+      x-repeat: "Renewing twice does the same as renewing once."
+      tags: [leases]
+      summary: Renew many leases
+      description: |
+        Up to 1,000 leases in one log entry. One that has ended does not affect the others.
+      parameters:
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/keepalive\" -H 'content-type: application/json' -d '{\"leaseIds\":[\"l44\",\"l46\"]}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/LeaseKeepalive" }
+            example: {"leaseIds": ["l44", "l46"]}
+      responses:
+        "200":
+          description: In the order of the request.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/LeasesRenewed" }
+              example: { renewals: [{ leaseId: l44, ttlMs: 15000 }, { leaseId: l46, ttlMs: null }] }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+
+  /v1/elections/{name}:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+    get:
+      operationId: getElection
+      x-permission: lock:read
+      tags: [coordination]
+      summary: Who leads
+      description: |
+        An election is the lock of the same name: its holder leads, its waiters are the other candidates. To observe it, watch the target `election`, over Socket.IO or
+        with `GET /v1/watch?kind=election&key=`.
+      parameters:
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinRevision"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl \"$KEYHOLD/v1/elections/scheduler\"" }
+      responses:
+        "200":
+          description: The leader; null while there is none.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Election" }
+              example: { name: scheduler, leader: { value: worker-1, fence: 44, leaseId: l44, remainingMs: 9000 }, waiting: 2 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/RevisionNotReached" }
+
+  /v1/elections/{name}/campaign:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+    post:
+      operationId: campaign
+      x-permission: lock:acquire
+      tags: [coordination]
+      summary: Stand for election
+      description: |
+        Waits in the queue as `acquireLock` does, by default for a day, and is repeated in the same way after a 202. The leader keeps its lease alive.
+      parameters:
+        - $ref: "#/components/parameters/HoldMs"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/elections/scheduler/campaign\" -H 'content-type: application/json' -d '{\"ttlMs\":15000,\"value\":\"worker-1\"}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/CampaignRequest" }
+            example: {"ttlMs": 15000, "value": "worker-1"}
+      responses:
+        "200":
+          description: This candidate leads.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/LockGranted" }
+              example: { name: scheduler, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, ticket: null }
+        "202":
+          description: Another one still does.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/LockQueued" }
+              example: { name: scheduler, ticket: 46, position: 1, leaseId: l46, ttlMs: 15000, idempotencyKey: 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/LeaseNotFound" }
+        "409": { $ref: "#/components/responses/NotAcquired" }
+        "410": { $ref: "#/components/responses/LeaseGone" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "429": { $ref: "#/components/responses/LimitReached" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        "507": { $ref: "#/components/responses/QuotaExceeded" }
+
+  /v1/elections/{name}/proclaim:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+    post:
+      operationId: proclaim
+      x-permission: lock:acquire
+      tags: [coordination]
+      summary: Change the leader's value
+      description: |
+        The leader and its fence stay; observers get `lockUpdated`. It gives any hold of a lock another `owner` in the same way.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/elections/scheduler/proclaim\" -H 'content-type: application/json' -d '{\"leaseId\":\"l44\",\"fence\":44,\"value\":\"worker-1, draining\"}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/ProclaimRequest" }
+            example: {"leaseId": "l44", "fence": 44, "value": "worker-1, draining"}
+      responses:
+        "200":
+          description: Proclaimed.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Proclaimed" }
+              example: { name: scheduler, fence: 44, revision: 52 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "409": { $ref: "#/components/responses/NotHolder" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        "507": { $ref: "#/components/responses/QuotaExceeded" }
+
+  /v1/elections/{name}/resign:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+    post:
+      operationId: resign
+      x-permission: lock:acquire
+      tags: [coordination]
+      summary: Stop leading
+      description: |
+        The next candidate leads from the same log entry on.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/elections/scheduler/resign\" -H 'content-type: application/json' -d '{\"leaseId\":\"l44\",\"fence\":44}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/ReleaseRequest" }
+            example: {"leaseId": "l44", "fence": 44}
+      responses:
+        "200":
+          description: Resigned.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/LockReleased" }
+              example: { name: scheduler, fence: 44, revision: 52 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "409": { $ref: "#/components/responses/NotHolder" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+
+  /v1/groups/{name}:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+    get:
+      operationId: listGroup
+      x-permission: lock:read
+      tags: [coordination]
+      summary: Who is in a group
+      description: |
+        A member is whoever holds the lock `{name}/{member}`, so it is gone with its lease. To follow a group, watch the target `group`, over Socket.IO or with
+        `GET /v1/watch?kind=group&key=`.
+      parameters:
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Cursor"
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinRevision"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl \"$KEYHOLD/v1/groups/workers\"" }
+      responses:
+        "200":
+          description: One page of members in the order of names.
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/GroupPage" }
+              example: { items: [{ member: w1, value: "http://10.0.0.5", fence: 44, leaseId: l44, remainingMs: 9000 }], cursor: null, revision: 52 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/RevisionNotReached" }
+
+  /v1/groups/{name}/join:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+    post:
+      operationId: joinGroup
+      x-permission: lock:acquire
+      tags: [coordination]
+      summary: Join a group
+      description: |
+        A name that another member has answers 409 `lock_held`. The member keeps its lease alive.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/groups/workers/join\" -H 'content-type: application/json' -d '{\"member\":\"w1\",\"ttlMs\":15000,\"value\":\"http://10.0.0.5\"}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/JoinRequest" }
+            example: {"member": "w1", "ttlMs": 15000, "value": "http://10.0.0.5"}
+      responses:
+        "200":
+          description: The hold that is the membership.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/LockGranted" }
+              example: { name: workers/w1, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, ticket: null }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/LeaseNotFound" }
+        "409": { $ref: "#/components/responses/NotFree" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "429": { $ref: "#/components/responses/LimitReached" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        "507": { $ref: "#/components/responses/QuotaExceeded" }
+
+  /v1/groups/{name}/leave:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+    post:
+      operationId: leaveGroup
+      x-permission: lock:acquire
+      tags: [coordination]
+      summary: Leave a group
+      description: |
+        Takes what the join answered.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/groups/workers/leave\" -H 'content-type: application/json' -d '{\"member\":\"w1\",\"leaseId\":\"l44\",\"fence\":44}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/LeaveRequest" }
+            example: {"member": "w1", "leaseId": "l44", "fence": 44}
+      responses:
+        "200":
+          description: The member is gone.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/LockReleased" }
+              example: { name: workers/w1, fence: 44, revision: 52 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "409": { $ref: "#/components/responses/NotHolder" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+
+  /v1/barriers/{key}:
+    parameters:
+      - $ref: "#/components/parameters/Key"
+    post:
+      operationId: arriveAtBarrier
+      x-permission: config:read config:write
+      tags: [coordination]
+      summary: Wait until all parties have arrived
+      description: |
+        A barrier is a counter of arrivals under `key`: each `parties` of them are a round, and pass together. It can be used again at once, so arriving a second time
+        waits until all are done. All parties name the same number. Who has arrived counts for good, also when it dies; deleting the key resets the barrier, and
+        answers those who still wait with 404.
+
+        The answer is held back for up to `holdMs`. After a 202, repeat the very same request with its `idempotencyKey`; a request without one is another arrival.
+      parameters:
+        - $ref: "#/components/parameters/HoldMs"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/barriers/payments/start?holdMs=0\" -H 'content-type: application/json' -d '{\"parties\":3}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/BarrierRequest" }
+            example: {"parties": 3}
+      responses:
+        "200":
+          description: All have arrived.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/BarrierArrival" }
+              example: { key: payments/start, passed: true, round: 1, position: 2, idempotencyKey: 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 }
+        "202":
+          description: Some are missing.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/BarrierArrival" }
+              example: { key: payments/start, passed: false, round: 1, position: 2, idempotencyKey: 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/KeyNotFound" }
+        "409": { $ref: "#/components/responses/NotAddedTo" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RefusedWrite" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        "507": { $ref: "#/components/responses/NoRoom" }
+
+  /v1/diff/{key}:
+    parameters:
+      - $ref: "#/components/parameters/Key"
+    get:
+      operationId: diffConfig
+      x-permission: config:read
+      tags: [config]
+      summary: What changed between two revisions
+      description: |
+        The difference as a JSON Patch (RFC 6902), in which each operation also says what was there `before`. Objects are compared member by member; lists, text and bytes
+        (in base64) as a whole, and so is a value with more than 1,000 differences. A key that existed at neither revision is not found.
+      parameters:
+        - name: from
+          in: query
+          required: true
+          description: The earlier revision.
+          schema: { $ref: "#/components/schemas/Revision" }
+        - name: to
+          in: query
+          description: The later one; by default the newest.
+          schema: { $ref: "#/components/schemas/Revision" }
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinRevision"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl \"$KEYHOLD/v1/diff/payments/db/pool?from=1\"" }
+      responses:
+        "200":
+          description: "`from` and `to` are the modRevisions of the two versions; null where the key did not exist."
+          headers: *readHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ConfigDiff" }
+              example: { key: payments/db/pool, from: 7, to: 41, changes: [{ op: replace, path: /size, before: 10, value: 20 }] }
+        "400": { $ref: "#/components/responses/InvalidReadRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/KeyNotFound" }
+        "410": { $ref: "#/components/responses/Compacted" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/RevisionNotReached" }
+
+  /v1/rollback/{key}:
+    parameters:
+      - $ref: "#/components/parameters/Key"
+    post:
+      operationId: rollbackConfig
+      x-permission: config:read config:write
+      tags: [config]
+      summary: Bring an old version back
+      description: |
+        Writes a new version with the value and the content type that the key had at `toRevision`; history loses nothing. It is a `PUT` in all other respects: the key is on no
+        lease afterwards, and schemas and policies count. 404 when the key did not exist then.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/rollback/payments/db/pool\" -H 'content-type: application/json' -d '{\"toRevision\":1}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/RollbackRequest" }
+            example: {"toRevision": 1}
+      responses:
+        "200":
+          description: The key has the old value.
+          headers: *writeConfigHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ConfigWritten" }
+              example: { key: payments/db/pool, created: false, version: 4, createRevision: 7, modRevision: 52 }
+        "201":
+          description: It had been deleted.
+          headers: *writeConfigHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ConfigWritten" }
+              example: { key: payments/db/pool, created: true, version: 1, createRevision: 52, modRevision: 52 }
+        "400": { $ref: "#/components/responses/InvalidReadRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/KeyNotFound" }
+        "409": { $ref: "#/components/responses/ApprovalRequired" }
+        "410": { $ref: "#/components/responses/Compacted" }
+        "412": { $ref: "#/components/responses/RevisionMismatch" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RefusedWrite" }
+        "428": { $ref: "#/components/responses/PreconditionRequired" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        "507": { $ref: "#/components/responses/NoRoom" }
+
+  /v1/rollback:
+    post:
+      operationId: rollbackPrefix
+      x-permission: config:read
+      tags: [config]
+      summary: Bring all keys under a prefix back to a revision
+      description: |
+        Undoes what happened to them between `toRevision` and `fromRevision` (by default the newest), in one transaction: keys that were changed or deleted get their old values, and those
+        that were created are deleted, which takes `config:write` and `config:delete` for each of them. If one of these has changed since `fromRevision`, nothing is written (412). Keys on leases, staged changes, and
+        keys that the caller may not read are left alone. As in any transaction, at most 64 keys and 1 MiB may differ (413).
+
+        `dryRun` only says what would be done. An `Idempotency-Key` needs `fromRevision`, such as that of a dry run, so that a repeat is the same transaction.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/rollback\" -H 'content-type: application/json' -d '{\"prefix\":\"payments/\",\"toRevision\":1,\"dryRun\":true}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/PrefixRollbackRequest" }
+            example: {"prefix": "payments/", "toRevision": 1, "dryRun": true}
+      responses:
+        "200":
+          description: What was done; `revision` is null in a dry run.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/PrefixRolledBack" }
+              example: { fromRevision: 51, revision: 52, restored: [payments/db/pool], deleted: [payments/db/draft] }
+        "400": { $ref: "#/components/responses/InvalidReadRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "409": { $ref: "#/components/responses/ApprovalRequired" }
+        "410": { $ref: "#/components/responses/Compacted" }
+        "412": { $ref: "#/components/responses/RevisionMismatch" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RefusedWrite" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        "507": { $ref: "#/components/responses/NoRoom" }
+
+  /v1/rollouts/{key}/start:
+    parameters:
+      - $ref: "#/components/parameters/Key"
+    post:
+      operationId: startRollout
+      x-permission: config:write
+      tags: [config]
+      summary: Give a new value to some clients first
+      description: |
+        The key keeps its value and gets a `rollout` beside it, which every read and every watch shows; each client decides by `Rollout` which of the two is its own, as `config.live` does. The start, each step and
+        the end are versions of the key. When the last step is over the value is promoted. Starting again replaces a rollout that is under way, and any other write to the key ends it.
+
+        The value is JSON, and is held against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/rollouts/payments/db/pool/start\" -H 'content-type: application/json' -d '{\"value\":{\"size\":24},\"steps\":[{\"percent\":10,\"forMs\":600000},{\"percent\":50}]}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/RolloutRequest" }
+            example: {"value": {"size": 24}, "steps": [{"percent": 10, "forMs": 600000}, {"percent": 50}]}
+      responses:
+        "200":
+          description: The first step has begun.
+          headers: *writeConfigHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ConfigWritten" }
+              example: { key: payments/db/pool, created: false, version: 4, createRevision: 7, modRevision: 52 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/KeyNotFound" }
+        "409": { $ref: "#/components/responses/RolloutRefused" }
+        "412": { $ref: "#/components/responses/RevisionMismatch" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RefusedWrite" }
+        "428": { $ref: "#/components/responses/PreconditionRequired" }
+        "429": { $ref: "#/components/responses/LimitReached" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        "507": { $ref: "#/components/responses/NoRoom" }
+
+  /v1/rollouts/{key}/promote:
+    parameters:
+      - $ref: "#/components/parameters/Key"
+    post:
+      operationId: promoteRollout
+      x-permission: config:write
+      tags: [config]
+      summary: Give the value of a rollout to all clients
+      description: |
+        It becomes the value of the key, whatever step the rollout is at.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/rollouts/payments/db/pool/promote\" -H 'content-type: application/json' -d '{}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/RolloutEndRequest" }
+            example: {}
+      responses:
+        "200":
+          description: Promoted.
+          headers: *writeConfigHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ConfigWritten" }
+              example: { key: payments/db/pool, created: false, version: 4, createRevision: 7, modRevision: 52 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/RolloutNotFound" }
+        "409": { $ref: "#/components/responses/ApprovalRequired" }
+        "412": { $ref: "#/components/responses/RevisionMismatch" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+
+  /v1/rollouts/{key}/abort:
+    parameters:
+      - $ref: "#/components/parameters/Key"
+    post:
+      operationId: abortRollout
+      x-permission: config:write
+      tags: [config]
+      summary: Take a rollout back
+      description: |
+        All clients use the value of the key again. No policy and no quota refuses this.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/rollouts/payments/db/pool/abort\" -H 'content-type: application/json' -d '{}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/RolloutEndRequest" }
+            example: {}
+      responses:
+        "200":
+          description: Aborted.
+          headers: *writeConfigHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ConfigWritten" }
+              example: { key: payments/db/pool, created: false, version: 4, createRevision: 7, modRevision: 52 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/RolloutNotFound" }
+        "412": { $ref: "#/components/responses/RevisionMismatch" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+
+  /v1/approve/{key}:
+    parameters:
+      - $ref: "#/components/parameters/Key"
+    post:
+      operationId: approveChange
+      x-permission: config:read
+      tags: [config]
+      summary: Make a change that somebody else has staged
+      description: |
+        Under a policy with `approvalRequired` one principal writes the new value to `_staged/{key}`, or `null` with the content type `application/vnd.keyhold.deletion+json` for a deletion. Another one
+        approves it, and names the modRevision of what it has reviewed: the key is changed and the staged change deleted, in one transaction. To reject a change, delete it.
+
+        It takes the rights to read and delete the staged change, and to read and write (or delete) the key.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/approve/payments/db/pool\" -H 'content-type: application/json' -d '{\"revision\":51}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/ApproveRequest" }
+            example: {"revision": 51}
+      responses:
+        "200":
+          description: The change is made.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ChangeApproved" }
+              example: { key: payments/db/pool, stagedBy: ann, revision: 52 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/KeyNotFound" }
+        "409": { $ref: "#/components/responses/ApprovalRequired" }
+        "412": { $ref: "#/components/responses/RevisionMismatch" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RefusedWrite" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        "507": { $ref: "#/components/responses/NoRoom" }
+
+  /v1/dump:
+    get:
+      operationId: dumpConfig
+      x-permission: config:read
+      tags: [config]
+      summary: All keys under a prefix in one answer
+      description: |
+        One entry on each line, all at one revision, made while they are sent. The last line has no key: it says `revision` and `count`, and an answer without it is not complete.
+      parameters:
+        - $ref: "#/components/parameters/Prefix"
+        - $ref: "#/components/parameters/Consistency"
+        - $ref: "#/components/parameters/MinRevision"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl \"$KEYHOLD/v1/dump?prefix=payments/\"" }
+      responses:
+        "200":
+          description: The lines.
+          headers: *readHeaders
+          content:
+            application/x-ndjson:
+              schema: { $ref: "#/components/schemas/DumpLine" }
+              example: { revision: 52, count: 0 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "504": { $ref: "#/components/responses/RevisionNotReached" }
+
+  /v1/compact:
+    post:
+      operationId: compactHistory
+      x-permission: cluster:manage
+      x-repeat: "Compacting to a revision twice does the same as once."
+      tags: [cluster]
+      summary: Drop old revisions now
+      description: |
+        History is compacted by itself; this is for what must not stay readable, such as a secret that was overwritten. `revision` becomes the oldest that can be read, whatever watchers still need; versions that a policy
+        keeps stay. It takes a log entry for each 128 revisions: `compactRevision` of `GET /v1/cluster` shows how far it is.
+      parameters:
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/compact\" -H 'content-type: application/json' -d '{\"revision\":0}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/Compaction" }
+            example: {"revision": 0}
+      responses:
+        "200":
+          description: Compaction has begun.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Compaction" }
+              example: { revision: 0 }
+        "400": { $ref: "#/components/responses/InvalidReadRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
@@ -1936,6 +2802,21 @@ components:
       required: true
       description: The lease.
       schema: { $ref: "#/components/schemas/LeaseId" }
+    HoldMs:
+      name: holdMs
+      in: query
+      description: How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`.
+      schema: { type: integer, minimum: 0, maximum: 60000, default: 60000 }
+    GuardLock:
+      name: lock
+      in: query
+      description: With `fence`, the write counts only while that hold has this lock; else 409 `not_holder`. It takes the right to read the lock.
+      schema: { $ref: "#/components/schemas/Key" }
+    GuardFence:
+      name: fence
+      in: query
+      description: See `lock`.
+      schema: { $ref: "#/components/schemas/Fence" }
     Prefix:
       name: prefix
       in: query
@@ -2168,10 +3049,50 @@ components:
       description: "`request_mismatch`"
       headers: *writeHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RequestMismatchProblem" } } }
-    OutOfRange:
-      description: "`out_of_range`: nothing was written."
+    NotAddedTo:
+      description: "`out_of_range`, `approval_required`: nothing was written."
       headers: *writeHeaders
-      content: { application/problem+json: { schema: { $ref: "#/components/schemas/OutOfRangeProblem" } } }
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: "#/components/schemas/OutOfRangeProblem"
+              - $ref: "#/components/schemas/ApprovalRequiredProblem"
+    ApprovalRequired:
+      description: "`approval_required`: nothing was written."
+      headers: *writeHeaders
+      content: { application/problem+json: { schema: { $ref: "#/components/schemas/ApprovalRequiredProblem" } } }
+    WriteRefused:
+      description: "`not_holder`, `approval_required`: nothing was written."
+      headers: *writeHeaders
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: "#/components/schemas/NotHolderProblem"
+              - $ref: "#/components/schemas/ApprovalRequiredProblem"
+    RolloutRefused:
+      description: "`rollout_unhealthy`, `approval_required`: nothing was written."
+      headers: *writeHeaders
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: "#/components/schemas/RolloutUnhealthyProblem"
+              - $ref: "#/components/schemas/ApprovalRequiredProblem"
+    RolloutNotFound:
+      description: "`rollout_not_found`: nothing was written."
+      headers: *writeHeaders
+      content: { application/problem+json: { schema: { $ref: "#/components/schemas/RolloutNotFoundProblem" } } }
+    NotFree:
+      description: "`lock_held`, `already_held`: nothing was written."
+      headers: *writeHeaders
+      content:
+        application/problem+json:
+          schema:
+            oneOf:
+              - $ref: "#/components/schemas/LockHeldProblem"
+              - $ref: "#/components/schemas/AlreadyHeldProblem"
     ReferenceBroken:
       description: "`reference_broken`"
       headers: *writeHeaders
@@ -2485,6 +3406,7 @@ components:
         leaseId:
           description: The key is deleted when this lease ends; null when it has none.
           oneOf: [{ $ref: "#/components/schemas/LeaseId" }, { type: "null" }]
+        rollout: { $ref: "#/components/schemas/Rollout" }
         author: { type: [string, "null"] }
         comment: { type: [string, "null"] }
         updatedAt: { type: string, format: date-time, description: "By the wall clock of the leader, for people." }
@@ -2565,6 +3487,7 @@ components:
           description: A write says which version it expects, or, in a transaction, which lock its author holds.
           type: boolean
         commentRequired: { description: "A put has a comment, for the history.", type: boolean }
+        approvalRequired: { description: "A change is staged by one principal and made by another: `approveChange`.", type: boolean }
         keysMax: { description: Keys that there may be. Deleting always passes., type: integer, minimum: 0 }
         bytesMax: { description: "Bytes of all values together. Deleting passes, and a value that becomes no larger.", type: integer, minimum: 0 }
         keptVersionsMax:
@@ -2806,7 +3729,7 @@ components:
         target: { type: string, description: "The name of the role, principal or lock, or the id of the token, member or store." }
         about:
           type: array
-          description: "Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery."
+          description: "Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken."
           items: { type: string }
         principal: { type: [string, "null"], description: "Who did it. Null when identity was off, or when a node did it by itself." }
         tokenId: { type: [string, "null"], description: "The id of the token that proved it; never the token itself." }
@@ -2869,6 +3792,8 @@ components:
         waitMs: { $ref: "#/components/schemas/WaitMs" }
         owner: { $ref: "#/components/schemas/Owner" }
         limit: { $ref: "#/components/schemas/HolderLimit" }
+        reentryKey: { $ref: "#/components/schemas/ReentryKey" }
+        lockDelayMs: { $ref: "#/components/schemas/LockDelayMs" }
     LockRequestWithLease:
       type: object
       additionalProperties: false
@@ -2878,6 +3803,8 @@ components:
         waitMs: { $ref: "#/components/schemas/WaitMs" }
         owner: { $ref: "#/components/schemas/Owner" }
         limit: { $ref: "#/components/schemas/HolderLimit" }
+        reentryKey: { $ref: "#/components/schemas/ReentryKey" }
+        lockDelayMs: { $ref: "#/components/schemas/LockDelayMs" }
     StoreId:
       description: >-
         Names one store: made at random when a cluster begins, and never again, also not for a new cluster on the same addresses.
@@ -2891,6 +3818,7 @@ components:
       properties:
         name: { $ref: "#/components/schemas/Key" }
         fence: { $ref: "#/components/schemas/Fence" }
+        count: { $ref: "#/components/schemas/HoldCount" }
         storeId: { $ref: "#/components/schemas/StoreId" }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
@@ -2936,6 +3864,7 @@ components:
       properties:
         name: { $ref: "#/components/schemas/Key" }
         fence: { $ref: "#/components/schemas/Fence" }
+        count: { $ref: "#/components/schemas/HoldCount" }
         revision: { $ref: "#/components/schemas/Revision" }
     AskRequest:
       type: object
@@ -2962,6 +3891,7 @@ components:
       required: [fence, leaseId, owner, limit, grantedAt]
       properties:
         fence: { $ref: "#/components/schemas/Fence" }
+        count: { $ref: "#/components/schemas/HoldCount" }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         owner: { type: [string, "null"] }
         limit: { $ref: "#/components/schemas/HolderLimit" }
@@ -2993,6 +3923,7 @@ components:
                   ttlMs: { $ref: "#/components/schemas/TtlMs" }
                   remainingMs: { $ref: "#/components/schemas/RemainingMs" }
                   releaseAsked: { $ref: "#/components/schemas/ReleaseAsked" }
+        delayMs: { type: integer, minimum: 0, description: "What is left of a lock-delay, in which nobody is granted the lock; absent without one." }
         queueLength: { type: integer, minimum: 0 }
         queue: { type: array, description: The first waiters in order., items: { $ref: "#/components/schemas/LockWaiter" } }
     LockPage:
@@ -3004,6 +3935,250 @@ components:
         revision: { $ref: "#/components/schemas/Revision" }
 
     # ---- batches
+    ReentryKey:
+      type: string
+      pattern: "^[!-~]{1,128}$"
+      description: |
+        Names one line of work, and is best random. While a hold of the same principal with this key has the lock, the acquire enters that hold once more, at once: same fence, same lease
+        (which is renewed), and `count` one higher. A request that waits already is not entered.
+    LockDelayMs:
+      type: integer
+      minimum: 1
+      maximum: 60000
+      description: When this hold expires or is broken, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences.
+    HoldCount: { type: integer, minimum: 1, description: How often the hold is acquired and not released. Absent unless it was entered again. }
+    Expired: { const: true, description: "Present when it ended with a lease whose time was up, and not with one that somebody ended." }
+    LocksRequest:
+      type: object
+      additionalProperties: false
+      required: [names]
+      oneOf:
+        - { required: [ttlMs], properties: { ttlMs: { $ref: "#/components/schemas/TtlMs" } } }
+        - { required: [leaseId], properties: { leaseId: { $ref: "#/components/schemas/LeaseId" } } }
+      properties:
+        names: { type: array, minItems: 1, maxItems: 32, uniqueItems: true, items: { $ref: "#/components/schemas/Key" } }
+        ttlMs: { $ref: "#/components/schemas/TtlMs" }
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        owner: { $ref: "#/components/schemas/Owner" }
+    LockFence:
+      type: object
+      required: [name, fence]
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+        fence: { $ref: "#/components/schemas/Fence" }
+    LocksGranted:
+      type: object
+      required: [locks, storeId, leaseId, ttlMs]
+      properties:
+        locks: { type: array, items: { $ref: "#/components/schemas/LockFence" } }
+        storeId: { $ref: "#/components/schemas/StoreId" }
+        ttlMs: { $ref: "#/components/schemas/TtlMs" }
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+    LeaseRenewal:
+      type: object
+      required: [leaseId, ttlMs]
+      properties:
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        ttlMs: { description: "The time that the lease has from now on; null when it does not exist (any more).", oneOf: [{ $ref: "#/components/schemas/TtlMs" }, { type: "null" }] }
+        releaseAsked: { $ref: "#/components/schemas/ReleaseAsked" }
+    LeasesRenewed:
+      type: object
+      required: [renewals]
+      properties:
+        renewals: { type: array, items: { $ref: "#/components/schemas/LeaseRenewal" } }
+    Participant:
+      type: object
+      required: [value, fence, leaseId, remainingMs]
+      properties:
+        value: { type: [string, "null"] }
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        fence: { $ref: "#/components/schemas/Fence" }
+        remainingMs: { $ref: "#/components/schemas/RemainingMs" }
+    Election:
+      type: object
+      required: [name, leader, waiting]
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+        leader: { oneOf: [{ $ref: "#/components/schemas/Participant" }, { type: "null" }] }
+        waiting: { type: integer, minimum: 0, description: Other candidates. }
+    CampaignRequest:
+      type: object
+      additionalProperties: false
+      oneOf:
+        - { required: [ttlMs], properties: { ttlMs: { $ref: "#/components/schemas/TtlMs" } } }
+        - { required: [leaseId], properties: { leaseId: { $ref: "#/components/schemas/LeaseId" } } }
+      properties:
+        ttlMs: { $ref: "#/components/schemas/TtlMs" }
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        value: { $ref: "#/components/schemas/Owner" }
+        waitMs: { type: integer, minimum: 0, maximum: 86400000, description: The longest stay in the queue; by default a day. }
+        lockDelayMs: { $ref: "#/components/schemas/LockDelayMs" }
+    ProclaimRequest:
+      type: object
+      additionalProperties: false
+      required: [leaseId, fence, value]
+      properties:
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        fence: { $ref: "#/components/schemas/Fence" }
+        value: { $ref: "#/components/schemas/Owner" }
+    Proclaimed:
+      type: object
+      required: [name, fence, revision]
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+        fence: { $ref: "#/components/schemas/Fence" }
+        revision: { $ref: "#/components/schemas/Revision" }
+    GroupPage:
+      type: object
+      required: [items, cursor, revision]
+      properties:
+        items:
+          type: array
+          items: { allOf: [{ $ref: "#/components/schemas/Participant" }, { type: object, required: [member], properties: { member: { type: string } } }] }
+        cursor: *cursor
+        revision: { $ref: "#/components/schemas/Revision" }
+    JoinRequest:
+      type: object
+      additionalProperties: false
+      required: [member]
+      oneOf:
+        - { required: [ttlMs], properties: { ttlMs: { $ref: "#/components/schemas/TtlMs" } } }
+        - { required: [leaseId], properties: { leaseId: { $ref: "#/components/schemas/LeaseId" } } }
+      properties:
+        member: { $ref: "#/components/schemas/Key" }
+        ttlMs: { $ref: "#/components/schemas/TtlMs" }
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        value: { $ref: "#/components/schemas/Owner" }
+    LeaveRequest:
+      type: object
+      additionalProperties: false
+      required: [member, leaseId, fence]
+      properties:
+        member: { $ref: "#/components/schemas/Key" }
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        fence: { $ref: "#/components/schemas/Fence" }
+    BarrierRequest:
+      type: object
+      additionalProperties: false
+      required: [parties]
+      properties:
+        parties: { type: integer, minimum: 1, maximum: 1000 }
+    BarrierArrival:
+      type: object
+      required: [key, passed, round, position, idempotencyKey]
+      properties:
+        key: { $ref: "#/components/schemas/Key" }
+        passed: { type: boolean }
+        round: { type: integer, minimum: 1 }
+        position: { type: integer, minimum: 1, description: "From 1 to `parties`, in the order of arrival." }
+        idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
+    ValueChange:
+      type: object
+      required: [op, path]
+      properties:
+        op: { type: string, enum: [add, remove, replace] }
+        path: { type: string, description: A JSON pointer; empty for the whole value. }
+        before: {}
+        value: {}
+    ConfigDiff:
+      type: object
+      required: [key, from, to, changes]
+      properties:
+        key: { $ref: "#/components/schemas/Key" }
+        from: { oneOf: [{ $ref: "#/components/schemas/Revision" }, { type: "null" }] }
+        to: { oneOf: [{ $ref: "#/components/schemas/Revision" }, { type: "null" }] }
+        changes: { type: array, items: { $ref: "#/components/schemas/ValueChange" } }
+    RollbackRequest:
+      type: object
+      additionalProperties: false
+      required: [toRevision]
+      properties:
+        toRevision: { $ref: "#/components/schemas/Revision" }
+        expect: { description: "`absent`, `exists`, or the modRevision that the key must have.", oneOf: [{ type: string, enum: [absent, exists] }, { $ref: "#/components/schemas/Revision" }] }
+        comment: { type: string, maxLength: 1024 }
+    PrefixRollbackRequest:
+      type: object
+      additionalProperties: false
+      required: [prefix, toRevision]
+      properties:
+        prefix: { type: string, maxLength: 480 }
+        toRevision: { $ref: "#/components/schemas/Revision" }
+        fromRevision: { $ref: "#/components/schemas/Revision" }
+        dryRun: { type: boolean }
+        comment: { type: string, maxLength: 1024 }
+    PrefixRolledBack:
+      type: object
+      required: [fromRevision, revision, restored, deleted]
+      properties:
+        fromRevision: { $ref: "#/components/schemas/Revision" }
+        revision: { oneOf: [{ $ref: "#/components/schemas/Revision" }, { type: "null" }] }
+        restored: { type: array, items: { $ref: "#/components/schemas/Key" } }
+        deleted: { type: array, items: { $ref: "#/components/schemas/Key" } }
+    RolloutStep:
+      type: object
+      additionalProperties: false
+      required: [percent]
+      properties:
+        percent: { type: integer, minimum: 0, maximum: 100 }
+        forMs: { type: integer, minimum: 1, maximum: 2592000000, description: "How long it lasts. Only the last step may leave it out, and then lasts until somebody decides." }
+    RolloutLabels:
+      type: object
+      description: Clients that have all of these, if there are any, use the new value in every step.
+      maxProperties: 8
+      additionalProperties: { type: string, maxLength: 256 }
+    RolloutRequest:
+      type: object
+      additionalProperties: false
+      required: [value, steps]
+      properties:
+        value: { description: Any JSON. }
+        steps: { type: array, minItems: 1, maxItems: 16, items: { $ref: "#/components/schemas/RolloutStep" } }
+        labels: { $ref: "#/components/schemas/RolloutLabels" }
+        healthKey: { $ref: "#/components/schemas/Key" }
+        expect: { description: The modRevision that the key must have., allOf: [{ $ref: "#/components/schemas/Revision" }] }
+        comment: { type: string, maxLength: 1024 }
+    RolloutEndRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        expect: { description: The modRevision that the key must have., allOf: [{ $ref: "#/components/schemas/Revision" }] }
+    Rollout:
+      type: object
+      description: |
+        A value that some clients use instead of that of the key: those with all `labels`, and those whose bucket is below `percent`. A client's bucket is `h * 100 / 2^32`, where `h` is the 32-bit FNV-1a
+        hash of the UTF-8 of the key, a line feed and the client's id, mixed by MurmurHash3's `fmix32`. So a client that has the value keeps it while the percentage grows.
+      required: [value, percent, step, steps, labels, healthKey]
+      properties:
+        value: {}
+        percent: { type: integer, minimum: 0, maximum: 100, description: Of the present step. }
+        step: { type: integer, minimum: 0, description: Its index. }
+        steps: { type: array, items: { $ref: "#/components/schemas/RolloutStep" } }
+        labels: { $ref: "#/components/schemas/RolloutLabels" }
+        healthKey: { type: [string, "null"] }
+    ApproveRequest:
+      type: object
+      additionalProperties: false
+      required: [revision]
+      properties:
+        revision: { $ref: "#/components/schemas/Revision" }
+    ChangeApproved:
+      type: object
+      required: [key, stagedBy, revision]
+      properties:
+        key: { $ref: "#/components/schemas/Key" }
+        stagedBy: { type: [string, "null"] }
+        revision: { $ref: "#/components/schemas/Revision" }
+    DumpLine:
+      oneOf:
+        - { $ref: "#/components/schemas/ConfigEntry" }
+        - { type: object, required: [revision, count], properties: { revision: { $ref: "#/components/schemas/Revision" }, count: { type: integer, minimum: 0 } } }
+    Compaction:
+      type: object
+      additionalProperties: false
+      required: [revision]
+      properties:
+        revision: { $ref: "#/components/schemas/Revision" }
+
     BatchRequest:
       type: object
       additionalProperties: false
@@ -3101,6 +4276,8 @@ components:
         waitMs: { $ref: "#/components/schemas/WaitMs" }
         owner: { $ref: "#/components/schemas/Owner" }
         limit: { $ref: "#/components/schemas/HolderLimit" }
+        reentryKey: { $ref: "#/components/schemas/ReentryKey" }
+        lockDelayMs: { $ref: "#/components/schemas/LockDelayMs" }
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
     ReleaseLockOperation:
@@ -3173,6 +4350,7 @@ components:
       properties:
         conditions: { type: array, maxItems: 64, items: { $ref: "#/components/schemas/TransactionCondition" } }
         writes: { type: array, maxItems: 64, items: { $ref: "#/components/schemas/TransactionWrite" } }
+        reads: { type: array, maxItems: 64, items: { $ref: "#/components/schemas/Key" } }
         otherwise:
           description: What is written when a condition does not hold.
           type: array
@@ -3180,13 +4358,17 @@ components:
           items: { $ref: "#/components/schemas/TransactionWrite" }
     TransactionCondition:
       type: object
-      description: Of a key, with `expect`; or of a lock, which the hold with `fence` must have.
+      description: Of a key, with one of `expect`, `version` and `value`; or of a lock, which the hold with `fence` must have.
       additionalProperties: false
       properties:
         key: { $ref: "#/components/schemas/Key" }
         expect:
           description: "`absent`, `exists`, or the modRevision that the key must have."
           oneOf: [{ type: string, enum: [absent, exists] }, { $ref: "#/components/schemas/Revision" }]
+        version: { type: integer, minimum: 0, maximum: 9007199254740991, description: The version that the key must have; 0 when it must not exist. }
+        value: { description: "The key must have the very bytes that a write with this `value`, `encoding` and `contentType` stores; JSON is stored without white space there." }
+        encoding: { const: base64 }
+        contentType: { type: string }
         lock: { $ref: "#/components/schemas/Key" }
         fence: { $ref: "#/components/schemas/Fence" }
     TransactionWrite:
@@ -3209,6 +4391,7 @@ components:
       properties:
         succeeded: { type: boolean, description: "Whether all conditions held." }
         unmet: { type: [integer, "null"], minimum: 0, description: "The first condition that did not hold, counted from 0." }
+        reads: { type: array, description: "Present when there were any. Their answers have 1 MiB together, as in a batch.", items: { $ref: "#/components/schemas/BatchAnswer" } }
         revision: { $ref: "#/components/schemas/Revision" }
 
     # ---- snapshots
@@ -3425,6 +4608,9 @@ components:
         - schema_violation
         - reference_broken
         - precondition_required
+        - approval_required
+        - rollout_not_found
+        - rollout_unhealthy
         - prefix_full
         - quota_exceeded
         - internal
@@ -3558,6 +4744,8 @@ components:
             code: { const: lock_held }
             status: { const: 409 }
             title: { const: Somebody holds the lock }
+            name: { type: string, description: "Which lock, when several were asked for." }
+            delayed: { const: true, description: "The hold has ended, and `remainingMs` are those of its lock-delay." }
             holder: { $ref: "#/components/schemas/LockHolder" }
             remainingMs: { $ref: "#/components/schemas/RemainingMs" }
             queueLength: { type: integer, minimum: 0 }
@@ -3764,6 +4952,34 @@ components:
             code: { const: precondition_required }
             status: { const: 428 }
             title: { const: The write must say what it expects }
+    ApprovalRequiredProblem:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - type: object
+          required: [prefix]
+          properties:
+            code: { const: approval_required }
+            status: { const: 409 }
+            title: { const: The change takes a second principal }
+            prefix: { type: string }
+    RolloutNotFoundProblem:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - type: object
+          properties:
+            code: { const: rollout_not_found }
+            status: { const: 404 }
+            title: { const: The key has no rollout }
+    RolloutUnhealthyProblem:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - type: object
+          required: [healthKey]
+          properties:
+            code: { const: rollout_unhealthy }
+            status: { const: 409 }
+            title: { const: The health key is not true }
+            healthKey: { type: string }
     PrefixFullProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -3786,7 +5002,7 @@ components:
             code: { const: limit_reached }
             status: { const: 429 }
             title: { const: A limit of the store or the node is reached }
-            limit: { type: string, enum: [leases, leasesPerPrincipal, queueLength, holdingsPerLease, roles, principals, tokens, waitersPerPrincipal, watchesPerPrincipal, watchesPerNode] }
+            limit: { type: string, enum: [leases, leasesPerPrincipal, queueLength, holdingsPerLease, holdCount, rollouts, waitersPerNode, roles, principals, tokens, waitersPerPrincipal, watchesPerPrincipal, watchesPerNode] }
             max: { type: integer, minimum: 0 }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     QuotaExceededProblem:
@@ -4101,17 +5317,41 @@ components:
           properties:
             kind: { type: string, enum: [config, lock, lease] }
             key: { type: string, minLength: 1, maxLength: 480, description: "A key, a lock name or a lease id." }
+            events: { $ref: "#/components/schemas/EventFilter" }
+            previous: { type: boolean, description: Changes of config come with the version that they ended. }
         - type: object
           additionalProperties: false
           required: [kind, prefix]
           properties:
             kind: { type: string, enum: [config, lock, lease] }
             prefix: { type: string, maxLength: 480 }
+            events: { $ref: "#/components/schemas/EventFilter" }
+            previous: { type: boolean, description: Changes of config come with the version that they ended. }
+        - type: object
+          description: The locks that an election or a group is made of, and only who gets, changes and loses them.
+          additionalProperties: false
+          required: [kind, key]
+          properties:
+            kind: { type: string, enum: [election, group] }
+            key: { $ref: "#/components/schemas/Key" }
         - type: object
           additionalProperties: false
           required: [kind]
           properties:
             kind: { const: member }
+            events: { $ref: "#/components/schemas/EventFilter" }
+    EventFilter:
+      type: array
+      description: Only events of these kinds. A snapshot is not filtered.
+      minItems: 1
+      maxItems: 13
+      items:
+        type: string
+        enum: [configPut, configDeleted, lockGranted, lockUpdated, lockReleased, lockReleaseAsked, lockQueued, lockDequeued, leaseGranted, leaseEnded, memberAdded, memberPromoted, memberRemoved]
+    PreviousVersion:
+      description: |
+        For targets with `previous`: the version that the change ended, null when there was none. Once those of a revision have 1 MiB, the others are `omitted`; read them at the revision before.
+      oneOf: [{ $ref: "#/components/schemas/ConfigEntry" }, { type: "null" }, { type: string, const: omitted }]
     Hello:
       type: object
       required: [storeId, node, term, revision, compactRevision, limits]
@@ -4146,6 +5386,7 @@ components:
               additionalProperties: false
               required: [revision]
               properties: { revision: { $ref: "#/components/schemas/Revision" } }
+        fragments: { type: boolean, description: "A revision that is larger than `messageBytesMax` comes in several messages, between its events." }
         storeId: { type: string, maxLength: 128, description: "The store that `from.revision` belongs to; with that of another store the watch is refused with `store_changed`." }
         timeoutMs: { type: integer, minimum: 1, maximum: 86400000, description: "For how many ms the client waits for the answer. A node that has not reached `from.revision` waits for it until a little earlier, and for 5 s at most." }
     WatchOpenAck:
@@ -4192,11 +5433,12 @@ components:
         batches: { type: array, minItems: 1, items: { $ref: "#/components/schemas/WatchBatch" } }
     WatchBatch:
       type: object
-      description: All matching changes of one revision, in order. Never split.
+      description: All matching changes of one revision, in order. Split only for a watch with `fragments`.
       required: [revision, wallTimeMs, events]
       properties:
         revision: { $ref: "#/components/schemas/Revision" }
         wallTimeMs: { type: integer, minimum: 0, description: "Unix time of the leader, for people." }
+        more: { const: true, description: The next message of this watch has more events of the same revision. }
         events: { type: array, minItems: 1, items: { $ref: "#/components/schemas/WatchEvent" } }
     WatchEvent:
       oneOf:
@@ -4205,6 +5447,7 @@ components:
         - $ref: "#/components/schemas/LockGrantedEvent"
         - $ref: "#/components/schemas/LockReleasedEvent"
         - $ref: "#/components/schemas/LockReleaseAskedEvent"
+        - $ref: "#/components/schemas/LockUpdatedEvent"
         - $ref: "#/components/schemas/LockQueuedEvent"
         - $ref: "#/components/schemas/LockDequeuedEvent"
         - $ref: "#/components/schemas/LeaseGrantedEvent"
@@ -4220,6 +5463,7 @@ components:
           required: [kind]
           properties:
             kind: { const: configPut }
+            previous: { $ref: "#/components/schemas/PreviousVersion" }
     ConfigDeletedEvent:
       type: object
       required: [kind, key, reason]
@@ -4227,6 +5471,8 @@ components:
         kind: { const: configDeleted }
         key: { $ref: "#/components/schemas/Key" }
         reason: { type: string, enum: [deleted, leaseEnded] }
+        expired: { $ref: "#/components/schemas/Expired" }
+        previous: { $ref: "#/components/schemas/PreviousVersion" }
     LockGrantedEvent:
       type: object
       required: [kind, name, fence, leaseId, ttlMs, ticket, owner]
@@ -4247,6 +5493,19 @@ components:
         fence: { $ref: "#/components/schemas/Fence" }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         reason: { type: string, enum: [released, broken, leaseEnded] }
+        expired: { $ref: "#/components/schemas/Expired" }
+        comment: { type: string, description: Why it was broken. }
+    LockUpdatedEvent:
+      type: object
+      description: A hold goes on with another owner, or was entered or left once more.
+      required: [kind, name, fence, leaseId, owner, count]
+      properties:
+        kind: { const: lockUpdated }
+        name: { $ref: "#/components/schemas/Key" }
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        fence: { $ref: "#/components/schemas/Fence" }
+        owner: { type: [string, "null"] }
+        count: { type: integer, minimum: 1 }
     LockReleaseAskedEvent:
       description: Somebody asked the holder to let go; the hold goes on.
       allOf:
@@ -4356,7 +5615,7 @@ components:
     LeaseKeepalive:
       type: object
       additionalProperties: false
-      description: Renews the leases, and asks the node to send `lock:granted` and `lock:lost` of these leases to this socket.
+      description: Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket.
       required: [leaseIds]
       properties:
         leaseIds: { type: array, minItems: 1, maxItems: 1000, items: { $ref: "#/components/schemas/LeaseId" } }
@@ -4368,19 +5627,63 @@ components:
             ok: { const: true }
             renewals:
               type: array
-              description: In the order of the request; `ttlMs` null for a lease that does not exist (any more).
-              items:
-                type: object
-                required: [leaseId, ttlMs]
-                properties:
-                  leaseId: { $ref: "#/components/schemas/LeaseId" }
-                  ttlMs: { oneOf: [{ $ref: "#/components/schemas/TtlMs" }, { type: "null" }] }
-                  releaseAsked: { $ref: "#/components/schemas/ReleaseAsked" }
+              description: In the order of the request.
+              items: { $ref: "#/components/schemas/LeaseRenewal" }
         - type: object
           required: [ok, error]
           properties:
             ok: { const: false }
             error: { $ref: "#/components/schemas/Problem" }
+    LockAcquireMessage:
+      type: object
+      description: |
+        `acquireLock`, or a campaign, over Socket.IO. It is acknowledged when the wait is over, however long that takes; until then the node renews a lease of its own, as long as the socket lives. After a
+        lost connection, the same message with the same `idempotencyKey` goes on waiting in the same place, on any node.
+      additionalProperties: false
+      required: [name]
+      oneOf:
+        - { required: [ttlMs], properties: { ttlMs: { $ref: "#/components/schemas/TtlMs" } } }
+        - { required: [leaseId], properties: { leaseId: { $ref: "#/components/schemas/LeaseId" } } }
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+        ttlMs: { $ref: "#/components/schemas/TtlMs" }
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        waitMs: { $ref: "#/components/schemas/WaitMs" }
+        owner: { $ref: "#/components/schemas/Owner" }
+        limit: { $ref: "#/components/schemas/HolderLimit" }
+        reentryKey: { $ref: "#/components/schemas/ReentryKey" }
+        lockDelayMs: { $ref: "#/components/schemas/LockDelayMs" }
+        idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
+        requestSince: { $ref: "#/components/schemas/Position" }
+        storeId: { $ref: "#/components/schemas/StoreId" }
+    LockReleaseMessage:
+      type: object
+      additionalProperties: false
+      required: [name, leaseId, fence]
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        fence: { $ref: "#/components/schemas/Fence" }
+        idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
+        requestSince: { $ref: "#/components/schemas/Position" }
+        storeId: { $ref: "#/components/schemas/StoreId" }
+    LockProclaimMessage:
+      type: object
+      additionalProperties: false
+      required: [name, leaseId, fence, value]
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+        leaseId: { $ref: "#/components/schemas/LeaseId" }
+        fence: { $ref: "#/components/schemas/Fence" }
+        value: { $ref: "#/components/schemas/Owner" }
+        idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
+        requestSince: { $ref: "#/components/schemas/Position" }
+        storeId: { $ref: "#/components/schemas/StoreId" }
+    LockAck:
+      description: What the same operation answers over REST.
+      oneOf:
+        - { type: object, required: [ok, value], properties: { ok: { const: true }, value: { anyOf: [{ $ref: "#/components/schemas/LockGranted" }, { $ref: "#/components/schemas/LockReleased" }, { $ref: "#/components/schemas/Proclaimed" }] } } }
+        - { type: object, required: [ok, error], properties: { ok: { const: false }, error: { $ref: "#/components/schemas/Problem" } } }
     LockGrantedMessage:
       type: object
       description: A wait under a lease that this socket keeps alive was granted.
@@ -4448,3 +5751,6 @@ x-socket-io:
     "watch:ack": { x-permission: authenticated, payload: { $ref: "#/components/schemas/WatchAck" } }
     "watch:close": { x-permission: authenticated, payload: { $ref: "#/components/schemas/WatchClose" }, ack: { $ref: "#/components/schemas/WatchCloseAck" } }
     "lease:keepalive": { x-permission: authenticated, payload: { $ref: "#/components/schemas/LeaseKeepalive" }, ack: { $ref: "#/components/schemas/LeaseKeepaliveAck" } }
+    "lock:acquire": { x-permission: "lock:acquire", payload: { $ref: "#/components/schemas/LockAcquireMessage" }, ack: { $ref: "#/components/schemas/LockAck" } }
+    "lock:release": { x-permission: "lock:acquire", payload: { $ref: "#/components/schemas/LockReleaseMessage" }, ack: { $ref: "#/components/schemas/LockAck" } }
+    "lock:proclaim": { x-permission: "lock:acquire", payload: { $ref: "#/components/schemas/LockProclaimMessage" }, ack: { $ref: "#/components/schemas/LockAck" } }

@@ -65,7 +65,7 @@ test("every source file opens by saying what it does", () => {
 
 test("file names are kebab-case, and nothing is called utils", () => {
   const exempt =
-    /(^|\/)(README|CHANGELOG|CLI|CONTRIBUTING|DECISIONS|GUIDE|METRICS|NUMBERS|PROOF|RUNBOOK|SECURITY|SETTINGS|LICENSE|Makefile|Dockerfile)(\.|$)/;
+    /(^|\/)(README|CHANGELOG|CLI|CONTRIBUTING|DECISIONS|GUIDE|METRICS|NUMBERS|PITFALLS|PROOF|RUNBOOK|SECURITY|SETTINGS|LICENSE|Makefile|Dockerfile)(\.|$)/;
   const wrong = files.filter((path) => {
     const name = basename(path);
     const words = /^\.?[a-z0-9]+([.-][a-z0-9]+)*$/.test(name) || exempt.test(path);

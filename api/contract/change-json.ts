@@ -11,11 +11,11 @@ export function batchJson(batch: ChangeBatch): Buffer {
   return joinPieces(batchPieces(batch));
 }
 
-/** As `batchJson`, in pieces. */
-export function batchPieces(batch: ChangeBatch): readonly JsonPiece[] {
+/** As `batchJson`, in pieces; `hasMore` for a fragment that is not the last. */
+export function batchPieces(batch: ChangeBatch, { hasMore } = { hasMore: false }): readonly JsonPiece[] {
   const { revision, wallTimeMs, changes } = batch;
   return [
-    `{"revision":${revision},"wallTimeMs":${Math.trunc(wallTimeMs)},"events":[`,
+    `{"revision":${revision},"wallTimeMs":${Math.trunc(wallTimeMs)},${hasMore ? '"more":true,' : ""}"events":[`,
     ...separated(changes.map(changePieces)),
     "]}",
   ];
@@ -30,15 +30,19 @@ export function separated(items: readonly (readonly JsonPiece[])[]): JsonPiece[]
 function changePieces(change: Change): readonly JsonPiece[] {
   switch (change.kind) {
     case "configPut":
-      return ['{"kind":"configPut",', ...configFieldsPieces(change), "}"];
+      return ['{"kind":"configPut",', ...configFieldsPieces(change), ...previousPieces(change), "}"];
+    case "configDeleted": {
+      const { previous: _, ...deletion } = change;
+      return [JSON.stringify(deletion).slice(0, -1), ...previousPieces(change), "}"];
+    }
     case "memberAdded": {
       const { kind, id, address, learner } = change;
       return [JSON.stringify({ kind, id, apiUrl: address.apiUrl, peerUrl: address.peerUrl, learner })];
     }
-    case "configDeleted":
     case "lockGranted":
     case "lockReleased":
     case "lockReleaseAsked":
+    case "lockUpdated":
     case "lockQueued":
     case "lockDequeued":
     case "leaseGranted":
@@ -49,4 +53,10 @@ function changePieces(change: Change): readonly JsonPiece[] {
     default:
       return unreachable(change);
   }
+}
+
+function previousPieces({ key, previous }: Extract<Change, { readonly key: string }>): readonly JsonPiece[] {
+  if (previous === undefined) return [];
+  if (previous === null || previous === "omitted") return [`,"previous":${JSON.stringify(previous)}`];
+  return [',"previous":{', ...configFieldsPieces({ key, record: previous }), "}"];
 }

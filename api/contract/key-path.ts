@@ -7,8 +7,17 @@ import { unreachable } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { nameBytesMax, nameFault, type TextFault } from "../../src/node/service.ts";
 
-/** Verbs that follow a lock's name, by method; a name is everything before them. */
-const lockVerbs: ReadonlySet<string> = new Set(["acquire", "release", "verify", "ask"]);
+/** Paths whose rest is a key. */
+const keyRoots = ["config", "add", "history", "check", "resolve", "diff", "rollback", "approve", "barriers"].map(
+  (name) => `/v1/${name}/`,
+);
+/** Paths in which one of these verbs may follow a name, which is everything before it. */
+const verbsByRoot: ReadonlyMap<string, readonly string[]> = new Map([
+  ["/v1/locks/", ["acquire", "release", "verify", "ask"]],
+  ["/v1/elections/", ["campaign", "proclaim", "resign"]],
+  ["/v1/groups/", ["join", "leave"]],
+  ["/v1/rollouts/", ["start", "promote", "abort"]],
+]);
 
 /** A key in which only slashes need encoding: segments of unreserved characters that do not begin with a dot. */
 const plainKey = /^[A-Za-z0-9_~-][A-Za-z0-9_.~-]*(\/[A-Za-z0-9_~-][A-Za-z0-9_.~-]*)*$/;
@@ -21,11 +30,9 @@ export function normaliseKeyPath(method: string, url: string): Result<string, st
   if (!url.startsWith("/")) return err(`The request target ${JSON.stringify(url.slice(0, 80))} is not a path.`);
   const queryAt = url.indexOf("?");
   const pathEnd = queryAt === -1 ? url.length : queryAt;
-  for (const root of ["/v1/config/", "/v1/add/", "/v1/history/", "/v1/check/", "/v1/resolve/"])
-    if (url.startsWith(root)) return rewrite(url, root, { keyEnd: pathEnd, pathEnd });
-  if (url.startsWith("/v1/locks/")) {
-    return rewrite(url, "/v1/locks/", { keyEnd: lockNameEnd(method, url, pathEnd), pathEnd });
-  }
+  for (const root of keyRoots) if (url.startsWith(root)) return rewrite(url, root, { keyEnd: pathEnd, pathEnd });
+  for (const [root, verbs] of verbsByRoot)
+    if (url.startsWith(root)) return rewrite(url, root, { keyEnd: nameEnd({ method, url, pathEnd }, { root, verbs }), pathEnd });
   return ok(url);
 }
 
@@ -70,17 +77,20 @@ function rewrite(url: string, root: string, ends: { readonly keyEnd: number; rea
 }
 
 /** Where the name ends in `/v1/locks/{name}`: before `/acquire` and its like, `/holder`, or `/queue/{ticket}`. */
-function lockNameEnd(method: string, url: string, pathEnd: number): number {
+function nameEnd(
+  { method, url, pathEnd }: { readonly method: string; readonly url: string; readonly pathEnd: number },
+  { root, verbs }: { readonly root: string; readonly verbs: readonly string[] },
+): number {
   const lastSlash = url.lastIndexOf("/", pathEnd - 1);
   const last = url.slice(lastSlash + 1, pathEnd);
-  if (lastSlash < "/v1/locks/".length) return pathEnd;
-  if (method === "DELETE") {
+  if (lastSlash < root.length) return pathEnd;
+  if (method === "DELETE" && root === "/v1/locks/") {
     if (last === "holder") return lastSlash;
     const queue = "/queue";
     const queueAt = lastSlash - queue.length;
-    if (url.slice(queueAt, lastSlash) === queue && queueAt >= "/v1/locks/".length) return queueAt;
+    if (url.slice(queueAt, lastSlash) === queue && queueAt >= root.length) return queueAt;
     return pathEnd;
   }
   if (method === "GET" || method === "HEAD") return pathEnd;
-  return lockVerbs.has(last) ? lastSlash : pathEnd;
+  return verbs.includes(last) ? lastSlash : pathEnd;
 }

@@ -2,8 +2,10 @@
  * This file checks the short texts that people read. The document bounds their characters; the state machine bounds their
  * bytes, and accepts well-formed Unicode only. What it would refuse must not reach the log, so it is asked here.
  */
+
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { labelBytesMax, labelFault } from "../../src/node/service.ts";
+import { commentFault, labelBytesMax, labelFault } from "../../src/node/service.ts";
+import { keyFault } from "./key-path.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 
 /** The `owner` of a request body, null when it has none, or `invalid_request`. */
@@ -13,4 +15,16 @@ export function ownerOf(owner: string | undefined): Result<string | null, Proble
   if (fault === null) return ok(owner);
   if (fault.kind === "notUnicode") return err(invalidRequest("The owner holds half a surrogate pair.", "body/owner"));
   return err(invalidRequest(`The owner has at most ${labelBytesMax} bytes of UTF-8.`, "body/owner"));
+}
+
+/** A comment or a reason at `path` of a request, null when it has none, or `invalid_request`. */
+export function commentOf(comment: string | undefined, path = "body/comment"): Result<string | null, Problem> {
+  if (comment === undefined) return ok(null);
+  return commentFault(comment) === null ? ok(comment) : err(invalidRequest("The text is too long, or is not Unicode.", path));
+}
+
+/** A key or the name of a lock at `path` of a request, or `invalid_request`. */
+export function keyOf(key: string, path: string): Result<string, Problem> {
+  const fault = keyFault(key);
+  return fault === null ? ok(key) : err(invalidRequest(fault, path));
 }

@@ -10,3 +10,14 @@ export function leaseIdOf(text: string): Result<LeaseId, Problem> {
   const leaseId = parseLeaseId(text);
   return leaseId === undefined ? err(invalidRequest(`No lease can have the id ${text.slice(0, 40)}.`)) : ok(leaseId);
 }
+
+/** All `texts` as lease ids, or the problem with the first that is none. */
+export function allLeaseIds(texts: readonly string[]): Result<readonly LeaseId[], Problem> {
+  const leaseIds: LeaseId[] = [];
+  for (const text of texts) {
+    const leaseId = leaseIdOf(text);
+    if (!leaseId.ok) return leaseId;
+    leaseIds.push(leaseId.value);
+  }
+  return ok(leaseIds);
+}

@@ -2,14 +2,16 @@
  * This file holds the one table from errors to the problems that clients receive. Status and title belong to the code and
  * come from keyhold.yaml; the detail describes this case.
  */
+
 import { problems } from "../../openapi/generated/problems.ts";
 import { unreachable } from "../../src/base/assert.ts";
 import type { ServiceError } from "../../src/node/service.ts";
 import { type Description, describeAccess } from "./access-problem.ts";
 import type { ContractFault } from "./contract-parameters.ts";
+import { describeHold } from "./hold-problem.ts";
 import type { Reply } from "./reply.ts";
+import { retry, retryExtension, retryHeaders } from "./retry.ts";
 import { describeRule } from "./rule-problem.ts";
-import { lockHolderShape } from "./wire-format.ts";
 
 /** A code of the contract. Its status and title are the document's own. */
 export type ProblemCode = keyof typeof problems;
@@ -45,6 +47,9 @@ export const codeByServiceError = {
   preconditionRequired: "precondition_required",
   commentRequired: "invalid_request",
   prefixFull: "prefix_full",
+  approvalRequired: "approval_required",
+  rolloutNotFound: "rollout_not_found",
+  rolloutUnhealthy: "rollout_unhealthy",
   limitReached: "limit_reached",
   quotaExceeded: "quota_exceeded",
   compacted: "compacted",
@@ -172,14 +177,6 @@ function describe(error: ServiceError, newestRevision: number): Description {
       };
     case "keyNotFound":
       return { detail: "There is no such key at the revision that was read." };
-    case "notANumber": {
-      const detail = "The value of the key is not a whole number of at most 2^53 - 1, so nothing can be added to it.";
-      return { detail, extensions: { errors: [{ path: "path/key", message: detail }] } };
-    }
-    case "outOfRange": {
-      const { value, min, max } = error;
-      return { detail: `The key has ${value}, and the sum would not be from ${min} to ${max}.`, extensions: { value, min, max } };
-    }
     case "compacted":
       return {
         detail: `The oldest revision that is kept is ${error.compactRevision}.`,
@@ -201,10 +198,15 @@ function describe(error: ServiceError, newestRevision: number): Description {
         extensions: { limit: error.limit, max: error.max, ...retryExtension(unavailableRetryMs) },
         headers: retryHeaders(unavailableRetryMs),
       };
+    case "notANumber":
+    case "outOfRange":
     case "schemaViolation":
     case "preconditionRequired":
     case "commentRequired":
     case "prefixFull":
+    case "approvalRequired":
+    case "rolloutNotFound":
+    case "rolloutUnhealthy":
       return describeRule(error);
     case "quotaExceeded":
       return {
@@ -296,64 +298,6 @@ function describeUnavailable(error: Unavailable): Description {
   }
 }
 
-type AboutHold = Extract<
-  ServiceError,
-  {
-    readonly kind:
-      | "leaseNotFound"
-      | "lockHeld"
-      | "alreadyHeld"
-      | "waitTimeout"
-      | "leaseGone"
-      | "waitCancelled"
-      | "notHolder"
-      | "ticketNotFound";
-  }
->;
-
-function describeHold(error: AboutHold): Description {
-  switch (error.kind) {
-    case "leaseNotFound":
-      return { detail: `There is no lease ${error.leaseId}.`, extensions: { leaseId: error.leaseId } };
-    case "lockHeld": {
-      const remainingMs = Math.max(0, Math.ceil(error.remainingMs));
-      return {
-        detail: `The hold with fence ${error.holder.fence} ends in ${remainingMs} ms unless it is renewed; ${error.queueLength} wait.`,
-        extensions: {
-          holder: lockHolderShape(error.holder),
-          remainingMs,
-          queueLength: error.queueLength,
-          ...retryExtension(remainingMs),
-        },
-        headers: retryHeaders(remainingMs),
-      };
-    }
-    case "alreadyHeld":
-      return {
-        detail: `Lease ${error.leaseId} holds this lock or waits for it already.`,
-        extensions: { leaseId: error.leaseId },
-      };
-    case "waitTimeout":
-      return { detail: `waitMs of ticket ${error.ticket} passed.`, extensions: { ticket: error.ticket } };
-    case "leaseGone":
-      return {
-        detail: `Lease ${error.leaseId} ended, and its place in the queue with it.`,
-        extensions: { leaseId: error.leaseId },
-      };
-    case "waitCancelled":
-      return { detail: `Ticket ${error.ticket} was cancelled.`, extensions: { ticket: error.ticket } };
-    case "notHolder":
-      return {
-        detail: error.fence === null ? "The lock is free." : `The lock is held with fence ${error.fence}.`,
-        extensions: { holderFence: error.fence },
-      };
-    case "ticketNotFound":
-      return { detail: `Nobody waits for this lock under ticket ${error.ticket}.`, extensions: { ticket: error.ticket } };
-    default:
-      return unreachable(error);
-  }
-}
-
 /** The problem as a JSON object, with status and title from the document. */
 export function problemShape(problem: Problem): Readonly<Record<string, unknown>> {
   const { code, detail, extensions } = problem;
@@ -368,14 +312,4 @@ export function problemReply(problem: Problem): Reply {
     headers: ["Content-Type", "application/problem+json", ...(problem.headers ?? [])],
     body: JSON.stringify(problemShape(problem)),
   };
-}
-
-function retry(retryMs: number): Pick<Description, "extensions" | "headers"> {
-  return { extensions: retryExtension(retryMs), headers: retryHeaders(retryMs) };
-}
-function retryExtension(retryMs: number): { readonly retryAfterMs: number } {
-  return { retryAfterMs: retryMs };
-}
-function retryHeaders(retryMs: number): readonly string[] {
-  return ["Retry-After", String(Math.max(1, Math.ceil(retryMs / 1000)))];
 }

@@ -47,7 +47,7 @@ export function rateLimited({ limit, max, retryAfterMs }: UsedUp): Problem {
 
 /** A bound on what stays open, as answers name it. */
 export type PlaceLimit = {
-  readonly limit: "watchesPerNode" | "watchesPerPrincipal" | "waitersPerPrincipal";
+  readonly limit: "watchesPerNode" | "watchesPerPrincipal" | "waitersPerNode" | "waitersPerPrincipal";
   readonly max: number;
 };
 

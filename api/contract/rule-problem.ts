@@ -1,5 +1,5 @@
 /**
- * This file describes the errors of writes that the rules of a prefix refuse: its schema and its policy.
+ * This file describes the errors of writes that the rules of a prefix refuse: its schema and its policy; and those of counters and rollouts.
  */
 import { unreachable } from "../../src/base/assert.ts";
 import type { SchemaViolation, ServiceError } from "../../src/node/service.ts";
@@ -8,7 +8,17 @@ import type { Description } from "./access-problem.ts";
 /** The errors that are described here. */
 export type RuleError = Extract<
   ServiceError,
-  { readonly kind: "schemaViolation" | "preconditionRequired" | "commentRequired" | "prefixFull" }
+  {
+    readonly kind:
+      | "schemaViolation"
+      | "preconditionRequired"
+      | "commentRequired"
+      | "prefixFull"
+      | "approvalRequired"
+      | "notANumber"
+      | "outOfRange"
+      | `rollout${string}`;
+  }
 >;
 
 /** What is said of a refused write. */
@@ -28,6 +38,32 @@ export function describeRule(error: RuleError): Description {
       const { prefix, unit, used, limit } = error;
       const detail = `The keys under ${JSON.stringify(prefix)} take ${used} ${unit} of ${limit}; deleting makes room.`;
       return { detail, extensions: { prefix, unit, used, limit } };
+    }
+    case "approvalRequired": {
+      const { prefix } = error;
+      const way =
+        "One writes it to _staged/{key} (keyhold staged put), and another one approves that (POST /v1/approve/{key}); nobody approves their own.";
+      return {
+        detail: `The policy of ${JSON.stringify(prefix)} asks two principals for each change. ${way}`,
+        extensions: { prefix },
+      };
+    }
+    case "rolloutNotFound":
+      return { detail: "No rollout of this key is under way; its history says how the last one ended." };
+    case "rolloutUnhealthy": {
+      const { healthKey } = error;
+      return {
+        detail: `The rollout would be aborted at once: ${JSON.stringify(healthKey)} must have the value true.`,
+        extensions: { healthKey },
+      };
+    }
+    case "notANumber": {
+      const detail = "The value of the key is not a whole number of at most 2^53 - 1, so nothing can be added to it.";
+      return { detail, extensions: { errors: [{ path: "path/key", message: detail }] } };
+    }
+    case "outOfRange": {
+      const { value, min, max } = error;
+      return { detail: `The key has ${value}, and the sum would not be from ${min} to ${max}.`, extensions: { value, min, max } };
     }
     default:
       return unreachable(error);

@@ -2,7 +2,10 @@
  * This file writes records as the JSON of the contract. Config values are not serialized again: the bytes of a JSON value go
  * into the answer as they are, so no number is rounded and no key reordered on the way.
  */
+
 import { isUtf8 } from "node:buffer";
+import { at } from "../../src/base/at.ts";
+import { exactJson } from "../../src/base/exact-json.ts";
 import type {
   ConfigEntry,
   ConfigRecord,
@@ -11,6 +14,7 @@ import type {
   LockView,
   NodeStatus,
   PastVersion,
+  Rollout,
 } from "../../src/node/service.ts";
 import type { Schemas } from "./contract.ts";
 import type { JsonPiece } from "./json-pieces.ts";
@@ -74,7 +78,7 @@ export function configFieldsPieces({ key, record }: ConfigEntry): readonly JsonP
   if (bytes.length < piecesFromBytes || valueKindOf(record.contentType) !== "json" || !isUtf8(bytes)) {
     return [fieldsAround(key, record, valueFieldsJson(record))];
   }
-  return [`"key":${JSON.stringify(key)},"value":`, bytes, `,${fieldsAfterValue(record)}`];
+  return [`"key":${JSON.stringify(key)},"value":`, bytes, `,${rolloutFieldJson(record)}${fieldsAfterValue(record)}`];
 }
 
 function fieldsAround(key: string, record: ConfigRecord, value: string): string {
@@ -91,11 +95,30 @@ function fieldsAfterValue(record: ConfigRecord): string {
   );
 }
 
-function bytesOf({ value }: ConfigRecord): Buffer {
+function bytesOf({ value }: ConfigRecord | Rollout): Buffer {
   return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
 }
 
 function valueFieldsJson(record: ConfigRecord): string {
+  return ownValueJson(record) + rolloutFieldJson(record);
+}
+
+function rolloutFieldJson({ rollout }: ConfigRecord): string {
+  if (rollout === undefined) return "";
+  const { step, labels, healthKey } = rollout;
+  const steps = rollout.steps.map(({ percent, forMs }) => (forMs === null ? { percent } : { percent, forMs }));
+  const rest = { percent: at(steps, step).percent, step, steps, labels: Object.fromEntries(labels), healthKey };
+  return `"rollout":{"value":${bytesOf(rollout).toString("utf8")},${JSON.stringify(rest).slice(1)},`;
+}
+
+/** The value of a version as an entry shows it, parsed. */
+export function shownValue(record: ConfigRecord): unknown {
+  const kind = valueKindOf(record.contentType);
+  const text = bytesOf(record).toString(kind === "bytes" ? "base64" : "utf8");
+  return kind === "json" ? exactJson.parse(text) : text;
+}
+
+function ownValueJson(record: ConfigRecord): string {
   const bytes = bytesOf(record);
   switch (valueKindOf(record.contentType)) {
     case "json":
@@ -119,6 +142,7 @@ export function lockHolderShape(hold: LockHold): Schemas["LockHolder"] {
     leaseId: hold.leaseId,
     owner: hold.owner,
     limit: hold.limit ?? 1,
+    ...(hold.count === undefined ? {} : { count: hold.count }),
     grantedAt: isoTime(hold.grantedAtWallMs),
   };
 }
@@ -133,6 +157,7 @@ export function lockShape(view: LockView): Schemas["Lock"] {
       remainingMs: remaining(holder.remainingMs),
       ...(holder.releaseAsked === undefined ? {} : { releaseAsked: holder.releaseAsked }),
     })),
+    ...(view.delayMs === undefined ? {} : { delayMs: view.delayMs }),
     queueLength: view.queueLength,
     queue: view.queue.map((waiter) => ({
       ticket: waiter.ticket,

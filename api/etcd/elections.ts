@@ -3,9 +3,9 @@
  */
 import { ok, type Result } from "../../src/base/result.ts";
 import { type LockHold, labelFault, type Watch } from "../../src/node/service.ts";
-import { type Call, headerOf, refused } from "./call.ts";
+import { type Call, headerOf, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
-import { acquire, type Hold, holderOf, keyOfHold } from "./holds.ts";
+import { acquire, type Hold, holderOf, holdOfKey, keyOfHold } from "./holds.ts";
 import { base64, nameOf, numberOf } from "./keys.ts";
 import { unlock } from "./locks.ts";
 import { Bell, type MessageSource } from "./message-stream.ts";
@@ -18,10 +18,9 @@ export const campaignRequest = message({ name: bytes, lease: integer, value: byt
 export async function campaign(request: Read<typeof campaignRequest>, call: Call): Promise<Result<object, Fault>> {
   const name = nameOf(request.name);
   if (!name.ok) return name;
-  const owner = request.value.toString("utf8");
-  if (!Buffer.from(owner).equals(request.value) || labelFault(owner) !== null)
-    return refuse("invalidArgument", "The value of a leader is UTF-8 of at most 256 bytes.");
-  const hold = await acquire({ name: name.value, lease: request.lease, owner }, call);
+  const owner = ownerIn(request.value);
+  if (!owner.ok) return owner;
+  const hold = await acquire({ name: name.value, lease: request.lease, owner: owner.value }, call);
   if (!hold.ok) return hold;
   const { leaseId, fence } = hold.value;
   const leader = { name: base64(name.value), key: keyOfHold(hold.value), rev: fence, lease: numberOf(leaseId) };
@@ -39,9 +38,27 @@ export async function resign({ leader }: Read<typeof resignRequest>, call: Call)
 /** What names one election. */
 export const electionRequest = message({ name: bytes });
 
-/** Answers `/election/proclaim`, which would give the hold another owner. */
-export async function proclaim(): Promise<Result<never, Fault>> {
-  return refuse("unimplemented", "A leader keeps the value of its campaign: resign, and campaign with another one.");
+/** What `/election/proclaim` takes. */
+export const proclaimRequest = message({ leader: optional(message({ key: bytes })), value: bytes });
+
+/** Answers `/election/proclaim`. */
+export async function proclaim({ leader, value }: Read<typeof proclaimRequest>, call: Call): Promise<Result<object, Fault>> {
+  const hold = holdOfKey(leader?.key ?? Buffer.alloc(0));
+  if (!hold.ok) return hold;
+  const owner = ownerIn(value);
+  if (!owner.ok) return owner;
+  const command = { kind: "lockProclaim", ...hold.value, owner: owner.value } as const;
+  const done = await call.context.service.execute<"lockProclaim">(command, writeOptions(call));
+  if (done.ok) return ok({ header: headerOf(call) });
+  return done.error.kind === "notHolder"
+    ? refuse("unknown", "This candidate does not lead.", "election: not leader")
+    : refused(done.error, call);
+}
+
+function ownerIn(value: Buffer): Result<string, Fault> {
+  const owner = value.toString("utf8");
+  const isOwner = Buffer.from(owner).equals(value) && labelFault(owner) === null;
+  return isOwner ? ok(owner) : refuse("invalidArgument", "The value of a leader is UTF-8 of at most 256 bytes.");
 }
 
 /** Answers `/election/leader`. */
@@ -71,13 +88,13 @@ async function* follow(name: string, { watch, bell, signal, call }: Followed): A
   const { ports, limits } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
   signal.addEventListener("abort", bell.ring, { once: true });
-  let told = 0;
+  let told: LockHold | undefined;
   try {
     while (!signal.aborted) {
       const holder = await holderOf(name, call);
       if (!holder.ok) return;
-      if (holder.value !== null && holder.value.fence > told) {
-        told = holder.value.fence;
+      if (holder.value !== null && (holder.value.fence !== told?.fence || holder.value.owner !== told.owner)) {
+        told = holder.value;
         yield leaderAnswer({ ...holder.value, name }, call);
       }
       // Whatever has changed since, the lock is looked at again.

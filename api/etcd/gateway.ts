@@ -7,7 +7,17 @@ import type { Reply } from "../contract/reply.ts";
 import { openInPlace } from "../places.ts";
 import type { Call } from "./call.ts";
 import { authenticate, authenticateRequest, memberList, status } from "./cluster.ts";
-import { campaign, campaignRequest, electionRequest, leader, observe, proclaim, resign, resignRequest } from "./elections.ts";
+import {
+  campaign,
+  campaignRequest,
+  electionRequest,
+  leader,
+  observe,
+  proclaim,
+  proclaimRequest,
+  resign,
+  resignRequest,
+} from "./elections.ts";
 import { type Fault, refuseWith } from "./faults.ts";
 import { compaction, compactionRequest, deleteRange, put, transaction, transactionRequest } from "./kv.ts";
 import { grant, grantRequest, keepAlive, leaseRequest, leases, revoke, timeToLive, timeToLiveRequest } from "./leases.ts";
@@ -44,7 +54,7 @@ export const gatewayCalls: { readonly [path: string]: GatewayCall } = {
   "/election/campaign": unary(campaignRequest, campaign),
   "/election/leader": unary(electionRequest, leader),
   "/election/observe": streamed(electionRequest, observe),
-  "/election/proclaim": unary(message({}), proclaim),
+  "/election/proclaim": unary(proclaimRequest, proclaim),
   "/election/resign": unary(resignRequest, resign, { isAlwaysServed: true }),
   "/maintenance/status": unary(message({}), status),
   "/cluster/member/list": unary(message({}), memberList),

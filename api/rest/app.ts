@@ -2,6 +2,7 @@
  * This file is the overview of REST: what happens to a request, in order. Position, security and request-id
  * headers are not here: the responder puts them on every answer (respond.ts).
  */
+
 import type { RequestListener } from "node:http";
 import type { ErrorRequestHandler, Express, Request, RequestHandler, Response } from "express";
 import { assert } from "../../src/base/assert.ts";
@@ -10,18 +11,25 @@ import { normaliseKeyPath } from "../contract/key-path.ts";
 import { internalProblem, invalidRequest, methodNotAllowed, notFound, type Problem, problemReply } from "../contract/problem.ts";
 import type { AppResponse } from "../native-classes.ts";
 import { bindAddRoute } from "./add-route.ts";
+import { bindApproveRoute } from "./approve-route.ts";
 import { bindAuditRoute } from "./audit-route.ts";
+import { bindBarrierRoute } from "./barrier-route.ts";
 import { bindBatchRoute } from "./batch-routes.ts";
 import { bindChangesRoute } from "./changes-route.ts";
 import { bindClusterRoutes } from "./cluster-routes.ts";
 import { bindConfigRoutes } from "./config-routes.ts";
+import { bindDumpRoute } from "./dump-route.ts";
+import { bindElectionRoutes } from "./election-routes.ts";
+import { bindHistoryRoutes } from "./history-routes.ts";
 import { bindIdentityRoutes } from "./identity-routes.ts";
 import { bindLeaseRoutes } from "./lease-routes.ts";
 import { bindLockRoutes } from "./lock-routes.ts";
 import { bindOpsRoutes } from "./ops-routes.ts";
 import { bindPages } from "./page-routes.ts";
 import { bindPatchRoute } from "./patch-route.ts";
+import { bindPrefixRollback } from "./prefix-rollback.ts";
 import { bindResolveRoute } from "./resolve-route.ts";
+import { bindRolloutRoutes } from "./rollout-routes.ts";
 import { createRouter, expressPath } from "./routing.ts";
 import { bindSnapshotRoute } from "./snapshot-route.ts";
 import { bindTransactionRoute } from "./transaction-route.ts";
@@ -49,6 +57,13 @@ export function createApp(app: Express, context: ApiContext, others: readonly Ot
   bindTransactionRoute(router, context);
   bindLockRoutes(router, context);
   bindLeaseRoutes(router, context);
+  bindElectionRoutes(router, context);
+  bindBarrierRoute(router, context);
+  bindRolloutRoutes(router, context);
+  bindApproveRoute(router, context);
+  bindHistoryRoutes(router, context);
+  bindPrefixRollback(router, context);
+  bindDumpRoute(router, context);
   bindClusterRoutes(router, context);
   bindIdentityRoutes(router, context);
   bindAuditRoute(router, context);

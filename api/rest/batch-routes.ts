@@ -100,15 +100,17 @@ async function runBatch({ operations, inOrder, isUnicode }: Batch, { exchange, c
   return jsonText(`{"answers":[${(await Promise.all(begun)).join(",")}]}`);
 }
 
+type Asking = Pick<Exchange<"runBatch">, "caller" | "response" | "timeoutMs">;
+
 /** The answers of one batch. Those to reads are bounded together, since a short operation may ask for a large value. */
-class BatchAnswers {
-  readonly #exchange: Exchange<"runBatch">;
+export class BatchAnswers {
+  readonly #exchange: Asking;
   readonly #context: ApiContext;
   /** Whether answers may be large: not while clients do not read those that they have. */
   readonly #mayBeLarge: boolean;
   #readCharacters = 0;
 
-  constructor(exchange: Exchange<"runBatch">, context: ApiContext) {
+  constructor(exchange: Asking, context: ApiContext) {
     this.#exchange = exchange;
     this.#context = context;
     this.#mayBeLarge = context.answers.hasRoomForLarge(false);

@@ -6,14 +6,15 @@ import { err, ok, type Result } from "../../src/base/result.ts";
 import { type ChangeBatch, type Revision, toRevision, type Watch, type WatchTarget } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import { batchJson } from "../contract/change-json.ts";
-import type { Problem } from "../contract/problem.ts";
+import { invalidRequest, type Problem } from "../contract/problem.ts";
 import { tooManyOpen } from "../contract/refused-request.ts";
 import type { BodyStream } from "../contract/reply.ts";
 import { endOf } from "../contract/watch-end.ts";
+import { targetOf } from "../contract/watch-target.ts";
 import { openWhenReached } from "../opened-watch.ts";
 import { openInPlace } from "../places.ts";
 import { openAuditStream } from "./audit-stream.ts";
-import { defaulted, refuse, timeLeft } from "./exchange-options.ts";
+import { refuse, timeLeft } from "./exchange-options.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
 
 /** Proxies such as nginx pass events on at once when they are told so. */
@@ -21,27 +22,49 @@ const streamHeaders = ["Content-Type", "text/event-stream", "X-Accel-Buffering",
 
 /** Binds the operation. */
 export function bindChangesRoute(router: Router, context: ApiContext): void {
-  router.bind("streamChanges", (exchange) => streamInPlace(exchange, context), { waitsForRoom: "never" });
+  const check = context.contract.schema("WatchTarget");
+  router.bind(
+    "streamChanges",
+    (exchange) => {
+      const target = exchange.query.kind === "audit" ? ok(null) : check(askedTarget(exchange.query));
+      return target.ok ? streamInPlace({ ...exchange, target: target.value && targetOf(target.value) }, context) : err(noTarget);
+    },
+    { waitsForRoom: "never" },
+  );
 }
 
-async function streamInPlace(exchange: Exchange<"streamChanges">, context: ApiContext): Promise<Answer> {
+const noTarget = invalidRequest(
+  "An election or a group takes a `key` and nothing else; others take a `key` or a `prefix`, and in `events` the kinds of `EventFilter`.",
+  "query/kind",
+);
+
+/** The query as a target of the document, yet to be checked. */
+function askedTarget({ kind, key, prefix = "", events, previous }: Exchange<"streamChanges">["query"]): object {
+  const filter = events === undefined ? {} : { events: events.split(",") };
+  if (kind === "member") return { kind, ...filter };
+  const names = { ...(key === undefined ? {} : { key }), ...(key === undefined || prefix !== "" ? { prefix } : {}) };
+  return { kind, ...names, ...filter, ...(previous === true ? { previous } : {}) };
+}
+
+/** `target` is null for the audit trail. */
+type Asked = Exchange<"streamChanges"> & { readonly target: WatchTarget | null };
+
+async function streamInPlace(exchange: Asked, context: ApiContext): Promise<Answer> {
   const { caller } = exchange;
   const opened = await openInPlace({ places: context.watches, caller }, () => streamChanges(exchange, context));
   if (opened.ok) return ok({ status: 200, headers: streamHeaders, body: "", stream: opened.value });
   return err("limit" in opened.error ? tooManyOpen(opened.error) : opened.error);
 }
 
-async function streamChanges(exchange: Exchange<"streamChanges">, context: ApiContext): Promise<Result<BodyStream, Problem>> {
-  const { query, headers, caller } = exchange;
+async function streamChanges(exchange: Asked, context: ApiContext): Promise<Result<BodyStream, Problem>> {
+  const { query, headers, caller, target } = exchange;
   const { service } = context;
   const leftMs = timeLeft(exchange.timeoutMs, context);
   const last = headers["Last-Event-ID"];
   // An `EventSource` that goes on asks for the same URL again.
   const first = last === undefined ? query.from : Math.min(last + 1, Number.MAX_SAFE_INTEGER);
   const from = first === undefined ? null : toRevision(first);
-  const kind = defaulted(query.kind);
-  if (kind === "audit") return openAuditStream({ caller, from: first, waitMs: query.waitMs, timeoutMs: leftMs() }, context);
-  const target: WatchTarget = kind === "member" ? { kind } : { kind, prefix: query.prefix ?? "" };
+  if (target === null) return openAuditStream({ caller, from: first, waitMs: query.waitMs, timeoutMs: leftMs() }, context);
   if (query.waitMs !== undefined) {
     // Who asks for what is there already gets what was acknowledged anywhere.
     const asks = { kind: "permission", touch: { kind: "config", verb: "read", prefix: "" } } as const;

@@ -1,6 +1,7 @@
 /**
  * This file answers /v1/config: entries with compare-and-set, and lists at one revision.
  */
+
 import { isUtf8 } from "node:buffer";
 import { unreachable } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
@@ -8,16 +9,19 @@ import {
   type CommandBody,
   type ConfigEntry,
   type ConfigWritten,
+  type Guard,
   labelBytesMax,
   type Page,
   type Precondition,
   type ReadOptions,
+  toFence,
   toRevision,
   type WriteOptions,
 } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import { decodeCursor, encodeCursor } from "../contract/cursor.ts";
 import { parseJson } from "../contract/json-text.ts";
+import { keyOf } from "../contract/labels.ts";
 import { leaseIdOf } from "../contract/lease-id.ts";
 import { invalidRequest, type Problem, unsupportedMediaType } from "../contract/problem.ts";
 import {
@@ -28,12 +32,13 @@ import {
   pastVersionJson,
   valueKindOf,
 } from "../contract/wire-format.ts";
-import { json, jsonText, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "./exchange-options.ts";
+import { json, jsonText, pageLimitOf, readHeaders, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "./exchange-options.ts";
+import { awaitChange } from "./key-wait.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
 
 /** Binds the operations on config; get and put first, because they are the most frequent. */
 export function bindConfigRoutes(router: Router, context: ApiContext): void {
-  router.bind("getConfig", (exchange) => getConfig(exchange, context));
+  router.bind("getConfig", (exchange) => (exchange.query.waitMs === undefined ? getConfig : pollConfig)(exchange, context));
   router.bind("putConfig", (exchange) => putConfig(exchange, context), { rawBody: valueSize(context) });
   router.bind("checkConfig", (exchange) => checkConfig(exchange, context), { rawBody: valueSize(context) });
   router.bind("getPolicies", (exchange) => getPolicies(exchange, context));
@@ -62,6 +67,39 @@ async function getConfig(exchange: Exchange<"getConfig">, context: ApiContext): 
   return jsonText(hotEntryJson(found.value), { headers: shared });
 }
 
+/** A long poll: reads again after each change of the key, until the client would be told something new. */
+async function pollConfig(exchange: Exchange<"getConfig">, context: ApiContext): Promise<Answer> {
+  const { path, query, headers } = exchange;
+  if (query.revision !== undefined) return err(invalidRequest("A key at a revision never changes.", "query/waitMs"));
+  const leftMs = timeLeft(query.waitMs ?? 0, context);
+  for (;;) {
+    const after = context.service.position().revision;
+    const answer = await getConfig(exchange, context);
+    const isKnown = answer.ok
+      ? answer.value.status === 304
+      : answer.error.code === "key_not_found" && headers["If-None-Match"] === undefined;
+    if (!isKnown) return answer;
+    const changed = await awaitChange({ key: path.key, after, waitMs: leftMs(), isAwaited: () => true }, exchange, context);
+    if (changed.ok && changed.value === null) return answer;
+    if (!changed.ok && changed.error.code !== "compacted") return changed;
+    if (leftMs() <= 1) return getConfig(exchange, context);
+  }
+}
+
+/** The hold on which a write depends, as a field of its command. */
+function guardOf({
+  lock,
+  fence,
+}: {
+  readonly lock?: string;
+  readonly fence?: number;
+}): Result<{ readonly guard: Guard } | undefined, Problem> {
+  if (lock === undefined && fence === undefined) return ok(undefined);
+  if (lock === undefined || fence === undefined) return err(invalidRequest("`lock` and `fence` go together.", "query/lock"));
+  const name = keyOf(lock, "query/lock");
+  return name.ok ? ok({ guard: { name: lock, fence: toFence(fence) } }) : name;
+}
+
 /** The entry of a key, or why there is none. */
 export async function readEntry(
   { key, revision }: { readonly key: string; readonly revision: number | undefined },
@@ -76,6 +114,25 @@ export async function readEntry(
   return found.value === null ? refuse({ kind: "keyNotFound" }, context) : ok(found.value);
 }
 
+/** The answer to a write whose condition on `key` did not hold in a transaction: which version the key has now. */
+export async function refuseAsChanged(key: string, options: ReadOptions, context: ApiContext): Promise<Answer> {
+  const newest = await readEntry({ key, revision: undefined }, options, context);
+  return refuse({ kind: "revisionMismatch", actual: newest.ok ? newest.value.record.modRevision : null }, context);
+}
+
+/** Whether the caller may write the key at all, so that one who may not is not told first whether there is one. */
+export async function checkWrite(
+  { path, caller, timeoutMs }: Pick<Exchange<"putConfig">, "path" | "caller" | "timeoutMs">,
+  context: ApiContext,
+): Promise<Result<true, Problem>> {
+  const touch = { kind: "config", verb: "write", exact: path.key } as const;
+  const options = { caller, consistency: "stale", minRevision: null, timeoutMs } as const;
+  const found = await context.service.read({ kind: "permission", touch }, options);
+  if (!found.ok) return refuse(found.error, context);
+  const denied = { kind: "permissionDenied", verb: "write", resource: "config", name: path.key } as const;
+  return found.value.allowed ? ok(true) : refuse(denied, context);
+}
+
 async function putConfig(exchange: Exchange<"putConfig">, context: ApiContext): Promise<Answer> {
   const { path, query, headers, bytes, request } = exchange;
   const contentType = checkValue(request.headers["content-type"], bytes);
@@ -86,6 +143,8 @@ async function putConfig(exchange: Exchange<"putConfig">, context: ApiContext): 
   if (!comment.ok) return comment;
   const leaseId = query.lease === undefined ? ok(null) : leaseIdOf(query.lease);
   if (!leaseId.ok) return leaseId;
+  const guard = guardOf(query);
+  if (!guard.ok) return guard;
   return writeEntry(
     {
       key: path.key,
@@ -94,6 +153,7 @@ async function putConfig(exchange: Exchange<"putConfig">, context: ApiContext): 
       precondition: precondition.value,
       leaseId: leaseId.value,
       comment: comment.value,
+      ...guard.value,
     },
     { ...writeOptionsOf(exchange), force: query.force === true },
     context,
@@ -140,12 +200,14 @@ async function deleteConfig(exchange: Exchange<"deleteConfig">, context: ApiCont
   const { path, headers } = exchange;
   const precondition = preconditionOf(headers["If-Match"], undefined);
   if (!precondition.ok) return precondition;
-  return deleteEntry({ key: path.key, precondition: precondition.value }, writeOptionsOf(exchange), context);
+  const guard = guardOf(exchange.query);
+  if (!guard.ok) return guard;
+  return deleteEntry({ key: path.key, precondition: precondition.value, ...guard.value }, writeOptionsOf(exchange), context);
 }
 
 /** Deletes an entry, and answers what a delete answers. */
 export async function deleteEntry(
-  entry: { readonly key: string; readonly precondition: Precondition },
+  entry: { readonly key: string; readonly precondition: Precondition; readonly guard?: Guard },
   options: WriteOptions,
   context: ApiContext,
 ): Promise<Answer> {
@@ -164,7 +226,7 @@ async function listConfig(exchange: Exchange<"listConfig">, context: ApiContext)
       kind: "configList",
       prefix: query.prefix ?? "",
       after: cursor.value?.after ?? null,
-      revision: cursor.value?.revision ?? null,
+      revision: cursor.value?.revision ?? (query.revision === undefined ? null : toRevision(query.revision)),
       limit: pageLimitOf(query),
       bytesMax: context.limits.pageBytesMax,
     },

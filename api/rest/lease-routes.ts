@@ -8,7 +8,7 @@ import type { ApiContext } from "../context.ts";
 import type { BodyOf } from "../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../contract/cursor.ts";
 import { ownerOf } from "../contract/labels.ts";
-import { leaseIdOf } from "../contract/lease-id.ts";
+import { allLeaseIds, leaseIdOf } from "../contract/lease-id.ts";
 import { leaseShape } from "../contract/wire-format.ts";
 import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "./exchange-options.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
@@ -16,6 +16,7 @@ import type { Answer, Exchange, Router } from "./routing.ts";
 /** Binds the operations on leases; keepalive first, because it is the most frequent. */
 export function bindLeaseRoutes(router: Router, context: ApiContext): void {
   router.bind("keepAliveLease", (exchange) => keepAliveLease(exchange, context));
+  router.bind("keepAliveLeases", (exchange) => keepAliveLeases(exchange, context));
   router.bind("grantLease", (exchange) => grantLease(exchange, context));
   router.bind("getLease", (exchange) => getLease(exchange, context));
   router.bind("revokeLease", (exchange) => revokeLease(exchange, context));
@@ -24,6 +25,14 @@ export function bindLeaseRoutes(router: Router, context: ApiContext): void {
 
 async function keepAliveLease(exchange: Exchange<"keepAliveLease">, context: ApiContext): Promise<Answer> {
   return renew(exchange.path.id, { caller: exchange.caller, requestId: null, timeoutMs: exchange.timeoutMs }, context);
+}
+
+async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveLeases">, context: ApiContext): Promise<Answer> {
+  const leaseIds = allLeaseIds(body.leaseIds);
+  if (!leaseIds.ok) return leaseIds;
+  const options = { caller, requestId: null, timeoutMs };
+  const renewed = await context.service.execute<"leaseRenew">({ kind: "leaseRenew", leaseIds: leaseIds.value }, options);
+  return renewed.ok ? json(renewed.value) : refuse(renewed.error, context);
 }
 
 /** Renews the lease named `id`, and answers what a keepalive answers. */
@@ -87,7 +96,11 @@ async function listLeases(exchange: Exchange<"listLeases">, context: ApiContext)
   const options = readOptionsOf(exchange);
   const after = cursor.value === null ? ok(null) : leaseIdOf(cursor.value.after);
   if (!after.ok) return after;
-  const page = await context.service.read({ kind: "leaseList", after: after.value, limit: pageLimitOf(query) }, options);
+  const owner = query.owner === undefined ? {} : { owner: query.owner };
+  const page = await context.service.read(
+    { kind: "leaseList", after: after.value, limit: pageLimitOf(query), ...owner },
+    options,
+  );
   if (!page.ok) return refuse(page.error, context);
   const { items, next, revision } = page.value;
   const following = next === null ? null : encodeCursor("leases", { after: next, revision: null });

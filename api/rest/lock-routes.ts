@@ -1,12 +1,14 @@
 /**
  * This file answers /v1/locks.
  */
+
 import type { ServerResponse } from "node:http";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
   type CommandBody,
   commentFault,
   type ReadOptions,
+  termsOf,
   toFence,
   toTicket,
   type WriteOptions,
@@ -15,11 +17,12 @@ import {
 import type { ApiContext } from "../context.ts";
 import type { BodyOf } from "../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../contract/cursor.ts";
-import { ownerOf } from "../contract/labels.ts";
+import { commentOf, keyOf, ownerOf } from "../contract/labels.ts";
 import { leaseIdOf } from "../contract/lease-id.ts";
 import { invalidRequest, type Problem } from "../contract/problem.ts";
 import { tooManyOpen } from "../contract/refused-request.ts";
 import { lockShape, remaining } from "../contract/wire-format.ts";
+import { eachItem } from "./body-items.ts";
 import { defaulted, json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "./exchange-options.ts";
 import { originOf } from "./origin.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
@@ -28,6 +31,7 @@ import type { Answer, Exchange, Router } from "./routing.ts";
 export function bindLockRoutes(router: Router, context: ApiContext): void {
   router.bind("acquireLock", (exchange) => acquireLock(exchange, context));
   router.bind("releaseLock", (exchange) => releaseLock(exchange, context));
+  router.bind("acquireLocks", (exchange) => acquireLocks(exchange, context));
   router.bind("verifyLock", (exchange) => verifyLock(exchange, context));
   router.bind("getLock", (exchange) => getLock(exchange, context));
   router.bind("listLocks", (exchange) => listLocks(exchange, context), { waitsForRoom: "beforeMade" });
@@ -36,7 +40,8 @@ export function bindLockRoutes(router: Router, context: ApiContext): void {
   router.bind("askForRelease", (exchange) => askForRelease(exchange, context));
 }
 
-async function acquireLock(exchange: Exchange<"acquireLock">, context: ApiContext): Promise<Answer> {
+/** Acquires, and holds the answer back while the request waits in the queue. */
+export async function acquireLock(exchange: Exchange<"acquireLock">, context: ApiContext): Promise<Answer> {
   const { path, query, body, response, caller } = exchange;
   const asked = { name: path.name, body };
   const options = { ...writeOptionsOf(exchange), holdMs: Math.min(defaulted(query.holdMs), context.limits.acquireHoldMsMax) };
@@ -58,8 +63,9 @@ export async function acquire(
   if (!lease.ok) return lease;
   // After a 202 the client continues to wait by repeating the request, so it needs an id.
   const requestId = write.requestId ?? context.ports.newId();
+  const { waitMs = 0, limit = 1 } = body;
   const acquired = await context.service.acquire(
-    { kind: "lockAcquire", name, lease: lease.value, waitMs: body.waitMs ?? 0, owner: owner.value, limit: body.limit ?? 1 },
+    { kind: "lockAcquire", name, lease: lease.value, waitMs, owner: owner.value, limit, ...termsOf(body) },
     { ...write, requestId },
   );
   if (!acquired.ok) return refuse(acquired.error, context);
@@ -68,9 +74,27 @@ export async function acquire(
     const { ticket, position, leaseId, ttlMs } = answer;
     return json({ name, ticket, position, leaseId, ttlMs, idempotencyKey: requestId }, { status: 202 });
   }
-  const { fence, leaseId, ttlMs, ticket } = answer;
+  const { fence, leaseId, ttlMs, ticket, count } = answer;
   const { storeId } = context.service.position();
-  return json({ name, fence, storeId, leaseId, ttlMs, ticket });
+  return json({ name, fence, storeId, leaseId, ttlMs, ticket, count });
+}
+
+async function acquireLocks(exchange: Exchange<"acquireLocks">, context: ApiContext): Promise<Answer> {
+  const { body } = exchange;
+  const names = eachItem(body.names, "names", (name) => keyOf(name, "body"));
+  if (!names.ok) return names;
+  const owner = ownerOf(body.owner);
+  if (!owner.ok) return owner;
+  const lease = leaseChoiceOf(body);
+  if (!lease.ok) return lease;
+  const acquired = await context.service.execute<"lockAcquireAll">(
+    { kind: "lockAcquireAll", names: names.value, lease: lease.value, owner: owner.value },
+    writeOptionsOf(exchange),
+  );
+  if (!acquired.ok) return refuse(acquired.error, context);
+  const { fences, leaseId, ttlMs } = acquired.value;
+  const locks = names.value.map((name, place) => ({ name, fence: fences[place] }));
+  return json({ locks, storeId: context.service.position().storeId, leaseId, ttlMs });
 }
 
 async function releaseLock(exchange: Exchange<"releaseLock">, context: ApiContext): Promise<Answer> {
@@ -92,7 +116,7 @@ export async function release(
     options,
   );
   if (!released.ok) return refuse(released.error, context);
-  return json({ name, fence, revision: released.value.revision });
+  return json({ name, fence, ...released.value });
 }
 
 async function verifyLock(exchange: Exchange<"verifyLock">, context: ApiContext): Promise<Answer> {
@@ -153,7 +177,10 @@ async function cancelWait(exchange: Exchange<"cancelWait">, context: ApiContext)
 async function breakLock(exchange: Exchange<"breakLock">, context: ApiContext): Promise<Answer> {
   const { path } = exchange;
   const options = { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) };
-  const broken = await context.service.execute<"lockBreak">({ kind: "lockBreak", name: path.name }, options);
+  const reason = commentOf(exchange.query.reason, "query/reason");
+  if (!reason.ok) return reason;
+  const why = reason.value === null ? {} : { reason: reason.value };
+  const broken = await context.service.execute<"lockBreak">({ kind: "lockBreak", name: path.name, ...why }, options);
   if (!broken.ok) return refuse(broken.error, context);
   return json({ name: path.name, fence: broken.value.fence, revision: broken.value.revision });
 }

@@ -1,14 +1,25 @@
 /**
  * This file answers PATCH /v1/config/{key}: a merge patch (RFC 7396), written only over the version that it was merged with.
  */
-import { ExactNumber, exactJson } from "../../src/base/exact-json.ts";
+
+import { exactJson } from "../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type { ConfigRecord, Precondition, ReadOptions, WriteOptions } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
+import { mergePatch } from "../contract/json-patches.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { invalidRequest, type Problem, tooLarge, unsupportedMediaType } from "../contract/problem.ts";
 import { mediaTypeOf, valueKindOf } from "../contract/wire-format.ts";
-import { decodeComment, preconditionOf, readEntry, valueSize, writeEntry, writtenJson } from "./config-routes.ts";
+import {
+  checkWrite,
+  decodeComment,
+  preconditionOf,
+  readEntry,
+  refuseAsChanged,
+  valueSize,
+  writeEntry,
+  writtenJson,
+} from "./config-routes.ts";
 import { readOptionsOf, refuse, timeLeft, writeOptionsOf } from "./exchange-options.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
 
@@ -100,8 +111,7 @@ async function confirmUnchanged(
   if (done.value.unmet === null) return writtenJson(key, { ...record, created: false });
   const { caller, timeoutMs } = options;
   const reads = { caller, consistency: "linearizable", minRevision: null, timeoutMs } as const;
-  const newest = await readEntry({ key, revision: undefined }, reads, context);
-  return refuse({ kind: "revisionMismatch", actual: newest.ok ? newest.value.record.modRevision : null }, context);
+  return refuseAsChanged(key, reads, context);
 }
 
 const nameWithoutVersion = invalidRequest(
@@ -126,19 +136,6 @@ async function versionOrNewest(
 
 type Found = Awaited<ReturnType<typeof readEntry>>;
 
-/** Whether the caller may write the key at all, so that one who may not is not told first whether there is one. */
-async function checkWrite(
-  { path, caller, timeoutMs }: Exchange<"patchConfig">,
-  context: ApiContext,
-): Promise<Result<true, Problem>> {
-  const touch = { kind: "config", verb: "write", exact: path.key } as const;
-  const options = { caller, consistency: "stale", minRevision: null, timeoutMs } as const;
-  const found = await context.service.read({ kind: "permission", touch }, options);
-  if (!found.ok) return refuse(found.error, context);
-  const denied = { kind: "permissionDenied", verb: "write", resource: "config", name: path.key } as const;
-  return found.value.allowed ? ok(true) : refuse(denied, context);
-}
-
 /** The new value as bytes, null when it is the old one; or why there is none. */
 function mergedInto({ value, contentType }: ConfigRecord, patch: unknown): Result<Uint8Array | null, Problem> {
   if (valueKindOf(contentType) !== "json")
@@ -147,19 +144,4 @@ function mergedInto({ value, contentType }: ConfigRecord, patch: unknown): Resul
   if (!before.ok) return before;
   const text = exactJson.stringify(mergePatch(before.value, patch));
   return ok(text === exactJson.stringify(before.value) ? null : Buffer.from(text));
-}
-
-/** RFC 7396: objects are merged member by member, null takes one away, and everything else takes the place of what was there. */
-export function mergePatch(target: unknown, patch: unknown): unknown {
-  if (!isObject(patch)) return patch;
-  const merged = new Map(isObject(target) ? Object.entries(target) : []);
-  for (const [name, value] of Object.entries(patch)) {
-    if (value === null) merged.delete(name);
-    else merged.set(name, mergePatch(merged.get(name), value));
-  }
-  return Object.fromEntries(merged);
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof ExactNumber);
 }

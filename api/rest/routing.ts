@@ -169,7 +169,7 @@ async function answer<Id extends OperationId>(route: Route<Id>, request: Request
     await shedding.holdBack({ timeoutMs, bytes });
     return refusal;
   }
-  const leave = isShed || waitsForOthers(checked) ? undefined : shedding.enter();
+  const leave = isShed || waitsForOthers(operation.id, checked) ? undefined : shedding.enter();
   try {
     const turn = route.options.isBulk ? await context.bulkTurns({ bytes: bytes.length, timeoutMs }) : ok(timeoutMs);
     if (!turn.ok) return problemReply(turn.error);
@@ -185,14 +185,19 @@ function mayBeShed({ id, permission }: Pick<Operation<OperationId>, "id" | "perm
   return !isAlwaysServed(id) && !/^(open|cluster|identity|audit)\b/.test(permission);
 }
 
-/** An acquire that waits for its lock is no load. */
-function waitsForOthers({ body }: { readonly body: unknown }): boolean {
-  return typeof body === "object" && body !== null && "waitMs" in body && body.waitMs !== 0;
+/** What waits for a lock, for a change or for other parties is no load. */
+function waitsForOthers(id: OperationId, { body, query }: { readonly body: unknown; readonly query: unknown }): boolean {
+  if (id === "campaign" || id === "arriveAtBarrier") return true;
+  const asked = id === "getConfig" ? query : body;
+  return typeof asked === "object" && asked !== null && "waitMs" in asked && asked.waitMs !== 0;
 }
 
 /** What keeps a lock, or gives it back, and batches, whose operations are looked at one by one. */
 const alwaysServed: ReadonlySet<OperationId> = new Set([
   "keepAliveLease",
+  "keepAliveLeases",
+  "resign",
+  "leaveGroup",
   "revokeLease",
   "releaseLock",
   "cancelWait",

@@ -1,14 +1,16 @@
 /**
  * This file answers /v1/txn: writes that happen together, if all conditions hold.
  */
+
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { type Condition, toFence, type Write } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import type { Schemas } from "../contract/contract.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { keyFault } from "../contract/key-path.ts";
-import { invalidByContract, invalidRequest, type Problem } from "../contract/problem.ts";
-import { batchBytesMax } from "./batch-routes.ts";
+import { keyOf } from "../contract/labels.ts";
+import { invalidByContract, invalidRequest, type Problem, tooLarge } from "../contract/problem.ts";
+import { BatchAnswers, batchBytesMax } from "./batch-routes.ts";
 import { eachItem } from "./body-items.ts";
 import { jsonText, refuse, writeOptionsOf } from "./exchange-options.ts";
 import { preconditionOf, versionOf } from "./json-values.ts";
@@ -16,6 +18,7 @@ import { type Answer, checkJsonType, type Exchange, type Router } from "./routin
 
 /** A value may nest as deep as in a request of its own; around it are three more arrays and objects. */
 const nestingAroundValues = 3;
+const size = { bytesMax: batchBytesMax, what: "A transaction", wayOut: "Keep large data in a blob store and its address here." };
 
 /** Binds the operation on transactions. */
 export function bindTransactionRoute(router: Router, context: ApiContext): void {
@@ -32,11 +35,7 @@ export function bindTransactionRoute(router: Router, context: ApiContext): void 
     },
     {
       isBulk: true,
-      rawBody: {
-        bytesMax: batchBytesMax,
-        what: "A transaction",
-        wayOut: "Keep large data in a blob store and its address here.",
-      },
+      rawBody: size,
     },
   );
 }
@@ -46,35 +45,62 @@ async function transact(
   exchange: Exchange<"runTransaction">,
   context: ApiContext,
 ): Promise<Answer> {
-  const conditions = eachItem(request.conditions ?? [], "conditions", conditionOf);
+  const conditions = eachItem(request.conditions ?? [], "conditions", (condition) => conditionOf(condition, context));
   if (!conditions.ok) return conditions;
   const writes = writesOf(request.writes, "writes", context);
   if (!writes.ok) return writes;
   const otherwise = writesOf(request.otherwise, "otherwise", context);
   if (!otherwise.ok) return otherwise;
+  const reads = eachItem(request.reads ?? [], "reads", (key) => keyOf(key, "body"));
+  if (!reads.ok) return reads;
+  // Numbers may be longer as they are stored than as they were sent.
+  const values = [...conditions.value, ...writes.value, ...otherwise.value].map((one) =>
+    "value" in one ? one.value.byteLength : 0,
+  );
+  if (values.reduce((sum, bytes) => sum + bytes, 0) > size.bytesMax) return err(tooLarge(size));
   const done = await context.service.execute<"transaction">(
     { kind: "transaction", conditions: conditions.value, writes: writes.value, otherwise: otherwise.value },
     writeOptionsOf(exchange),
   );
   if (!done.ok) return refuse(done.error, context);
   const { unmet, revision } = done.value;
-  return jsonText(`{"succeeded":${unmet === null},"unmet":${unmet},"revision":${revision}}`);
+  const read = reads.value.length === 0 ? "" : `,"reads":[${await readAll({ keys: reads.value, revision }, exchange, context)}]`;
+  return jsonText(`{"succeeded":${unmet === null},"unmet":${unmet},"revision":${revision}${read}}`);
 }
 
-function conditionOf(condition: Schemas["TransactionCondition"]): Result<Condition, Problem> {
-  const { key, expect, lock, fence } = condition;
-  const isOfBoth = (key ?? expect) !== undefined && (lock ?? fence) !== undefined;
+/** The keys as they are at the revision of a transaction, which this node has applied. It has happened, so each read fails alone. */
+async function readAll(
+  { keys, revision }: { readonly keys: readonly string[]; readonly revision: number },
+  exchange: Exchange<"runTransaction">,
+  context: ApiContext,
+): Promise<string> {
+  const endsAtMs = context.ports.clock.monotonicMs() + exchange.timeoutMs;
+  const answers = new BatchAnswers(exchange, context);
+  const texts: string[] = [];
+  for (const key of keys)
+    texts.push(await answers.answerBefore(endsAtMs, { operation: "getConfig", key, revision, consistency: "stale" }));
+  return texts.join(",");
+}
+
+function conditionOf(condition: Schemas["TransactionCondition"], context: ApiContext): Result<Condition, Problem> {
+  const { key, expect, version, value, lock, fence } = condition;
+  const compared = [expect, version, value].filter((one) => one !== undefined).length;
+  const isOfBoth = (key !== undefined || compared > 0) && (lock ?? fence) !== undefined;
   if (isOfBoth) return err(invalidRequest("A condition on a key and one on a lock are two conditions.", "body"));
-  if (key !== undefined && expect !== undefined) {
-    const fault = keyFault(key);
-    return fault === null
-      ? ok({ kind: "key", key, precondition: preconditionOf(expect) })
-      : err(invalidRequest(fault, "body/key"));
+  if (lock !== undefined && fence !== undefined) {
+    const name = keyOf(lock, "body/lock");
+    return name.ok ? ok({ kind: "fence", name: lock, fence: toFence(fence) }) : name;
   }
-  if (lock === undefined || fence === undefined)
-    return err(invalidRequest("A condition has `key` and `expect`, or `lock` and `fence`.", "body"));
-  const fault = keyFault(lock);
-  return fault === null ? ok({ kind: "fence", name: lock, fence: toFence(fence) }) : err(invalidRequest(fault, "body/lock"));
+  if (key === undefined || compared !== 1)
+    return err(
+      invalidRequest("A condition has `key` and one of `expect`, `version` and `value`; or `lock` and `fence`.", "body"),
+    );
+  const named = keyOf(key, "body/key");
+  if (!named.ok) return named;
+  if (expect !== undefined) return ok({ kind: "key", key, precondition: preconditionOf(expect) });
+  if (version !== undefined) return ok({ kind: "version", key, version });
+  const stored = versionOf({ ...condition, key, value }, context);
+  return stored.ok ? ok({ kind: "value", key, value: stored.value.value }) : stored;
 }
 
 function writesOf(

@@ -1,8 +1,10 @@
 /**
  * This file shows one key: its value, and who wrote it when; and lets people change it, if they ask for that.
  */
+
 import { useEffect, useState } from "preact/hooks";
 import { base, client } from "./cluster.ts";
+import { Decisions } from "./decisions.tsx";
 import { Editor } from "./editor.tsx";
 import { isJson, tokensOf } from "./json-text.ts";
 import { keys } from "./keys.ts";
@@ -68,6 +70,7 @@ export function EntryView({ name }: { readonly name: string }) {
       ) : (
         stored !== undefined && <Value name={name} stored={stored} />
       )}
+      {stored !== undefined && <Decisions name={name} revision={stored.revision} />}
       {info !== undefined && <Facts info={info} />}
       <Ways
         title="The same with"

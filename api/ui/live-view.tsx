@@ -110,6 +110,8 @@ function wordsOf(event: WatchEvent): readonly [verb: string, subject: string, re
       ];
     case "lockReleaseAsked":
       return ["asked for", event.name, event.by === null ? "" : `by ${event.by}`];
+    case "lockUpdated":
+      return ["still holds", event.name, `as ${event.owner ?? event.leaseId}, fence ${event.fence}`];
     case "lockQueued":
       return ["waits for", event.name, event.owner ?? event.leaseId];
     case "lockDequeued":

@@ -19,9 +19,9 @@ export function LocksView() {
     const page = await client.locks.list({ prefix: search, limit: locksMax });
     return page.ok ? page.value : undefined;
   }, search);
-  const breakHold = async (name: string) => {
+  const breakHold = async (name: string, reason: string) => {
     setBreaking(undefined);
-    const broken = await client.locks.break(name);
+    const broken = await client.locks.break(name, reason === "" ? {} : { reason });
     setProblem(broken.ok ? undefined : `${name} was not broken: ${broken.error.code}.`);
   };
   const locks = heard?.value.items ?? [];
@@ -77,20 +77,31 @@ export function LocksView() {
         ]}
       />
       {breaking !== undefined && (
-        <Confirm
-          title="Break this lock?"
-          action="Break it"
-          name={breaking}
-          onConfirm={() => void breakHold(breaking)}
-          onCancel={() => setBreaking(undefined)}
-        >
-          <p>
-            The next in the queue gets it at once. The present holder may go on until its next renewal, and only the fence keeps
-            it from doing harm then.
-          </p>
-        </Confirm>
+        <Break name={breaking} onBreak={(reason) => void breakHold(breaking, reason)} onCancel={() => setBreaking(undefined)} />
       )}
     </section>
+  );
+}
+
+function Break(props: { readonly name: string; readonly onBreak: (reason: string) => void; readonly onCancel: () => void }) {
+  const [reason, setReason] = useState("");
+  return (
+    <Confirm
+      title="Break this lock?"
+      action="Break it"
+      name={props.name}
+      onConfirm={() => props.onBreak(reason)}
+      onCancel={props.onCancel}
+    >
+      <p>
+        The next in the queue gets it at once. The present holder may go on until its next renewal, and only the fence keeps it
+        from doing harm then.
+      </p>
+      <label class="field">
+        Reason, for the audit trail
+        <input value={reason} maxLength={256} onInput={(event) => setReason(event.currentTarget.value)} />
+      </label>
+    </Confirm>
   );
 }
 
@@ -105,7 +116,7 @@ function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; r
         <th scope="row">{name}</th>
         <td data-label="Holder">
           {holder === undefined ? (
-            <span class="soft">nobody</span>
+            <span class="soft">{lock.delayMs === undefined ? "nobody" : "nobody, during its lock-delay"}</span>
           ) : (
             <span title={`since ${moment(holder.grantedAt)}`}>{holder.owner ?? holder.leaseId}</span>
           )}
@@ -113,6 +124,7 @@ function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; r
         <td data-label="Fence">{holder?.fence}</td>
         <td data-label="Ends">
           {holder !== undefined && <Remaining remainingMs={holder.remainingMs} ttlMs={holder.ttlMs} heardAtMs={heard.atMs} />}
+          {holder === undefined && lock.delayMs !== undefined && <Remaining remainingMs={lock.delayMs} heardAtMs={heard.atMs} />}
         </td>
         <td data-label="Waiting">
           {queueLength === 0 ? (

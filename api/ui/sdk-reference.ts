@@ -16,9 +16,11 @@ export type SdkSources = {
 /** In the order of the page. Types of other files follow at the end. */
 const sections: Readonly<Record<string, readonly string[]>> = {
   Client: ["client/client", "client/options", "client/result", "client/errors", "client/pages"],
-  Config: ["client/config", "client/value", "client/schema"],
+  Config: ["client/config", "client/value", "client/schema", "client/transactions", "client/rollbacks"],
+  "Rollouts and approvals": ["client/rollouts", "client/staged"],
   "Live config": ["client/live", "client/live-values", "client/live-cache", "node/cache-file"],
-  Locks: ["client/locks", "client/hold", "client/hold-token"],
+  Locks: ["client/locks", "client/hold", "client/hold-token", "client/acquire-all"],
+  Coordination: ["client/elections", "client/groups", "client/barriers"],
   Leases: ["client/leases"],
   Watches: ["client/watch", "client/watch-cursor"],
   Cluster: ["client/cluster"],
@@ -33,6 +35,11 @@ const calledBy: Readonly<Record<string, string>> = {
   ...{
     ClusterClient: "client.cluster",
     IdentityClient: "client.identity",
+    ElectionClient: "client.elections",
+    GroupClient: "client.groups",
+    BarrierClient: "client.barriers",
+    RolloutClient: "client.config.rollouts",
+    StagedClient: "client.config.staged",
     Hold: "hold",
     LiveConfig: "settings",
     Watch: "watch",

@@ -132,6 +132,7 @@ function noticeOf(
     }
     case "leaseEnded":
       return { leaseId: change.leaseId, event: null, json: "" };
+    case "lockUpdated":
     case "lockQueued":
     case "lockDequeued":
     case "leaseGranted":

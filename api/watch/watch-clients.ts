@@ -2,10 +2,12 @@
  * This file is the connected clients of the watch gateway, whatever carries their messages: it makes the session of each, passes messages
  * in both directions, and about once a second ends clients that read nothing.
  */
+
 import type { Caller } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import { SendBudget } from "../send-budget.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
+import { compileLockChecks, LockMessages } from "./lock-messages.ts";
 import { createLockNotices } from "./lock-notices.ts";
 import { type Channel, SocketOutlet } from "./socket-outlet.ts";
 import { TargetSets } from "./target-sets.ts";
@@ -61,6 +63,7 @@ export type WatchClients = {
 /** Makes the clients of one node. */
 export function createWatchClients(context: ApiContext): WatchClients {
   const host = createHost(context);
+  const lockChecks = compileLockChecks(context.contract);
   const clients = new Set<Connected>();
   const { progressIntervalMs, slowConsumerMs } = context.limits.watch;
   const stopTicking = context.ports.timers.every(Math.min(tickMs, progressIntervalMs, slowConsumerMs), () =>
@@ -68,7 +71,7 @@ export function createWatchClients(context: ApiContext): WatchClients {
   );
   return {
     connect(pipe) {
-      const client = createClient(pipe, host);
+      const client = createClient(pipe, host, new LockMessages(pipe.caller, lockChecks, context));
       const { session, outlet } = client;
       clients.add(client);
       return {
@@ -80,6 +83,7 @@ export function createWatchClients(context: ApiContext): WatchClients {
         },
         gone() {
           clients.delete(client);
+          client.locks.close();
           session.dispose();
         },
       };
@@ -114,13 +118,14 @@ function createHost(context: ApiContext): SessionHost {
 
 type Connected = {
   readonly session: WatchSession;
+  readonly locks: LockMessages;
   readonly outlet: SocketOutlet;
   /** Ends the connection at once, and drops what the client has not read. `why` is logged. */
   cutOff(why: string): void;
   failed(error: unknown, event?: string): void;
 };
 
-function createClient(pipe: ClientPipe, host: SessionHost): Connected {
+function createClient(pipe: ClientPipe, host: SessionHost, locks: LockMessages): Connected {
   const { context } = host;
   const outlet = new SocketOutlet({
     channel: pipe.channel,
@@ -148,6 +153,7 @@ function createClient(pipe: ClientPipe, host: SessionHost): Connected {
   });
   const client: Connected = {
     session,
+    locks,
     outlet,
     failed,
     cutOff(why) {
@@ -179,13 +185,20 @@ function lookAfter(clients: ReadonlySet<Connected>, host: SessionHost): void {
   }
 }
 
-type Handler = (session: WatchSession, message: unknown, reply: (ack: object) => void) => void | Promise<void>;
+type Handler = (
+  client: Pick<Connected, "session" | "locks">,
+  message: unknown,
+  reply: (ack: object) => void,
+) => void | Promise<void>;
 
 const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
-  ["watch:open", (session, message, reply) => session.open(message, reply)],
-  ["watch:ack", (session, message) => session.acknowledge(message)],
-  ["watch:close", (session, message, reply) => session.close(message, reply)],
-  ["lease:keepalive", (session, message, reply) => session.keepalive(message, reply)],
+  ["watch:open", ({ session }, message, reply) => session.open(message, reply)],
+  ["watch:ack", ({ session }, message) => session.acknowledge(message)],
+  ["watch:close", ({ session }, message, reply) => session.close(message, reply)],
+  ["lease:keepalive", ({ session }, message, reply) => session.keepalive(message, reply)],
+  ["lock:acquire", ({ locks }, message, reply) => locks.acquire(message).then(reply)],
+  ["lock:release", ({ locks }, message, reply) => locks.release(message).then(reply)],
+  ["lock:proclaim", ({ locks }, message, reply) => locks.proclaim(message).then(reply)],
 ]);
 
 /** The messages that a client may send. */
@@ -194,7 +207,7 @@ export const messageNames: readonly string[] = [...handlers.keys()];
 type Received = { readonly event: string; readonly message: unknown; readonly reply: Reply | undefined };
 
 /** Whatever arrives, and whether or not the client wants an answer, nothing here may throw into the transport. */
-function receive({ session, outlet, failed }: Connected, { event, message, reply }: Received): void {
+function receive({ session, locks, outlet, failed }: Connected, { event, message, reply }: Received): void {
   const handle = handlers.get(event);
   if (handle === undefined) return;
   const answer = (ack: object): void => {
@@ -207,7 +220,7 @@ function receive({ session, outlet, failed }: Connected, { event, message, reply
     renews: event === "lease:keepalive",
     handle: async () => {
       try {
-        await handle(session, message, answer);
+        await handle({ session, locks }, message, answer);
       } catch (error) {
         failed(error, event);
       }

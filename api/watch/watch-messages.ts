@@ -4,8 +4,15 @@
  */
 import { at } from "../../src/base/at.ts";
 import { ok, type Result } from "../../src/base/result.ts";
-import type { ChangeBatch, QueryRefusal, SnapshotPage, WatchSnapshot } from "../../src/node/service.ts";
-import { batchJson, separated } from "../contract/change-json.ts";
+import {
+  bytesOfChange,
+  type Change,
+  type ChangeBatch,
+  type QueryRefusal,
+  type SnapshotPage,
+  type WatchSnapshot,
+} from "../../src/node/service.ts";
+import { batchJson, batchPieces, separated } from "../contract/change-json.ts";
 import { joinPieces } from "../contract/json-pieces.ts";
 import { configFieldsPieces, leaseShape, lockShape } from "../contract/wire-format.ts";
 import { SharedTail } from "./shared-message.ts";
@@ -18,6 +25,8 @@ export type SnapshotTail = { readonly tail: SharedTail | null; readonly done: bo
 export type WatchWriter = {
   /** The tail of an events message with `batches`, which must be all that `targets` selected between the first and the last. */
   eventsTail(targets: TargetSet, batches: readonly ChangeBatch[]): SharedTail;
+  /** The same in several messages, when the last batch has more than `bytesMax`; no earlier one can. */
+  fragmentTails(targets: TargetSet, batches: readonly ChangeBatch[], bytesMax: number): readonly SharedTail[];
   /** The next page of a snapshot of `targets`. */
   pageTail(targets: TargetSet, snapshot: WatchSnapshot, bytesMax: number): Result<SnapshotTail, QueryRefusal>;
 };
@@ -46,6 +55,17 @@ export function createWatchWriter(bytesMax: number): WatchWriter {
       last = { batches, targets, tail };
       return tail;
     },
+    fragmentTails(targets, batches, bytesMax) {
+      const fragments = fragmentsOf(at(batches, batches.length - 1), bytesMax);
+      if (fragments.length === 1) return [this.eventsTail(targets, batches)];
+      const tails = fragments.map((fragment, number) =>
+        eventTails.getOrMake(`${fragment.revision} #${number} ${targets.id}`, () => {
+          const bytes = joinPieces(['"batches":[', ...batchPieces(fragment, { hasMore: number < fragments.length - 1 }), "]}]"]);
+          return { value: new SharedTail("watch:events", bytes), bytes: bytes.length };
+        }),
+      );
+      return batches.length === 1 ? tails : [this.eventsTail(targets, batches.slice(0, -1)), ...tails];
+    },
     pageTail(targets, snapshot, bytesMax) {
       const { place } = snapshot;
       const key = `${snapshot.revision} ${targets.id} ${place}`;
@@ -62,6 +82,22 @@ export function createWatchWriter(bytesMax: number): WatchWriter {
       return ok(made);
     },
   };
+}
+
+/** A batch cut between its changes into parts of at most `bytesMax`, or of one change. */
+function fragmentsOf(batch: ChangeBatch, bytesMax: number): readonly ChangeBatch[] {
+  const parts: Change[][] = [];
+  let room = 0;
+  for (const change of batch.changes) {
+    const bytes = bytesOfChange(change);
+    if (bytes > room) {
+      parts.push([]);
+      room = bytesMax;
+    }
+    at(parts, parts.length - 1).push(change);
+    room -= bytes;
+  }
+  return parts.map((changes) => ({ ...batch, changes }));
 }
 
 class BytesCache<Value> {

@@ -1,6 +1,7 @@
 /**
  * This file opens a watch for a caller: on what of the targets it may read, and once this node has reached the revision that it begins at.
  */
+
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type { Caller, WatchTarget } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
@@ -8,6 +9,7 @@ import type { Schemas } from "../contract/contract.ts";
 import { serviceProblem } from "../contract/problem.ts";
 import { rateLimited } from "../contract/refused-request.ts";
 import { endOf, type WatchEnd } from "../contract/watch-end.ts";
+import { targetOf } from "../contract/watch-target.ts";
 import { openWhenReached } from "../opened-watch.ts";
 import type { Leave } from "../places.ts";
 import { answerAfterMs } from "../time-limit.ts";
@@ -40,7 +42,7 @@ export type OpenedFor = { readonly opened: OpenedWatch; readonly targets: Target
  */
 export async function openFor(request: Schemas["WatchOpen"], opener: Opener): Promise<Result<OpenedFor, WatchEnd>> {
   const { context, sets } = opener;
-  const visible = await visibleOf(request, opener);
+  const visible = await visibleOf(request.targets.map(targetOf), opener);
   if (!visible.ok) return visible;
   const targets = sets.take(visible.value);
   if (targets === undefined) return err(limitEnd("watchTargetCharacters", context.limits.watch.targetCharactersMax));
@@ -52,7 +54,7 @@ export async function openFor(request: Schemas["WatchOpen"], opener: Opener): Pr
 
 /** Without identity everything that is asked for. */
 function visibleOf(
-  { targets }: Schemas["WatchOpen"],
+  targets: readonly WatchTarget[],
   { caller, context }: Opener,
 ): Result<readonly WatchTarget[], WatchEnd> | Promise<Result<readonly WatchTarget[], WatchEnd>> {
   if (caller.kind === "anyone") return ok(targets);

@@ -2,10 +2,12 @@
  * This file is one connected client of the watch gateway: its watches, its leases, and its bounds. Every message
  * is checked against the document first; a client may leave out any acknowledgement callback.
  */
+
 import { err, type Result } from "../../src/base/result.ts";
 import type { Caller } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import type { ContractFault, Schemas } from "../contract/contract.ts";
+import { allLeaseIds } from "../contract/lease-id.ts";
 import { invalidByContract, invalidRequest, type Problem, problemShape, serviceProblem } from "../contract/problem.ts";
 import type { WatchEnd } from "../contract/watch-end.ts";
 import type { Leave } from "../places.ts";
@@ -17,7 +19,7 @@ import type { SocketOutlet } from "./socket-outlet.ts";
 import type { TargetSet, TargetSets } from "./target-sets.ts";
 import type { WatchWriter } from "./watch-messages.ts";
 import { admit, type OpenedFor, openFor } from "./watch-opening.ts";
-import { allLeaseIds, faultText, limitEnd, targetsMax, watchIdIn } from "./watch-requests.ts";
+import { faultText, limitEnd, targetsMax, watchIdIn } from "./watch-requests.ts";
 import { closeOpened, WatchStream } from "./watch-stream.ts";
 
 /** What all sessions of a node share. */
@@ -343,6 +345,7 @@ export class WatchSession implements Worker, Waiting {
         targets,
         watch: opened.watch,
         snapshot: opened.snapshot,
+        takesFragments: request.fragments === true,
         outlet: this.#outlet,
         writer,
         limits: context.limits.watch,

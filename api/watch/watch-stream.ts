@@ -28,6 +28,8 @@ export type WatchStreamOptions = {
   readonly watch: Watch;
   /** The snapshot, if the client asked for one; `watch` begins right after it. */
   readonly snapshot: WatchSnapshot | null;
+  /** Whether its client puts a revision together that comes in several messages. */
+  readonly takesFragments: boolean;
   readonly outlet: SocketOutlet;
   readonly writer: WatchWriter;
   readonly limits: WatchLimits;
@@ -140,7 +142,10 @@ export class WatchStream {
       if (!this.#synced && watch.revision >= this.#options.present()) this.#sendSynced(watch.revision, nowMs);
       return false;
     }
-    this.#sendCounted(writer.eventsTail(targets, next.value), nowMs);
+    // All fragments at once: what is read is not kept for a client that may never give credit for it.
+    if (this.#options.takesFragments)
+      for (const tail of writer.fragmentTails(targets, next.value, limits.packetBytesMax)) this.#sendCounted(tail, nowMs);
+    else this.#sendCounted(writer.eventsTail(targets, next.value), nowMs);
     return true;
   }
 

@@ -1,6 +1,7 @@
 /**
  * This file puts the parts of a client together.
  */
+import { type BarrierClient, createBarrierClient } from "./barriers.ts";
 import { type ClusterClient, createClusterClient } from "./cluster.ts";
 import { type ConfigClient, createConfigClient } from "./config.ts";
 import { createElectionClient, type ElectionClient } from "./elections.ts";
@@ -22,6 +23,7 @@ export type KeyholdClient = {
   readonly locks: LockClient;
   readonly elections: ElectionClient;
   readonly groups: GroupClient;
+  readonly barriers: BarrierClient;
   readonly cluster: ClusterClient;
   readonly identity: IdentityClient;
   /**
@@ -70,6 +72,7 @@ export function createClient(options: ClientOptions | string): KeyholdClient {
     locks,
     elections,
     groups: createGroupClient(transport, locks, elections),
+    barriers: createBarrierClient(transport),
     cluster: createClusterClient(transport),
     identity: createIdentityClient(transport),
     watch: (watchOptions) => openWatch(transport, watchOptions),

@@ -1,11 +1,13 @@
 /**
  * This file is the cluster part of the client: the status of a node and its cluster, and its members.
  */
+
 import type * as wire from "../generated/types.ts";
+import type { Answered } from "./calls.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
 import { type CallOptions, present } from "./options.ts";
 import { ok, type Result } from "./result.ts";
-import type { AnswerOf, Call, Transport } from "./transport.ts";
+import type { AnswerOf, Call, Target, Transport } from "./transport.ts";
 
 type AdminOperation = "addMember" | "promoteMember" | "removeMember" | "replaceMember" | "transferLeadership";
 type Outcome<Operation extends AdminOperation> = Promise<Result<AnswerOf<Operation>, ProblemOf<Operation> | ClientError>>;
@@ -77,6 +79,15 @@ export type ClusterClient = {
    * ```
    */
   readonly transfer: (options?: CallOptions & { readonly to?: string }) => Outcome<"transferLeadership">;
+  /**
+   * Has all revisions before this one dropped, whatever watchers still need: for what must not stay readable. Settles when that has begun.
+   *
+   * @example
+   * ```ts
+   * await client.cluster.compact(41);
+   * ```
+   */
+  readonly compact: (revision: number, options?: CallOptions) => Answered<"compactHistory">;
 };
 
 /** Makes the cluster part of a client. */
@@ -93,6 +104,11 @@ export function createClusterClient(transport: Transport): ClusterClient {
     return reply.ok ? ok(reply.value.data) : reply;
   };
   return {
+    compact: async (revision, { timeoutMs, signal } = {}) => {
+      const send = (target: Target) => transport.rest.POST("/v1/compact", { ...target, body: { revision } });
+      const reply = await transport.call({ operation: "compactHistory", send, mutates: true, timeoutMs, signal });
+      return reply.ok ? ok(reply.value.data) : reply;
+    },
     status: async (options = {}) => {
       const reply = await transport.call({
         operation: "getCluster",

@@ -1,27 +1,33 @@
 /**
  * This file is the config part of the client: versioned values with compare-and-set.
  */
+
 import type * as wire from "../generated/types.ts";
 import { type OpenOperation, openOperation } from "./batches.ts";
 import { type Add, createAdd } from "./counters.ts";
-import { pause } from "./environment.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
 import { createHistory, type ReadHistory } from "./history.ts";
 import { createList } from "./lists.ts";
 import { type AnyValues, type LiveConfig, type LiveOptions, openLive } from "./live.ts";
-import { callMsOf, present, type ReadOptions, type WriteOptions } from "./options.ts";
+import { present, type ReadOptions, type WriteOptions } from "./options.ts";
 import { createPolicies, type PolicyClient } from "./policies.ts";
 import { createResolve, type Resolve } from "./references.ts";
-import { err, ok, type Result } from "./result.ts";
-import { checkValue, type InputOf, type InvalidValue, type OutputOf, type StandardSchema } from "./schema.ts";
+import { ok, type Result } from "./result.ts";
+import { createPast, type Diff, type Rollback, type RollbackPrefix } from "./rollbacks.ts";
+import { createRollouts, type RolloutClient } from "./rollouts.ts";
+import type { InputOf, InvalidValue, OutputOf, StandardSchema } from "./schema.ts";
 import { type Check, createCheck, createSchemas, type SchemaClient } from "./schemas.ts";
-import { createTransact, type Expectation, sentExpectation, type Transact } from "./transactions.ts";
+import { createStaged, type StagedClient } from "./staged.ts";
+import { createTransact, type Expectation, type Guard, sentExpectation, type Transact } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
+import { createUpdate, typed } from "./update.ts";
 import { type Body, type ConfigEntry, type ConfigItem, decodeEntry, encodeComment, encodeValue, isJson } from "./value.ts";
 
 /** Options of `config.put`. */
 export type PutOptions = WriteOptions & {
   readonly expect?: Expectation;
+  /** The write counts only while this hold has its lock; else it is `not_holder`. */
+  readonly guard?: Guard;
   /** Default `application/json`, or `application/octet-stream` for a Uint8Array. */
   readonly contentType?: string;
   /** The key is deleted when this lease ends. */
@@ -46,6 +52,8 @@ export type ListOptions = ReadOptions & {
   /** The `cursor` of the page before. */
   readonly cursor?: string;
   readonly keysOnly?: boolean;
+  /** The keys as they were at this revision; default the newest. */
+  readonly revision?: number;
 };
 
 /**
@@ -60,8 +68,10 @@ export type GetOptions = ReadOptions & { readonly revision?: number };
 /** An entry whose value a schema has returned. */
 export type TypedEntry<Value> = Omit<ConfigEntry, "value"> & { readonly value: Value };
 
-type GetError = ProblemOf<"getConfig"> | ClientError;
-type PutError = ProblemOf<"putConfig"> | ClientError;
+/** Why a key was not read. */
+export type GetError = ProblemOf<"getConfig"> | ClientError;
+/** Why a key was not written. */
+export type PutError = ProblemOf<"putConfig"> | ClientError;
 
 /**
  * Versioned values with compare-and-set.
@@ -134,7 +144,7 @@ export type ConfigClient = {
    */
   readonly delete: (
     key: string,
-    options?: WriteOptions & { readonly expect?: Exclude<Expectation, "absent"> },
+    options?: WriteOptions & { readonly expect?: Exclude<Expectation, "absent">; readonly guard?: Guard },
   ) => Promise<Result<wire.ConfigDeleted, ProblemOf<"deleteConfig"> | ClientError>>;
   /**
    * One page of the keys under a prefix, in their order, all at one revision; `pagesOf` reads them all. `compacted` when the revision of
@@ -158,6 +168,40 @@ export type ConfigClient = {
    * ```
    */
   readonly history: ReadHistory;
+  /**
+   * What changed in a key from one revision to another (default: the newest), as a JSON Patch that also says what was there before.
+   *
+   * @example
+   * ```ts
+   * const diff = await client.config.diff("payments/pool", { from: 41 });
+   * if (diff.ok) for (const { path, before, value } of diff.value.changes) console.log(path, before, value);
+   * ```
+   */
+  readonly diff: Diff;
+  /**
+   * Writes the value that a key had at a revision once more, as a new version. `key_not_found` when it had none.
+   *
+   * @example
+   * ```ts
+   * await client.config.rollback("payments/pool", { toRevision: 41, comment: "the new size was too small" });
+   * ```
+   */
+  readonly rollback: Rollback;
+  /**
+   * Brings all keys under a prefix back to a revision, in one transaction; those on leases are left alone. `too_large` when more than 64 differ,
+   * `revision_mismatch` when one of them changes meanwhile.
+   *
+   * @example
+   * ```ts
+   * const plan = await client.config.rollbackPrefix("payments/", { toRevision: 41, dryRun: true });
+   * if (plan.ok) console.log("would restore", plan.value.restored, "and delete", plan.value.deleted);
+   * ```
+   */
+  readonly rollbackPrefix: RollbackPrefix;
+  /** New values that reach some clients first. */
+  readonly rollouts: RolloutClient;
+  /** Changes that wait for the approval of a second principal. */
+  readonly staged: StagedClient;
   /**
    * Reads the key, calls `compute` for the new value (with null if the key does not exist) and writes it only if nobody else wrote
    * meanwhile; otherwise it begins again, after a pause. The content type and the lease of the key are kept. `revision_mismatch` is
@@ -232,7 +276,8 @@ export type ConfigClient = {
   };
 };
 
-type PlainGet = (key: string, options?: GetOptions) => Promise<Result<ConfigEntry, GetError>>;
+/** `config.get` without a schema. */
+export type PlainGet = (key: string, options?: GetOptions) => Promise<Result<ConfigEntry, GetError>>;
 
 /** Makes the config part of a client. */
 export function createConfigClient(transport: Transport): ConfigClient {
@@ -258,7 +303,8 @@ export function createConfigClient(transport: Transport): ConfigClient {
       ...conditionHeaders(options.expect),
       "Keyhold-Comment": options.comment === undefined ? undefined : encodeComment(options.comment),
     });
-    const query = present({ lease: options.leaseId, force: options.force });
+    const { guard } = options;
+    const query = present({ lease: options.leaseId, force: options.force, lock: guard?.name, fence: guard?.fence });
     const reply = await transport.call({
       operation: "putConfig",
       send: (target) =>
@@ -269,7 +315,8 @@ export function createConfigClient(transport: Transport): ConfigClient {
           body: bytes,
           bodySerializer: () => bytes as string,
         }),
-      together: putOperation(key, { bytes, contentType }, options),
+      together: guard === undefined ? putOperation(key, { bytes, contentType }, options) : undefined,
+      storeId: guard?.storeId,
       mutates: true,
       name: transport.nameRequest(options),
       timeoutMs: options.timeoutMs,
@@ -278,20 +325,7 @@ export function createConfigClient(transport: Transport): ConfigClient {
     return reply.ok ? ok(reply.value.data) : reply;
   };
 
-  const remove: ConfigClient["delete"] = async (key, options = {}) => {
-    const header = present({ "If-Match": conditionHeaders(options.expect)["If-Match"] });
-    const reply = await transport.call({
-      operation: "deleteConfig",
-      send: (target) => rest.DELETE("/v1/config/{key}", { ...target, params: { path: { key }, header } }),
-      together: openOperation({ operation: "deleteConfig", key, ...present({ expect: sentExpectation(options.expect) }) }),
-      mutates: true,
-      name: transport.nameRequest(options),
-      timeoutMs: options.timeoutMs,
-      signal: options.signal,
-    });
-    return reply.ok ? ok(reply.value.data) : reply;
-  };
-
+  const remove = createDelete(transport);
   const live = (prefix: string, options: LiveOptions<StandardSchema> = {}) => openLive(transport, prefix, options);
   const list = createList(transport);
   const check = createCheck(transport);
@@ -308,9 +342,32 @@ export function createConfigClient(transport: Transport): ConfigClient {
     resolve: createResolve(transport),
     history: createHistory(transport),
     add: createAdd(transport),
+    ...createPast(transport),
+    rollouts: createRollouts(transport),
+    staged: createStaged(transport, { put, delete: remove, list }),
     transact: createTransact(transport),
     update: createUpdate(transport, get, put) as ConfigClient["update"],
     live: live as ConfigClient["live"],
+  };
+}
+
+function createDelete(transport: Transport): ConfigClient["delete"] {
+  return async (key, options = {}) => {
+    const header = present({ "If-Match": conditionHeaders(options.expect)["If-Match"] });
+    const { guard } = options;
+    const query = present({ lock: guard?.name, fence: guard?.fence });
+    const expect = sentExpectation(options.expect);
+    const reply = await transport.call({
+      operation: "deleteConfig",
+      send: (target) => transport.rest.DELETE("/v1/config/{key}", { ...target, params: { path: { key }, query, header } }),
+      together: guard === undefined ? openOperation({ operation: "deleteConfig", key, ...present({ expect }) }) : undefined,
+      storeId: guard?.storeId,
+      mutates: true,
+      name: transport.nameRequest(options),
+      timeoutMs: options.timeoutMs,
+      signal: options.signal,
+    });
+    return reply.ok ? ok(reply.value.data) : reply;
   };
 }
 
@@ -319,16 +376,6 @@ function createGet(get: PlainGet) {
     const entry = await get(key, options);
     return options.schema === undefined ? entry : typed(entry, options.schema);
   };
-}
-
-/** The entry with the value that the schema returns for it. */
-async function typed(
-  entry: Result<ConfigEntry, GetError>,
-  schema: StandardSchema,
-): Promise<Result<ConfigEntry, GetError | InvalidValue>> {
-  if (!entry.ok) return entry;
-  const checked = await checkValue(schema, entry.value.value);
-  return checked.ok ? ok({ ...entry.value, value: checked.value }) : checked;
 }
 
 /** The put as an operation of a batch: JSON as it is, text as a string. Bytes go alone: they would have to be encoded once more. */
@@ -341,51 +388,6 @@ function putOperation(key: string, { bytes, contentType }: Body, options: PutOpt
     { operation: "putConfig", key, ...present({ expect: sentExpectation(options.expect), leaseId, comment, contentType: type }) },
     isText ? JSON.stringify(bytes) : bytes,
   );
-}
-
-function createUpdate(transport: Transport, get: PlainGet, put: ConfigClient["put"]) {
-  return async (
-    key: string,
-    compute: (current: ConfigEntry | null) => unknown,
-    options: UpdateOptions & { readonly schema?: StandardSchema } = {},
-  ): Promise<Result<wire.ConfigWritten, GetError | PutError | InvalidValue>> => {
-    const { roundsMax = 16, schema, ...rest } = options;
-    const { clock } = transport.settings.environment;
-    const deadlineMs = clock.monotonicMs() + callMsOf(transport.settings, options.timeoutMs);
-    // Computed for each call: the write has only the time that the read left.
-    const callOptions = () => present({ signal: options.signal, timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });
-    for (let round = 0; ; round++) {
-      const read = await get(key, callOptions());
-      if (!read.ok && read.error.code !== "key_not_found") return err(read.error);
-      const current = read.ok ? read.value : null;
-      const shown = schema === undefined || !read.ok ? read : await typed(read, schema);
-      if (!shown.ok && shown.error.code === "invalid_value") return err(shown.error);
-      const value = await compute(shown.ok ? shown.value : null);
-      const checked = schema === undefined ? undefined : await checkValue(schema, value);
-      if (checked?.ok === false) return checked;
-      const written = await put(key, value, {
-        ...keptOptions(current, value),
-        ...rest,
-        ...callOptions(),
-        expect: toExpectation(current),
-      });
-      if (written.ok || written.error.code !== "revision_mismatch" || round + 1 >= roundsMax) return written;
-      const pauseMs = transport.backoffMs(round);
-      if (clock.monotonicMs() + pauseMs >= deadlineMs) return written;
-      await pause(clock, pauseMs, options.signal, transport.closed);
-    }
-  };
-}
-
-function toExpectation(current: ConfigEntry | null): Expectation {
-  return current === null ? "absent" : { revision: current.modRevision };
-}
-
-/** A key keeps its lease, and its content type as long as the new value fits it. */
-function keptOptions(current: ConfigEntry | null, value: unknown): PutOptions {
-  if (current === null) return {};
-  const sameForm = typeof value === typeof current.value && value instanceof Uint8Array === current.value instanceof Uint8Array;
-  return present({ leaseId: current.leaseId ?? undefined, contentType: sameForm ? current.contentType : undefined });
 }
 
 function conditionHeaders(expect: Expectation | undefined): { readonly "If-Match"?: string; readonly "If-None-Match"?: "*" } {

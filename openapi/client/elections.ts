@@ -2,11 +2,12 @@
  * This file elects leaders. An election is a lock, its leader is the holder, and what others are to know of the leader is the owner; so all that
  * is promised of locks holds for leaders.
  */
+import { type Answered, mutate } from "./calls.ts";
 import { pause } from "./environment.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
 import type { Hold } from "./hold.ts";
-import type { AcquireError, LockClient } from "./locks.ts";
-import { type ReadOptions, timeMsMax } from "./options.ts";
+import type { AcquireError, AcquireOptions, LockClient } from "./locks.ts";
+import { present, type ReadOptions, timeMsMax, type WriteOptions } from "./options.ts";
 import { ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
 import { openWatch, type WatchFailure } from "./watch.ts";
@@ -57,6 +58,31 @@ export type ElectionClient = {
     work: (hold: Hold) => Value | Promise<Value>,
   ) => Promise<Result<Value, AcquireError>>;
   /**
+   * Waits until this process leads, for up to a day, and returns the hold; `hold.release()` resigns. For one term: `lead` stands again by itself.
+   *
+   * @example
+   * ```ts
+   * const won = await client.elections.campaign("scheduler", { ttlMs: 10_000, candidate: "http://10.0.0.5:8080" });
+   * if (won.ok) await won.value.release();
+   * ```
+   */
+  readonly campaign: (name: string, options: LeadOptions) => Promise<Result<Hold, AcquireError>>;
+  /**
+   * Changes what others are told of a leader, or of a member of a group, without an election. `not_holder` when the hold has ended.
+   *
+   * @example
+   * ```ts
+   * await client.elections.lead("scheduler", { ttlMs: 10_000, candidate: "starting" }, async (hold) => {
+   *   await client.elections.proclaim(hold, "http://10.0.0.5:8080");
+   * });
+   * ```
+   */
+  readonly proclaim: (
+    hold: Pick<Hold, "name" | "leaseId" | "fence" | "storeId">,
+    candidate: string,
+    options?: WriteOptions,
+  ) => Answered<"proclaim">;
+  /**
    * Who leads now; null when nobody does.
    *
    * @example
@@ -96,27 +122,38 @@ const lasting: ReadonlySet<string> = new Set([
 export function createElectionClient(transport: Transport, locks: LockClient): ElectionClient {
   const { environment } = transport.settings;
   return {
-    lead: async (name, { ttlMs, candidate, signal }, work) => {
-      const options = {
-        ttlMs,
-        waitMs: timeMsMax,
-        ...(candidate === undefined ? {} : { owner: candidate }),
-        ...(signal === undefined ? {} : { signal }),
-      };
+    lead: async (name, asked, work) => {
+      const options = acquireOptionsOf(asked);
       for (let failures = 0; ; ) {
         const led = await locks.using(name, options, work);
         if (led.ok || lasting.has(led.error.code)) return led;
         // Who led and lost it has reached the cluster; a cluster that is away is not asked in a loop.
         failures = led.error.code === "lock_lost" ? 0 : failures + 1;
-        await pause(environment.clock, transport.backoffMs(failures), signal, transport.closed);
+        await pause(environment.clock, transport.backoffMs(failures), options.signal, transport.closed);
       }
     },
+    campaign: (name, options) => locks.acquire(name, acquireOptionsOf(options)),
+    proclaim: ({ name, leaseId, fence, storeId }, value, options = {}) =>
+      mutate(transport, options, {
+        operation: "proclaim",
+        send: (target) =>
+          transport.rest.POST("/v1/elections/{name}/proclaim", {
+            ...target,
+            params: { path: { name } },
+            body: { leaseId, fence, value },
+          }),
+        storeId,
+      }),
     leader: async (name, options) => {
       const lock = await locks.inspect(name, options);
       return lock.ok ? ok(leaderOf(lock.value.holders[0])) : lock;
     },
     observe: (name, { signal } = {}) => observe(transport, name, signal),
   };
+}
+
+function acquireOptionsOf({ ttlMs, candidate, signal }: LeadOptions): AcquireOptions {
+  return { ttlMs, waitMs: timeMsMax, ...present({ owner: candidate, signal }) };
 }
 
 async function* observe(
@@ -132,7 +169,8 @@ async function* observe(
     }
     if (item.kind !== "events") continue;
     for (const event of item.events) {
-      if (event.kind === "lockGranted") yield { kind: "leader", leader: leaderOf(event), revision: item.revision };
+      if (event.kind === "lockGranted" || event.kind === "lockUpdated")
+        yield { kind: "leader", leader: leaderOf(event), revision: item.revision };
       if (event.kind === "lockReleased") yield { kind: "leader", leader: null, revision: item.revision };
     }
   }

@@ -72,7 +72,7 @@ export type GroupClient = {
    *
    * @example
    * ```ts
-   * // A barrier: goes on when three are there.
+   * // Goes on when three are there.
    * for await (const item of client.groups.observe("workers")) {
    *   if (item.kind === "members" && item.members.length >= 3) break;
    * }
@@ -116,7 +116,7 @@ async function* observe(
     } else {
       for (const event of item.events) {
         if (event.kind === "lockReleased") hasNews = members.delete(event.name) || hasNews;
-        if (event.kind !== "lockGranted") continue;
+        if (event.kind !== "lockGranted" && event.kind !== "lockUpdated") continue;
         members.set(event.name, memberOf(prefix, event.name, event));
         hasNews = true;
       }

@@ -57,6 +57,8 @@ export type HoldToken = {
 export type HoldFacts = HoldToken & {
   /** The lease's TTL counts from this moment or a later one. */
   readonly aliveAt: Moment;
+  /** Milliseconds after which it is not renewed any more; default never. */
+  readonly renewForMs?: number | undefined;
 };
 
 /**
@@ -89,6 +91,8 @@ export class Hold {
   readonly #releaseName: RequestName;
   /** When the grant or the last acknowledged renewal was sent. */
   #aliveAt: Moment;
+  /** Monotonic. */
+  readonly #renewsUntilMs: number;
   readonly #states: Listeners<HoldState>;
   readonly #asks: Listeners<wire.ReleaseAsked>;
   #asked: wire.ReleaseAsked | undefined;
@@ -107,6 +111,7 @@ export class Hold {
     this.#transport = transport;
     this.#releaseName = transport.nameRequest();
     this.#aliveAt = facts.aliveAt;
+    this.#renewsUntilMs = facts.aliveAt.monotonicMs + (facts.renewForMs ?? Number.POSITIVE_INFINITY);
     this.#states = new Listeners(transport.settings.environment.clock);
     this.#asks = new Listeners(transport.settings.environment.clock);
     this.#unlinkClosed = onAbort(transport.closed, () => {
@@ -291,6 +296,7 @@ export class Hold {
     this.#checkDeadline();
     if (this.#ended.signal.aborted) return;
     const { settings } = this.#transport;
+    if (settings.environment.clock.monotonicMs() >= this.#renewsUntilMs) return;
     const reply = await renewLease(this.#transport, this.leaseId, {
       // It may run out between the look above and this line.
       timeoutMs: Math.max(0, this.#leftMs()),
@@ -314,9 +320,9 @@ export class Hold {
     }
   }
 
-  /** Each renewal names the last time. */
+  /** Each renewal names the last time. Later fences on this lease are of locks that were acquired together with this one. */
   #noteAsked(asked: wire.ReleaseAsked | undefined): void {
-    if (asked === undefined || asked.fence !== this.fence || asked.revision === this.#asked?.revision) return;
+    if (asked === undefined || asked.fence < this.fence || asked.revision === this.#asked?.revision) return;
     this.#asked = asked;
     this.#asks.tell(asked);
   }

@@ -15,11 +15,16 @@ export type {
   Policy,
   Problem,
   ReleaseAsked,
+  Rollout,
+  RolloutStep,
   SnapshotHead,
   SnapshotKey,
   SnapshotLine,
   WatchTarget,
 } from "../generated/types.ts";
+export type { AcquireAllOptions, HoldOfAll } from "./acquire-all.ts";
+export type { ArriveOptions, BarrierClient } from "./barriers.ts";
+export type { Answered } from "./calls.ts";
 export { createClient, type KeyholdClient } from "./client.ts";
 export type {
   ConfigClient,
@@ -56,10 +61,13 @@ export { pagesOf } from "./pages.ts";
 export type { PolicyClient } from "./policies.ts";
 export type { Resolve } from "./references.ts";
 export type { Result } from "./result.ts";
+export type { Diff, Rollback, RollbackOptions, RollbackPrefix } from "./rollbacks.ts";
+export { type RolloutClient, type RolloutEndOptions, type RolloutOptions, type RolloutSubject, valueFor } from "./rollouts.ts";
 export type { ListRules, RulePage, SetRuleOptions } from "./rules.ts";
 export type { InputOf, InvalidValue, OutputOf, SchemaIssue, SchemaResult, StandardSchema } from "./schema.ts";
 export type { Check, CheckOptions, SchemaClient, SetSchemaOptions } from "./schemas.ts";
-export type { Condition, Expectation, Transact, Transaction, TransactionWrite } from "./transactions.ts";
+export type { StagedClient, StagedPage, StageOptions } from "./staged.ts";
+export type { Condition, Expectation, Guard, Transact, Transacted, Transaction, TransactionWrite } from "./transactions.ts";
 export type { ConfigEntry, ConfigItem, JsonForm } from "./value.ts";
 export type { Watch, WatchFailure, WatchItem, WatchOptions } from "./watch.ts";
 export type { EventsItem, SnapshotItem, WatchEvent } from "./watch-cursor.ts";

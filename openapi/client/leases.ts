@@ -68,7 +68,7 @@ export type LeaseClient = {
    */
   readonly get: (leaseId: string, options?: ReadOptions) => Promise<Result<wire.Lease, ProblemOf<"getLease"> | ClientError>>;
   /**
-   * One page of the leases, in the order of their ids; `pagesOf` reads them all, each page at its own revision.
+   * One page of the leases, or of those with one `owner`, in the order of their ids; `pagesOf` reads them all, each page at its own revision.
    *
    * @example
    * ```ts
@@ -76,7 +76,9 @@ export type LeaseClient = {
    * if (page.ok) console.log(page.value.items.length);
    * ```
    */
-  readonly list: (options?: PageOptions) => Promise<Result<wire.LeasePage, ProblemOf<"listLeases"> | ClientError>>;
+  readonly list: (
+    options?: PageOptions & { readonly owner?: string },
+  ) => Promise<Result<wire.LeasePage, ProblemOf<"listLeases"> | ClientError>>;
 };
 
 /** Makes the lease part of a client. */

@@ -2,6 +2,7 @@
  * This file is a live copy of config: the values under a prefix, in memory, always readable, typed by a schema, and followed by a watch.
  * While the cluster is away the copy stays as it was; a cache gives it to the next start of the program.
  */
+
 import { linkedController, pause } from "./environment.ts";
 import type { Aborted, Unreachable } from "./errors.ts";
 import { Listeners } from "./listeners.ts";
@@ -19,6 +20,7 @@ import {
 } from "./live-values.ts";
 import { type CallOptions, callMsOf } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
+import { type RolloutSubject, valueFor } from "./rollouts.ts";
 import type { InputOf, InvalidValue, OutputOf, StandardSchema } from "./schema.ts";
 import type { Transport } from "./transport.ts";
 import { openWatch, type WatchFailure } from "./watch.ts";
@@ -38,6 +40,8 @@ export type LiveOptions<Schema extends StandardSchema = StandardSchema<AnyValues
   readonly defaults?: InputOf<Schema>;
   /** Keeps the last good values for the next start, which may find the cluster away: `cacheFile(path)` of `@keyhold/client/node`. */
   readonly cache?: LiveCache;
+  /** Who this is to rollouts. Without it, the copy has a new value only once that is promoted. */
+  readonly subject?: RolloutSubject;
   /** Ends the copy, as `close` does. */
   readonly signal?: AbortSignal;
 };
@@ -180,6 +184,7 @@ class LiveRun<Schema extends StandardSchema> {
   status: LiveStatus = { state: "connecting", source: "nothing", refused: [], cacheFailure: null, watchFailure: null };
   readonly #transport: Transport;
   readonly #prefix: string;
+  readonly #subject: RolloutSubject | undefined;
   readonly #rules: LiveRules<Schema>;
   readonly #keeper: LiveKeeper | undefined;
   readonly #closing = new AbortController();
@@ -194,13 +199,14 @@ class LiveRun<Schema extends StandardSchema> {
   #position: Position | undefined;
   #watchesEnded = 0;
 
-  constructor(transport: Transport, prefix: string, { schema, defaults, cache, signal }: LiveOptions<Schema>) {
+  constructor(transport: Transport, prefix: string, { schema, defaults, cache, subject, signal }: LiveOptions<Schema>) {
     const { environment, json } = transport.settings;
     const { clock } = environment;
     this.changes = new Listeners(clock);
     this.statuses = new Listeners(clock);
     this.#transport = transport;
     this.#prefix = prefix;
+    this.#subject = subject;
     this.#rules = { schema: schema ?? (anything as Schema), defaults, json };
     if (cache !== undefined) {
       const keeper = new LiveKeeper(cache, { prefix, json }, () => this.#tell({ cacheFailure: keeper.failure }));
@@ -301,13 +307,13 @@ class LiveRun<Schema extends StandardSchema> {
   }
 
   #namesIn({ config }: SnapshotItem): Map<string, unknown> {
-    return new Map(config.map(({ key, value }) => [key.slice(this.#prefix.length), value]));
+    return new Map(config.map((entry) => [entry.key.slice(this.#prefix.length), valueFor(entry, this.#subject)]));
   }
 
   #after({ events }: EventsItem): Map<string, unknown> {
     const newest = new Map(this.#newest);
     for (const event of events) {
-      if (event.kind === "configPut") newest.set(event.key.slice(this.#prefix.length), event.value);
+      if (event.kind === "configPut") newest.set(event.key.slice(this.#prefix.length), valueFor(event, this.#subject));
       if (event.kind === "configDeleted") newest.delete(event.key.slice(this.#prefix.length));
     }
     return newest;

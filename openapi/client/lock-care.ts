@@ -57,10 +57,11 @@ export function createLockCare(
       });
       return reply.ok ? ok(reply.value.data) : reply;
     },
-    break: async (name, options = {}) => {
+    break: async (name, { reason, ...options } = {}) => {
       const reply = await transport.call({
         operation: "breakLock",
-        send: (target) => rest.DELETE("/v1/locks/{name}/holder", { ...target, params: { path: { name } } }),
+        send: (target) =>
+          rest.DELETE("/v1/locks/{name}/holder", { ...target, params: { path: { name }, query: present({ reason }) } }),
         mutates: true,
         name: transport.nameRequest(options),
         timeoutMs: options.timeoutMs,

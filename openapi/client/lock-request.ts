@@ -5,7 +5,7 @@
 import type * as wire from "../generated/types.ts";
 import { type OpenOperation, openOperation } from "./batches.ts";
 import type { Aborted, ClientError, ProblemOf } from "./errors.ts";
-import { type CallOptions, present } from "./options.ts";
+import type { CallOptions } from "./options.ts";
 import type { RequestName } from "./request-name.ts";
 import { ok, type Result } from "./result.ts";
 import type { Reply, Transport } from "./transport.ts";
@@ -41,8 +41,8 @@ export function requestAcquire(
 }
 
 /** An acquire whose answer is not held back, as an operation of a batch. */
-function acquireOperation(name: string, { ttlMs, waitMs, owner, limit }: wire.LockRequestWithTtl): OpenOperation | undefined {
-  return openOperation({ operation: "acquireLock", name, ttlMs, ...present({ waitMs, owner, limit }) });
+function acquireOperation(name: string, body: wire.LockRequestWithTtl): OpenOperation | undefined {
+  return openOperation({ operation: "acquireLock", name, ...body });
 }
 
 /** Asks the cluster, linearizably, whether a fence holds the lock. */

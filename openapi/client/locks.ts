@@ -2,15 +2,15 @@
  * This file is the lock part of the client: acquiring with a wait in the cluster's queue, and reading and managing
  * locks. A held lock is in hold.ts.
  */
+
 import type * as wire from "../generated/types.ts";
-import { elapsedMs, type Moment, momentOf, pause } from "./environment.ts";
+import { acquireHold } from "./acquire.ts";
+import { type AcquireAllOptions, acquireAll, type HoldOfAll } from "./acquire-all.ts";
 import { type ClientError, type LockLost, LockLostError, type ProblemOf } from "./errors.ts";
-import { Hold, type HoldToken, marginMs, renewalAttemptMs } from "./hold.ts";
+import type { Hold, HoldToken } from "./hold.ts";
 import { type ResumeError, resumeHold } from "./hold-token.ts";
-import { renewLease } from "./leases.ts";
 import { createLockCare } from "./lock-care.ts";
-import { type AcquireRequest, cancelAcquire, releaseGrant, requestAcquire } from "./lock-request.ts";
-import { type CallOptions, checkedOption, present, type ReadOptions, timeMsMax, type WriteOptions } from "./options.ts";
+import type { CallOptions, ReadOptions, WriteOptions } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
 import { TakenLocks } from "./taken-locks.ts";
 import type { Transport } from "./transport.ts";
@@ -32,6 +32,15 @@ export type AcquireOptions = {
    * `fencedRedis` is for locks that one has alone.
    */
   readonly limit?: number;
+  /**
+   * Names one line of work, best at random: while it holds the lock, another acquire with this key gets the same fence at once, in any process of
+   * the same principal. The lock is free when all of these holds are released.
+   */
+  readonly reentryKey?: string;
+  /** Milliseconds, up to 60,000, in which nobody gets the lock after this hold expired or was broken; for resources that cannot compare fences. */
+  readonly lockDelayMs?: number;
+  /** Milliseconds after which the hold is not renewed any more, and ends within its TTL: for work that may hang. Default: until it is released. */
+  readonly renewForMs?: number;
   /** Gives up: leaves the queue, or the lock. Without effect once the hold was returned. */
   readonly signal?: AbortSignal;
 };
@@ -64,6 +73,20 @@ export type LockClient = {
    * ```
    */
   readonly acquire: (name: string, options: AcquireOptions) => Promise<Result<Hold, AcquireError>>;
+  /**
+   * Acquires up to 32 locks, all or none, each with a fence of its own. They share one hold, and end together. While it waits it holds none of
+   * them, so callers cannot deadlock, in whatever order they name them; but those who want a single lock may be served first again and again.
+   *
+   * @example
+   * ```ts
+   * const acquired = await client.locks.acquireAll(["accounts/1", "accounts/2"], { ttlMs: 15_000, waitMs: 30_000 });
+   * if (acquired.ok) {
+   *   await using hold = acquired.value;
+   *   console.log("moving money under", hold.fences.get("accounts/1"), hold.fences.get("accounts/2"));
+   * }
+   * ```
+   */
+  readonly acquireAll: (names: readonly string[], options: AcquireAllOptions) => Promise<Result<HoldOfAll, AcquireError>>;
   /**
    * As `acquire`, but without a wait, and a lock that somebody else holds is no error: then the value is null.
    *
@@ -159,7 +182,7 @@ export type LockClient = {
   ) => Promise<Result<wire.HoldersAsked, ProblemOf<"askForRelease"> | ClientError>>;
   /**
    * Ends another client's hold. That client may believe to hold the lock until its next renewal, which only the fence can make harmless.
-   * `not_holder` when nobody holds it.
+   * The audit trail records `reason`. `not_holder` when nobody holds it.
    *
    * @example
    * ```ts
@@ -169,7 +192,7 @@ export type LockClient = {
    */
   readonly break: (
     name: string,
-    options?: WriteOptions,
+    options?: WriteOptions & { readonly reason?: string },
   ) => Promise<Result<wire.LockReleased, ProblemOf<"breakLock"> | ClientError>>;
 };
 
@@ -201,6 +224,7 @@ export function createLockClient(transport: Transport): LockClient {
 
   return {
     acquire,
+    acquireAll: (names, options) => acquireAll({ transport, acquire }, names, options),
     tryAcquire: async (name, options) => {
       const acquired = await acquire(name, { ...options, waitMs: 0 });
       return !acquired.ok && acquired.error.code === "lock_held" ? ok(null) : acquired;
@@ -209,103 +233,6 @@ export function createLockClient(transport: Transport): LockClient {
     using,
     ...createLockCare(transport),
   };
-}
-
-async function acquireHold(
-  { transport, taken }: { readonly transport: Transport; readonly taken: TakenLocks },
-  name: string,
-  options: AcquireOptions,
-): Promise<Result<Hold, AcquireError>> {
-  const { clock } = transport.settings.environment;
-  const { waitMs = 0 } = options;
-  if (isAborted(options.signal)) return err({ code: "aborted", detail: "aborted" });
-  checkedOption("ttlMs", options.ttlMs, { min: 0, max: timeMsMax });
-  checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
-  const newRequest = (leftMs: number) => ({
-    name,
-    request: transport.nameRequest(),
-    body: { ttlMs: options.ttlMs, waitMs: leftMs, ...present({ owner: options.owner, limit: options.limit }) },
-  });
-  const beganAt = momentOf(clock);
-  const deadlineMs = beganAt.monotonicMs + waitMs + transport.settings.requestTimeoutMs;
-  // Half a TTL, so that a grant which a hanging node does not report is found while its lease lives.
-  const holdMs = Math.min(waitMs, Math.max(1_000, Math.min(25_000, options.ttlMs / 2)));
-  // A free lock is granted at once, in a batch with other calls. To wait takes a request of its own.
-  let isHeldBack = taken.has(name);
-  let request: AcquireRequest = newRequest(waitMs);
-  let placesLost = 0;
-  /** The grant is not older than this: the first request, or the last one that was answered with a place in the queue. */
-  let notGrantedAt: Moment | undefined;
-  for (;;) {
-    const timeoutMs = Math.min(timeMsMax, Math.max(0, deadlineMs - clock.monotonicMs()));
-    const bounds = { holdMs: isHeldBack ? Math.round(holdMs) : 0, timeoutMs, signal: options.signal };
-    const reply = await requestAcquire(transport, { ...request, ...bounds });
-    if (reply.ok && "fence" in reply.value.data) {
-      if (reply.value.data.ticket === null) taken.delete(name);
-      notGrantedAt ??= reply.value.firstSentAt;
-      return confirmHold(transport, reply.value.data, { notGrantedAt, deadlineMs, signal: options.signal });
-    }
-    if (reply.ok) {
-      notGrantedAt = reply.value.sentAt;
-      taken.add(name);
-      isHeldBack = true;
-      continue;
-    }
-    if (reply.error.code === "lease_gone") {
-      await pause(clock, transport.backoffMs(placesLost++), options.signal, transport.closed);
-      const leftMs = Math.floor(waitMs - elapsedMs(clock, beganAt));
-      if (leftMs < 1) return reply;
-      if (options.signal?.aborted !== true) {
-        // The old request id belongs to the lost place for ever.
-        request = newRequest(leftMs);
-        notGrantedAt = undefined;
-        continue;
-      }
-    } else if (reply.error.code !== "aborted") {
-      // It may have been granted to nobody who knows of it, for as long as its TTL.
-      if (reply.error.code === "outcome_unknown") void cancelAcquire(transport, request);
-      return reply;
-    }
-    return err(await cancelAcquire(transport, request));
-  }
-}
-
-/**
- * Makes a hold of a grant. The grant may be as old as the request that it answers, so one that came after a long wait is
- * renewed before it is returned; when that does not succeed in time, or the caller gives up, the lock is released.
- */
-async function confirmHold(
-  transport: Transport,
-  granted: wire.LockGranted,
-  bounds: { readonly notGrantedAt: Moment; readonly deadlineMs: number; readonly signal: AbortSignal | undefined },
-): Promise<Result<Hold, AcquireError>> {
-  const { name, fence, storeId, leaseId, ttlMs } = granted;
-  const { notGrantedAt, deadlineMs, signal } = bounds;
-  if (isAborted(signal)) return err(await releaseGrant(transport, granted));
-  const { clock } = transport.settings.environment;
-  const ageMs = elapsedMs(clock, notGrantedAt);
-  if (ageMs < ttlMs / 3) return ok(new Hold(transport, { name, fence, storeId, leaseId, ttlMs, aliveAt: notGrantedAt }));
-  const attemptTimeoutMs = renewalAttemptMs(ttlMs, transport.settings.attemptTimeoutMs);
-  const heardAtMs = clock.monotonicMs();
-  const livesMs = ttlMs - marginMs(ttlMs);
-  // A grant that came with the deadline has at least one attempt.
-  const timeoutMs = Math.min(livesMs, Math.max(deadlineMs - heardAtMs, attemptTimeoutMs));
-  const renewal = await renewLease(transport, leaseId, { timeoutMs, attemptTimeoutMs, storeId, ...present({ signal }) });
-  // Also by the end of the client, which releases nothing.
-  const gaveUp = isAborted(signal) || (!renewal.ok && renewal.error.code === "aborted");
-  if (gaveUp) return err(await releaseGrant(transport, granted));
-  if (renewal.ok) return ok(new Hold(transport, { name, fence, storeId, leaseId, ttlMs, aliveAt: renewal.value.sentAt }));
-  const isGone = renewal.error.code === "lease_not_found" || renewal.error.code === "store_changed";
-  const reason = isGone ? "leaseGone" : "expired";
-  // With a long TTL the lock would outlive this call by far, and nobody would hold it.
-  const leftMs = heardAtMs + livesMs - clock.monotonicMs();
-  if (reason === "expired" && leftMs > 0) await releaseGrant(transport, granted, Math.min(leftMs, 5_000));
-  return err({ code: "lock_lost", reason, fence, detail: `granted, but not renewed in time: ${renewal.error.detail}` });
-}
-
-/** Asked again after each wait: the compiler takes a property that was false for one that stays so. */
-function isAborted(signal: AbortSignal | undefined): boolean {
-  return signal?.aborted === true;
 }
 
 function lostWhileWorking(hold: Hold, signal: AbortSignal): Result<never, LockLost> | undefined {

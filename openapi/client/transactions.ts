@@ -7,7 +7,7 @@ import type { Hold } from "./hold.ts";
 import { present, type WriteOptions } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
-import { encodeBase64, encodeValue, isJson, type JsonForm } from "./value.ts";
+import { type ConfigEntry, decodeEntry, encodeBase64, encodeValue, isJson, type JsonForm } from "./value.ts";
 
 /** What must be true of a key at the moment of the write; `revision` is its modRevision. */
 export type Expectation = "absent" | "exists" | { readonly revision: number };
@@ -15,8 +15,14 @@ export type Expectation = "absent" | "exists" | { readonly revision: number };
 /** What must be true at the moment of the writes: a version of a key, or that a lock is still held by a hold. */
 export type Condition =
   | { readonly key: string; readonly expect: Expectation }
-  /** A hold of this process, or the name and the fence of one. */
-  | { readonly lock: Pick<Hold, "name" | "fence"> & Partial<Pick<Hold, "storeId">> };
+  /** 0 when the key must not exist. */
+  | { readonly key: string; readonly version: number }
+  /** The very bytes that `config.put` stores for this value: members of an object in the same order. */
+  | { readonly key: string; readonly value: unknown; readonly contentType?: string }
+  | { readonly lock: Guard };
+
+/** A hold of this process, or the name and the fence of one. */
+export type Guard = Pick<Hold, "name" | "fence"> & Partial<Pick<Hold, "storeId">>;
 
 /** What is written: a value, as `config.put` takes it, or nothing any more. */
 export type TransactionWrite =
@@ -38,23 +44,31 @@ export type Transaction = {
   readonly writes: readonly TransactionWrite[];
   /** Made when one does not. Default: nothing. */
   readonly otherwise?: readonly TransactionWrite[];
+  /** Up to 64 keys that are read at the revision of the transaction, after its writes. */
+  readonly reads?: readonly string[];
+};
+
+/** What a transaction did. `reads` is there when it had any: what `config.get` would return for each. */
+export type Transacted = Omit<wire.TransactionAnswer, "reads"> & {
+  readonly reads?: readonly Result<ConfigEntry, ProblemOf<"getConfig">>[];
 };
 
 /** As `config.transact` is called. */
 export type Transact = (
   transaction: Transaction,
   options?: WriteOptions,
-) => Promise<Result<wire.TransactionAnswer, ProblemOf<"runTransaction"> | ClientError>>;
+) => Promise<Result<Transacted, ProblemOf<"runTransaction"> | ClientError>>;
 
 /** Makes `config.transact`. */
 export function createTransact(transport: Transport): Transact {
-  return async ({ conditions = [], writes, otherwise = [] }, options = {}) => {
+  return async ({ conditions = [], writes, otherwise = [], reads }, options = {}) => {
     const { json } = transport.settings;
     const stores = new Set(conditions.flatMap((condition) => ("lock" in condition ? (condition.lock.storeId ?? []) : [])));
     // No store has granted both holds.
     if (stores.size > 1) return err(storeChanged());
     const body = {
-      conditions: conditions.map(sentCondition),
+      conditions: conditions.map((condition) => sentCondition(condition, json)),
+      ...present({ reads }),
       writes: writes.map((write) => sentWrite(write, json)),
       otherwise: otherwise.map((write) => sentWrite(write, json)),
     };
@@ -69,16 +83,27 @@ export function createTransact(transport: Transport): Transact {
       timeoutMs: options.timeoutMs,
       signal: options.signal,
     });
-    return reply.ok ? ok(reply.value.data) : reply;
+    if (!reply.ok) return reply;
+    const { reads: answers, ...done } = reply.value.data;
+    return ok(answers === undefined ? done : { ...done, reads: answers.map(readOf) });
   };
 }
 
-function sentCondition(condition: Condition): wire.TransactionCondition {
+function readOf({ status, body }: wire.BatchAnswer): Result<ConfigEntry, ProblemOf<"getConfig">> {
+  return status === 200 ? ok(decodeEntry(body as wire.ConfigEntry)) : err(body as ProblemOf<"getConfig">);
+}
+
+function sentCondition(condition: Condition, json: JsonForm): wire.TransactionCondition {
   // What names both is sent with both, and refused.
   const ofLock = "lock" in condition ? { lock: condition.lock.name, fence: condition.lock.fence } : {};
   if (!("key" in condition)) return ofLock;
-  const { key, expect } = condition;
-  return { ...ofLock, key, expect: sentExpectation(expect) };
+  return {
+    ...ofLock,
+    key: condition.key,
+    ...("expect" in condition ? { expect: sentExpectation(condition.expect) } : {}),
+    ...("version" in condition ? { version: condition.version } : {}),
+    ...("value" in condition ? sentWrite(condition, json) : {}),
+  };
 }
 
 /** An expectation as batches and transactions have it. */

@@ -8,7 +8,7 @@ import { type ConfigEntry, decodeEntry } from "./value.ts";
 /** One change; `configPut` has the entry with its value decoded. */
 export type WatchEvent =
   | Exclude<wire.WatchEvent, { readonly kind: "configPut" }>
-  | (ConfigEntry & { readonly kind: "configPut" });
+  | (ConfigEntry & Pick<wire.ConfigPutEvent, "kind" | "previous">);
 
 /** Everything that is watched, at one revision. It replaces what was known before. */
 export type SnapshotItem = {
@@ -44,14 +44,17 @@ export class WatchCursor {
   #revision: number | undefined;
   #synced = false;
   #parts: wire.WatchSnapshot[] = [];
+  /** The first events of a revision whose last fragment has not come. */
+  #begun: readonly wire.WatchEvent[] = [];
 
   constructor(from: WatchStart) {
     this.#from = from;
     if (typeof from === "object") this.#revision = from.revision - 1;
   }
 
-  /** Where to open the watch now. Parts of an incomplete snapshot are dropped. */
+  /** Where to open the watch now. Parts of an incomplete snapshot or revision are dropped. */
   reopen(): WatchStart {
+    this.#begun = [];
     this.#parts = [];
     if (this.#from === "snapshot" && !this.#synced) return "snapshot";
     return this.#revision === undefined ? this.#from : { revision: this.#revision + 1 };
@@ -100,7 +103,10 @@ export class WatchCursor {
   /** The batches that are new; a revision is never yielded twice. */
   takeEvents(message: wire.WatchEvents): readonly CursorItem[] {
     const items: CursorItem[] = [];
-    for (const { revision, wallTimeMs, events } of message.batches) {
+    for (const { revision, wallTimeMs, events: fragment, more } of message.batches) {
+      const events = [...this.#begun, ...fragment];
+      this.#begun = more === true ? events : [];
+      if (more === true) continue;
       if (this.#revision !== undefined && revision <= this.#revision) continue;
       this.#revision = revision;
       items.push({ kind: "events", revision, wallTimeMs, events: events.map(decodeEvent) });
@@ -120,5 +126,8 @@ export class WatchCursor {
 }
 
 function decodeEvent(event: wire.WatchEvent): WatchEvent {
-  return event.kind === "configPut" ? { ...decodeEntry(event), kind: "configPut" } : event;
+  if (event.kind !== "configPut" && event.kind !== "configDeleted") return event;
+  const { previous } = event;
+  const before = typeof previous === "object" && previous !== null ? { previous: decodeEntry(previous) } : {};
+  return event.kind === "configPut" ? { ...decodeEntry(event), kind: "configPut", ...before } : { ...event, ...before };
 }

@@ -20,6 +20,8 @@ export type WatchOptions = {
   readonly storeId?: string;
   /** Start over with a snapshot when the wanted revisions are no longer kept, instead of failing. Default false. */
   readonly resync?: boolean;
+  /** Has large revisions sent in several messages, for proxies that limit their size; they are yielded whole. Default false. */
+  readonly fragments?: boolean;
   readonly signal?: AbortSignal;
 };
 
@@ -215,7 +217,8 @@ class WatchRun {
       return this.#afterRefusal({ watchId: "", code: "store_changed", detail, storeId: hello.storeId }, false);
     }
     this.storeId = hello.storeId;
-    session.open({ targets: this.#targets, from: this.#cursor.reopen(), storeId: hello.storeId });
+    const fragments = this.#options.fragments === true ? { fragments: true } : {};
+    session.open({ targets: this.#targets, from: this.#cursor.reopen(), storeId: hello.storeId, ...fragments });
     return undefined;
   }
 

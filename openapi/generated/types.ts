@@ -233,7 +233,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Release a hold
-         * @description The next waiter is granted in the same log entry, at a revision of its own. A hold's own lease ends with it.
+         * @description The next waiter is granted in the same log entry, at a revision of its own. A hold's own lease ends with it. A hold that was entered several times ends with as many releases, so give each an `Idempotency-Key`.
          */
         readonly post: operations["releaseLock"];
         readonly delete?: never;
@@ -529,6 +529,8 @@ export interface paths {
          *     when they are written. Watchers get them as one batch. With a `lock` and its `fence` among the conditions, a write counts only while its
          *     author still holds that lock: whoever was paused, and lost it, changes nothing.
          *
+         *     `reads` are answered as the keys are at the `revision` of the transaction, after its writes, each as `getConfig` would be: one that fails undoes nothing.
+         *
          *     A schema and the values that it asks for can be written together: they are held against the schemas as they will be.
          *
          *     Up to 64 conditions and 64 writes in at most 1 MiB; a list writes each key once. A write that is refused (an unknown lease, no room)
@@ -536,6 +538,450 @@ export interface paths {
          *     `config:delete` for writes.
          */
         readonly post: operations["runTransaction"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/acquire": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Acquire several locks, all or none
+         * @description Tries once, in one log entry: either all locks are granted, each with a fence of its own, or none is, and `lock_held` names the first that is taken.
+         *     It never holds one lock while it waits for another, so it cannot deadlock; to wait, queue for the lock that was named, and ask for the others with its lease.
+         *
+         *     With `ttlMs`, or with the lease that a hold owns, the locks also end together: releasing or breaking any of them ends all, and the lease.
+         */
+        readonly post: operations["acquireLocks"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/keepalive": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Renew many leases
+         * @description Up to 1,000 leases in one log entry. One that has ended does not affect the others.
+         */
+        readonly post: operations["keepAliveLeases"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/elections/{name}": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        /**
+         * Who leads
+         * @description An election is the lock of the same name: its holder leads, its waiters are the other candidates. To observe it, watch the target `election`, over Socket.IO or
+         *     with `GET /v1/watch?kind=election&key=`.
+         */
+        readonly get: operations["getElection"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/elections/{name}/campaign": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Stand for election
+         * @description Waits in the queue as `acquireLock` does, by default for a day, and is repeated in the same way after a 202. The leader keeps its lease alive.
+         */
+        readonly post: operations["campaign"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/elections/{name}/proclaim": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Change the leader's value
+         * @description The leader and its fence stay; observers get `lockUpdated`. It gives any hold of a lock another `owner` in the same way.
+         */
+        readonly post: operations["proclaim"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/elections/{name}/resign": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Stop leading
+         * @description The next candidate leads from the same log entry on.
+         */
+        readonly post: operations["resign"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/groups/{name}": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        /**
+         * Who is in a group
+         * @description A member is whoever holds the lock `{name}/{member}`, so it is gone with its lease. To follow a group, watch the target `group`, over Socket.IO or with
+         *     `GET /v1/watch?kind=group&key=`.
+         */
+        readonly get: operations["listGroup"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/groups/{name}/join": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Join a group
+         * @description A name that another member has answers 409 `lock_held`. The member keeps its lease alive.
+         */
+        readonly post: operations["joinGroup"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/groups/{name}/leave": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Leave a group
+         * @description Takes what the join answered.
+         */
+        readonly post: operations["leaveGroup"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/barriers/{key}": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Wait until all parties have arrived
+         * @description A barrier is a counter of arrivals under `key`: each `parties` of them are a round, and pass together. It can be used again at once, so arriving a second time
+         *     waits until all are done. All parties name the same number. Who has arrived counts for good, also when it dies; deleting the key resets the barrier, and
+         *     answers those who still wait with 404.
+         *
+         *     The answer is held back for up to `holdMs`. After a 202, repeat the very same request with its `idempotencyKey`; a request without one is another arrival.
+         */
+        readonly post: operations["arriveAtBarrier"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/diff/{key}": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        /**
+         * What changed between two revisions
+         * @description The difference as a JSON Patch (RFC 6902), in which each operation also says what was there `before`. Objects are compared member by member; lists, text and bytes
+         *     (in base64) as a whole, and so is a value with more than 1,000 differences. A key that existed at neither revision is not found.
+         */
+        readonly get: operations["diffConfig"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/rollback/{key}": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Bring an old version back
+         * @description Writes a new version with the value and the content type that the key had at `toRevision`; history loses nothing. It is a `PUT` in all other respects: the key is on no
+         *     lease afterwards, and schemas and policies count. 404 when the key did not exist then.
+         */
+        readonly post: operations["rollbackConfig"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/rollback": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Bring all keys under a prefix back to a revision
+         * @description Undoes what happened to them between `toRevision` and `fromRevision` (by default the newest), in one transaction: keys that were changed or deleted get their old values, and those
+         *     that were created are deleted, which takes `config:write` and `config:delete` for each of them. If one of these has changed since `fromRevision`, nothing is written (412). Keys on leases, staged changes, and
+         *     keys that the caller may not read are left alone. As in any transaction, at most 64 keys and 1 MiB may differ (413).
+         *
+         *     `dryRun` only says what would be done. An `Idempotency-Key` needs `fromRevision`, such as that of a dry run, so that a repeat is the same transaction.
+         */
+        readonly post: operations["rollbackPrefix"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/rollouts/{key}/start": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Give a new value to some clients first
+         * @description The key keeps its value and gets a `rollout` beside it, which every read and every watch shows; each client decides by `Rollout` which of the two is its own, as `config.live` does. The start, each step and
+         *     the end are versions of the key. When the last step is over the value is promoted. Starting again replaces a rollout that is under way, and any other write to the key ends it.
+         *
+         *     The value is JSON, and is held against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.
+         */
+        readonly post: operations["startRollout"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/rollouts/{key}/promote": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Give the value of a rollout to all clients
+         * @description It becomes the value of the key, whatever step the rollout is at.
+         */
+        readonly post: operations["promoteRollout"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/rollouts/{key}/abort": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Take a rollout back
+         * @description All clients use the value of the key again. No policy and no quota refuses this.
+         */
+        readonly post: operations["abortRollout"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/approve/{key}": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Make a change that somebody else has staged
+         * @description Under a policy with `approvalRequired` one principal writes the new value to `_staged/{key}`, or `null` with the content type `application/vnd.keyhold.deletion+json` for a deletion. Another one
+         *     approves it, and names the modRevision of what it has reviewed: the key is changed and the staged change deleted, in one transaction. To reject a change, delete it.
+         *
+         *     It takes the rights to read and delete the staged change, and to read and write (or delete) the key.
+         */
+        readonly post: operations["approveChange"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/dump": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /**
+         * All keys under a prefix in one answer
+         * @description One entry on each line, all at one revision, made while they are sent. The last line has no key: it says `revision` and `count`, and an answer without it is not complete.
+         */
+        readonly get: operations["dumpConfig"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/compact": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Drop old revisions now
+         * @description History is compacted by itself; this is for what must not stay readable, such as a secret that was overwritten. `revision` becomes the oldest that can be read, whatever watchers still need; versions that a policy
+         *     keeps stay. It takes a log entry for each 128 revisions: `compactRevision` of `GET /v1/cluster` shows how far it is.
+         */
+        readonly post: operations["compactHistory"];
         readonly delete?: never;
         readonly options?: never;
         readonly head?: never;
@@ -1099,6 +1545,7 @@ export interface components {
             readonly modRevision: components["schemas"]["Revision"];
             /** @description The key is deleted when this lease ends; null when it has none. */
             readonly leaseId: components["schemas"]["LeaseId"] | null;
+            readonly rollout?: components["schemas"]["Rollout"];
             readonly author: string | null;
             readonly comment: string | null;
             /**
@@ -1170,6 +1617,8 @@ export interface components {
             readonly preconditionRequired?: boolean;
             /** @description A put has a comment, for the history. */
             readonly commentRequired?: boolean;
+            /** @description A change is staged by one principal and made by another: `approveChange`. */
+            readonly approvalRequired?: boolean;
             /** @description Keys that there may be. Deleting always passes. */
             readonly keysMax?: number;
             /** @description Bytes of all values together. Deleting passes, and a value that becomes no larger. */
@@ -1384,7 +1833,7 @@ export interface components {
             readonly action: components["schemas"]["AuditAction"];
             /** @description The name of the role, principal or lock, or the id of the token, member or store. */
             readonly target: string;
-            /** @description Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery. */
+            /** @description Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken. */
             readonly about: readonly string[];
             /** @description Who did it. Null when identity was off, or when a node did it by itself. */
             readonly principal: string | null;
@@ -1434,18 +1883,23 @@ export interface components {
             readonly waitMs?: components["schemas"]["WaitMs"];
             readonly owner?: components["schemas"]["Owner"];
             readonly limit?: components["schemas"]["HolderLimit"];
+            readonly reentryKey?: components["schemas"]["ReentryKey"];
+            readonly lockDelayMs?: components["schemas"]["LockDelayMs"];
         };
         readonly LockRequestWithLease: {
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly waitMs?: components["schemas"]["WaitMs"];
             readonly owner?: components["schemas"]["Owner"];
             readonly limit?: components["schemas"]["HolderLimit"];
+            readonly reentryKey?: components["schemas"]["ReentryKey"];
+            readonly lockDelayMs?: components["schemas"]["LockDelayMs"];
         };
         /** @description Names one store: made at random when a cluster begins, and never again, also not for a new cluster on the same addresses. Fences grow within one store, so a resource that is guarded against stale holders keeps the store's id beside the highest fence. */
         readonly StoreId: string;
         readonly LockGranted: {
             readonly name: components["schemas"]["Key"];
             readonly fence: components["schemas"]["Fence"];
+            readonly count?: components["schemas"]["HoldCount"];
             readonly storeId: components["schemas"]["StoreId"];
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly ttlMs: components["schemas"]["TtlMs"];
@@ -1479,6 +1933,7 @@ export interface components {
         readonly LockReleased: {
             readonly name: components["schemas"]["Key"];
             readonly fence: components["schemas"]["Fence"];
+            readonly count?: components["schemas"]["HoldCount"];
             readonly revision: components["schemas"]["Revision"];
         };
         readonly AskRequest: {
@@ -1498,6 +1953,7 @@ export interface components {
         };
         readonly LockHolder: {
             readonly fence: components["schemas"]["Fence"];
+            readonly count?: components["schemas"]["HoldCount"];
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly owner: string | null;
             readonly limit: components["schemas"]["HolderLimit"];
@@ -1523,6 +1979,8 @@ export interface components {
                 readonly remainingMs: components["schemas"]["RemainingMs"];
                 readonly releaseAsked?: components["schemas"]["ReleaseAsked"];
             })[];
+            /** @description What is left of a lock-delay, in which nobody is granted the lock; absent without one. */
+            readonly delayMs?: number;
             readonly queueLength: number;
             /** @description The first waiters in order. */
             readonly queue: readonly components["schemas"]["LockWaiter"][];
@@ -1531,6 +1989,202 @@ export interface components {
             readonly items: readonly components["schemas"]["Lock"][];
             /** @description For the next page, also after one with few items or none; null after the last. */
             readonly cursor: string | null;
+            readonly revision: components["schemas"]["Revision"];
+        };
+        /**
+         * @description Names one line of work, and is best random. While a hold of the same principal with this key has the lock, the acquire enters that hold once more, at once: same fence, same lease
+         *     (which is renewed), and `count` one higher. A request that waits already is not entered.
+         */
+        readonly ReentryKey: string;
+        /** @description When this hold expires or is broken, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences. */
+        readonly LockDelayMs: number;
+        /** @description How often the hold is acquired and not released. Absent unless it was entered again. */
+        readonly HoldCount: number;
+        /**
+         * @description Present when it ended with a lease whose time was up, and not with one that somebody ended.
+         * @constant
+         */
+        readonly Expired: true;
+        readonly LocksRequest: {
+            readonly names: readonly components["schemas"]["Key"][];
+            readonly ttlMs?: components["schemas"]["TtlMs"];
+            readonly leaseId?: components["schemas"]["LeaseId"];
+            readonly owner?: components["schemas"]["Owner"];
+        } & ({
+            readonly ttlMs: components["schemas"]["TtlMs"];
+        } | {
+            readonly leaseId: components["schemas"]["LeaseId"];
+        });
+        readonly LockFence: {
+            readonly name: components["schemas"]["Key"];
+            readonly fence: components["schemas"]["Fence"];
+        };
+        readonly LocksGranted: {
+            readonly locks: readonly components["schemas"]["LockFence"][];
+            readonly storeId: components["schemas"]["StoreId"];
+            readonly ttlMs: components["schemas"]["TtlMs"];
+            readonly leaseId: components["schemas"]["LeaseId"];
+        };
+        readonly LeaseRenewal: {
+            readonly leaseId: components["schemas"]["LeaseId"];
+            /** @description The time that the lease has from now on; null when it does not exist (any more). */
+            readonly ttlMs: components["schemas"]["TtlMs"] | null;
+            readonly releaseAsked?: components["schemas"]["ReleaseAsked"];
+        };
+        readonly LeasesRenewed: {
+            readonly renewals: readonly components["schemas"]["LeaseRenewal"][];
+        };
+        readonly Participant: {
+            readonly value: string | null;
+            readonly leaseId: components["schemas"]["LeaseId"];
+            readonly fence: components["schemas"]["Fence"];
+            readonly remainingMs: components["schemas"]["RemainingMs"];
+        };
+        readonly Election: {
+            readonly name: components["schemas"]["Key"];
+            readonly leader: components["schemas"]["Participant"] | null;
+            /** @description Other candidates. */
+            readonly waiting: number;
+        };
+        readonly CampaignRequest: {
+            readonly ttlMs?: components["schemas"]["TtlMs"];
+            readonly leaseId?: components["schemas"]["LeaseId"];
+            readonly value?: components["schemas"]["Owner"];
+            /** @description The longest stay in the queue; by default a day. */
+            readonly waitMs?: number;
+            readonly lockDelayMs?: components["schemas"]["LockDelayMs"];
+        } & ({
+            readonly ttlMs: components["schemas"]["TtlMs"];
+        } | {
+            readonly leaseId: components["schemas"]["LeaseId"];
+        });
+        readonly ProclaimRequest: {
+            readonly leaseId: components["schemas"]["LeaseId"];
+            readonly fence: components["schemas"]["Fence"];
+            readonly value: components["schemas"]["Owner"];
+        };
+        readonly Proclaimed: {
+            readonly name: components["schemas"]["Key"];
+            readonly fence: components["schemas"]["Fence"];
+            readonly revision: components["schemas"]["Revision"];
+        };
+        readonly GroupPage: {
+            readonly items: readonly (components["schemas"]["Participant"] & {
+                readonly member: string;
+            })[];
+            /** @description For the next page, also after one with few items or none; null after the last. */
+            readonly cursor: string | null;
+            readonly revision: components["schemas"]["Revision"];
+        };
+        readonly JoinRequest: {
+            readonly member: components["schemas"]["Key"];
+            readonly ttlMs?: components["schemas"]["TtlMs"];
+            readonly leaseId?: components["schemas"]["LeaseId"];
+            readonly value?: components["schemas"]["Owner"];
+        } & ({
+            readonly ttlMs: components["schemas"]["TtlMs"];
+        } | {
+            readonly leaseId: components["schemas"]["LeaseId"];
+        });
+        readonly LeaveRequest: {
+            readonly member: components["schemas"]["Key"];
+            readonly leaseId: components["schemas"]["LeaseId"];
+            readonly fence: components["schemas"]["Fence"];
+        };
+        readonly BarrierRequest: {
+            readonly parties: number;
+        };
+        readonly BarrierArrival: {
+            readonly key: components["schemas"]["Key"];
+            readonly passed: boolean;
+            readonly round: number;
+            /** @description From 1 to `parties`, in the order of arrival. */
+            readonly position: number;
+            readonly idempotencyKey: components["schemas"]["IdempotencyKey"];
+        };
+        readonly ValueChange: {
+            /** @enum {string} */
+            readonly op: "add" | "remove" | "replace";
+            /** @description A JSON pointer; empty for the whole value. */
+            readonly path: string;
+            readonly before?: unknown;
+            readonly value?: unknown;
+        };
+        readonly ConfigDiff: {
+            readonly key: components["schemas"]["Key"];
+            readonly from: components["schemas"]["Revision"] | null;
+            readonly to: components["schemas"]["Revision"] | null;
+            readonly changes: readonly components["schemas"]["ValueChange"][];
+        };
+        readonly RollbackRequest: {
+            readonly toRevision: components["schemas"]["Revision"];
+            /** @description `absent`, `exists`, or the modRevision that the key must have. */
+            readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
+            readonly comment?: string;
+        };
+        readonly PrefixRollbackRequest: {
+            readonly prefix: string;
+            readonly toRevision: components["schemas"]["Revision"];
+            readonly fromRevision?: components["schemas"]["Revision"];
+            readonly dryRun?: boolean;
+            readonly comment?: string;
+        };
+        readonly PrefixRolledBack: {
+            readonly fromRevision: components["schemas"]["Revision"];
+            readonly revision: components["schemas"]["Revision"] | null;
+            readonly restored: readonly components["schemas"]["Key"][];
+            readonly deleted: readonly components["schemas"]["Key"][];
+        };
+        readonly RolloutStep: {
+            readonly percent: number;
+            /** @description How long it lasts. Only the last step may leave it out, and then lasts until somebody decides. */
+            readonly forMs?: number;
+        };
+        /** @description Clients that have all of these, if there are any, use the new value in every step. */
+        readonly RolloutLabels: {
+            readonly [key: string]: string;
+        };
+        readonly RolloutRequest: {
+            /** @description Any JSON. */
+            readonly value: unknown;
+            readonly steps: readonly components["schemas"]["RolloutStep"][];
+            readonly labels?: components["schemas"]["RolloutLabels"];
+            readonly healthKey?: components["schemas"]["Key"];
+            /** @description The modRevision that the key must have. */
+            readonly expect?: components["schemas"]["Revision"];
+            readonly comment?: string;
+        };
+        readonly RolloutEndRequest: {
+            /** @description The modRevision that the key must have. */
+            readonly expect?: components["schemas"]["Revision"];
+        };
+        /**
+         * @description A value that some clients use instead of that of the key: those with all `labels`, and those whose bucket is below `percent`. A client's bucket is `h * 100 / 2^32`, where `h` is the 32-bit FNV-1a
+         *     hash of the UTF-8 of the key, a line feed and the client's id, mixed by MurmurHash3's `fmix32`. So a client that has the value keeps it while the percentage grows.
+         */
+        readonly Rollout: {
+            readonly value: unknown;
+            /** @description Of the present step. */
+            readonly percent: number;
+            /** @description Its index. */
+            readonly step: number;
+            readonly steps: readonly components["schemas"]["RolloutStep"][];
+            readonly labels: components["schemas"]["RolloutLabels"];
+            readonly healthKey: string | null;
+        };
+        readonly ApproveRequest: {
+            readonly revision: components["schemas"]["Revision"];
+        };
+        readonly ChangeApproved: {
+            readonly key: components["schemas"]["Key"];
+            readonly stagedBy: string | null;
+            readonly revision: components["schemas"]["Revision"];
+        };
+        readonly DumpLine: components["schemas"]["ConfigEntry"] | {
+            readonly revision: components["schemas"]["Revision"];
+            readonly count: number;
+        };
+        readonly Compaction: {
             readonly revision: components["schemas"]["Revision"];
         };
         readonly BatchRequest: {
@@ -1614,6 +2268,8 @@ export interface components {
             readonly waitMs?: components["schemas"]["WaitMs"];
             readonly owner?: components["schemas"]["Owner"];
             readonly limit?: components["schemas"]["HolderLimit"];
+            readonly reentryKey?: components["schemas"]["ReentryKey"];
+            readonly lockDelayMs?: components["schemas"]["LockDelayMs"];
             readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
             readonly requestSince?: components["schemas"]["Position"];
         } & ({
@@ -1673,14 +2329,22 @@ export interface components {
         readonly TransactionRequest: {
             readonly conditions?: readonly components["schemas"]["TransactionCondition"][];
             readonly writes?: readonly components["schemas"]["TransactionWrite"][];
+            readonly reads?: readonly components["schemas"]["Key"][];
             /** @description What is written when a condition does not hold. */
             readonly otherwise?: readonly components["schemas"]["TransactionWrite"][];
         };
-        /** @description Of a key, with `expect`; or of a lock, which the hold with `fence` must have. */
+        /** @description Of a key, with one of `expect`, `version` and `value`; or of a lock, which the hold with `fence` must have. */
         readonly TransactionCondition: {
             readonly key?: components["schemas"]["Key"];
             /** @description `absent`, `exists`, or the modRevision that the key must have. */
             readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
+            /** @description The version that the key must have; 0 when it must not exist. */
+            readonly version?: number;
+            /** @description The key must have the very bytes that a write with this `value`, `encoding` and `contentType` stores; JSON is stored without white space there. */
+            readonly value?: unknown;
+            /** @constant */
+            readonly encoding?: "base64";
+            readonly contentType?: string;
             readonly lock?: components["schemas"]["Key"];
             readonly fence?: components["schemas"]["Fence"];
         };
@@ -1703,6 +2367,8 @@ export interface components {
             readonly succeeded: boolean;
             /** @description The first condition that did not hold, counted from 0. */
             readonly unmet: number | null;
+            /** @description Present when there were any. Their answers have 1 MiB together, as in a batch. */
+            readonly reads?: readonly components["schemas"]["BatchAnswer"][];
             readonly revision: components["schemas"]["Revision"];
         };
         readonly SnapshotLine: components["schemas"]["SnapshotHead"] | components["schemas"]["SnapshotKey"] | components["schemas"]["SnapshotLock"] | components["schemas"]["SnapshotLease"] | components["schemas"]["SnapshotEnd"];
@@ -1956,7 +2622,7 @@ export interface components {
             readonly detail: string;
         };
         /** @enum {string} */
-        readonly ErrorCode: "invalid_request" | "unauthenticated" | "permission_denied" | "role_not_found" | "principal_not_found" | "token_not_found" | "role_in_use" | "role_fixed" | "last_admin" | "future_revision" | "key_not_found" | "out_of_range" | "lease_not_found" | "ticket_not_found" | "not_found" | "method_not_allowed" | "lock_held" | "already_held" | "wait_timeout" | "wait_cancelled" | "not_holder" | "lease_gone" | "compacted" | "revision_mismatch" | "too_large" | "unsupported_media_type" | "request_mismatch" | "limit_reached" | "schema_violation" | "reference_broken" | "precondition_required" | "prefix_full" | "quota_exceeded" | "internal" | "no_leader" | "overloaded" | "shutting_down" | "not_ready" | "outcome_unknown" | "revision_not_reached" | "already_member" | "id_reused" | "too_many_members" | "membership_limit" | "not_member" | "not_learner" | "not_caught_up" | "instance_unknown" | "last_voter" | "change_in_progress" | "transfer_in_progress" | "no_transfer_target" | "transfer_timed_out" | "upgrade_in_progress" | "forward_loop" | "recovering" | "origin_not_allowed" | "rate_limited" | "request_timeout" | "expectation_failed" | "store_changed" | "misdirected_request" | "header_too_large";
+        readonly ErrorCode: "invalid_request" | "unauthenticated" | "permission_denied" | "role_not_found" | "principal_not_found" | "token_not_found" | "role_in_use" | "role_fixed" | "last_admin" | "future_revision" | "key_not_found" | "out_of_range" | "lease_not_found" | "ticket_not_found" | "not_found" | "method_not_allowed" | "lock_held" | "already_held" | "wait_timeout" | "wait_cancelled" | "not_holder" | "lease_gone" | "compacted" | "revision_mismatch" | "too_large" | "unsupported_media_type" | "request_mismatch" | "limit_reached" | "schema_violation" | "reference_broken" | "precondition_required" | "approval_required" | "rollout_not_found" | "rollout_unhealthy" | "prefix_full" | "quota_exceeded" | "internal" | "no_leader" | "overloaded" | "shutting_down" | "not_ready" | "outcome_unknown" | "revision_not_reached" | "already_member" | "id_reused" | "too_many_members" | "membership_limit" | "not_member" | "not_learner" | "not_caught_up" | "instance_unknown" | "last_voter" | "change_in_progress" | "transfer_in_progress" | "no_transfer_target" | "transfer_timed_out" | "upgrade_in_progress" | "forward_loop" | "recovering" | "origin_not_allowed" | "rate_limited" | "request_timeout" | "expectation_failed" | "store_changed" | "misdirected_request" | "header_too_large";
         readonly Problem: {
             /** @description `urn:keyhold:problem:` and the code. */
             readonly type: string;
@@ -2052,6 +2718,13 @@ export interface components {
             readonly status?: 409;
             /** @constant */
             readonly title?: "Somebody holds the lock";
+            /** @description Which lock, when several were asked for. */
+            readonly name?: string;
+            /**
+             * @description The hold has ended, and `remainingMs` are those of its lock-delay.
+             * @constant
+             */
+            readonly delayed?: true;
             readonly holder: components["schemas"]["LockHolder"];
             readonly remainingMs: components["schemas"]["RemainingMs"];
             readonly queueLength: number;
@@ -2247,6 +2920,32 @@ export interface components {
             /** @constant */
             readonly title?: "The write must say what it expects";
         };
+        readonly ApprovalRequiredProblem: components["schemas"]["Problem"] & {
+            /** @constant */
+            readonly code?: "approval_required";
+            /** @constant */
+            readonly status?: 409;
+            /** @constant */
+            readonly title?: "The change takes a second principal";
+            readonly prefix: string;
+        };
+        readonly RolloutNotFoundProblem: components["schemas"]["Problem"] & {
+            /** @constant */
+            readonly code?: "rollout_not_found";
+            /** @constant */
+            readonly status?: 404;
+            /** @constant */
+            readonly title?: "The key has no rollout";
+        };
+        readonly RolloutUnhealthyProblem: components["schemas"]["Problem"] & {
+            /** @constant */
+            readonly code?: "rollout_unhealthy";
+            /** @constant */
+            readonly status?: 409;
+            /** @constant */
+            readonly title?: "The health key is not true";
+            readonly healthKey: string;
+        };
         readonly PrefixFullProblem: components["schemas"]["Problem"] & {
             /** @constant */
             readonly code?: "prefix_full";
@@ -2269,7 +2968,7 @@ export interface components {
             /** @constant */
             readonly title?: "A limit of the store or the node is reached";
             /** @enum {string} */
-            readonly limit: "leases" | "leasesPerPrincipal" | "queueLength" | "holdingsPerLease" | "roles" | "principals" | "tokens" | "waitersPerPrincipal" | "watchesPerPrincipal" | "watchesPerNode";
+            readonly limit: "leases" | "leasesPerPrincipal" | "queueLength" | "holdingsPerLease" | "holdCount" | "rollouts" | "waitersPerNode" | "roles" | "principals" | "tokens" | "waitersPerPrincipal" | "watchesPerPrincipal" | "watchesPerNode";
             readonly max: number;
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
@@ -2566,14 +3265,29 @@ export interface components {
             readonly kind: "config" | "lock" | "lease";
             /** @description A key, a lock name or a lease id. */
             readonly key: string;
+            readonly events?: components["schemas"]["EventFilter"];
+            /** @description Changes of config come with the version that they ended. */
+            readonly previous?: boolean;
         } | {
             /** @enum {string} */
             readonly kind: "config" | "lock" | "lease";
             readonly prefix: string;
+            readonly events?: components["schemas"]["EventFilter"];
+            /** @description Changes of config come with the version that they ended. */
+            readonly previous?: boolean;
+        } | {
+            /** @enum {string} */
+            readonly kind: "election" | "group";
+            readonly key: components["schemas"]["Key"];
         } | {
             /** @constant */
             readonly kind: "member";
+            readonly events?: components["schemas"]["EventFilter"];
         };
+        /** @description Only events of these kinds. A snapshot is not filtered. */
+        readonly EventFilter: readonly ("configPut" | "configDeleted" | "lockGranted" | "lockUpdated" | "lockReleased" | "lockReleaseAsked" | "lockQueued" | "lockDequeued" | "leaseGranted" | "leaseEnded" | "memberAdded" | "memberPromoted" | "memberRemoved")[];
+        /** @description For targets with `previous`: the version that the change ended, null when there was none. Once those of a revision have 1 MiB, the others are `omitted`; read them at the revision before. */
+        readonly PreviousVersion: components["schemas"]["ConfigEntry"] | null | "omitted";
         readonly Hello: {
             readonly storeId: string;
             readonly node: string;
@@ -2600,6 +3314,8 @@ export interface components {
             readonly from: ("snapshot" | "now") | {
                 readonly revision: components["schemas"]["Revision"];
             };
+            /** @description A revision that is larger than `messageBytesMax` comes in several messages, between its events. */
+            readonly fragments?: boolean;
             /** @description The store that `from.revision` belongs to; with that of another store the watch is refused with `store_changed`. */
             readonly storeId?: string;
             /** @description For how many ms the client waits for the answer. A node that has not reached `from.revision` waits for it until a little earlier, and for 5 s at most. */
@@ -2640,18 +3356,24 @@ export interface components {
             readonly ack?: components["schemas"]["WatchAsksAck"];
             readonly batches: readonly components["schemas"]["WatchBatch"][];
         };
-        /** @description All matching changes of one revision, in order. Never split. */
+        /** @description All matching changes of one revision, in order. Split only for a watch with `fragments`. */
         readonly WatchBatch: {
             readonly revision: components["schemas"]["Revision"];
             /** @description Unix time of the leader, for people. */
             readonly wallTimeMs: number;
+            /**
+             * @description The next message of this watch has more events of the same revision.
+             * @constant
+             */
+            readonly more?: true;
             readonly events: readonly components["schemas"]["WatchEvent"][];
         };
-        readonly WatchEvent: components["schemas"]["ConfigPutEvent"] | components["schemas"]["ConfigDeletedEvent"] | components["schemas"]["LockGrantedEvent"] | components["schemas"]["LockReleasedEvent"] | components["schemas"]["LockReleaseAskedEvent"] | components["schemas"]["LockQueuedEvent"] | components["schemas"]["LockDequeuedEvent"] | components["schemas"]["LeaseGrantedEvent"] | components["schemas"]["LeaseEndedEvent"] | components["schemas"]["MemberAddedEvent"] | components["schemas"]["MemberPromotedEvent"] | components["schemas"]["MemberRemovedEvent"];
+        readonly WatchEvent: components["schemas"]["ConfigPutEvent"] | components["schemas"]["ConfigDeletedEvent"] | components["schemas"]["LockGrantedEvent"] | components["schemas"]["LockReleasedEvent"] | components["schemas"]["LockReleaseAskedEvent"] | components["schemas"]["LockUpdatedEvent"] | components["schemas"]["LockQueuedEvent"] | components["schemas"]["LockDequeuedEvent"] | components["schemas"]["LeaseGrantedEvent"] | components["schemas"]["LeaseEndedEvent"] | components["schemas"]["MemberAddedEvent"] | components["schemas"]["MemberPromotedEvent"] | components["schemas"]["MemberRemovedEvent"];
         /** @description The entry as it was written. */
         readonly ConfigPutEvent: components["schemas"]["ConfigEntry"] & {
             /** @constant */
             readonly kind: "configPut";
+            readonly previous?: components["schemas"]["PreviousVersion"];
         };
         readonly ConfigDeletedEvent: {
             /** @constant */
@@ -2659,6 +3381,8 @@ export interface components {
             readonly key: components["schemas"]["Key"];
             /** @enum {string} */
             readonly reason: "deleted" | "leaseEnded";
+            readonly expired?: components["schemas"]["Expired"];
+            readonly previous?: components["schemas"]["PreviousVersion"];
         };
         readonly LockGrantedEvent: {
             /** @constant */
@@ -2678,6 +3402,19 @@ export interface components {
             readonly leaseId: components["schemas"]["LeaseId"];
             /** @enum {string} */
             readonly reason: "released" | "broken" | "leaseEnded";
+            readonly expired?: components["schemas"]["Expired"];
+            /** @description Why it was broken. */
+            readonly comment?: string;
+        };
+        /** @description A hold goes on with another owner, or was entered or left once more. */
+        readonly LockUpdatedEvent: {
+            /** @constant */
+            readonly kind: "lockUpdated";
+            readonly name: components["schemas"]["Key"];
+            readonly leaseId: components["schemas"]["LeaseId"];
+            readonly fence: components["schemas"]["Fence"];
+            readonly owner: string | null;
+            readonly count: number;
         };
         /** @description Somebody asked the holder to let go; the hold goes on. */
         readonly LockReleaseAskedEvent: components["schemas"]["LockAskedMessage"] & {
@@ -2769,19 +3506,63 @@ export interface components {
             /** @constant */
             readonly ok: true;
         };
-        /** @description Renews the leases, and asks the node to send `lock:granted` and `lock:lost` of these leases to this socket. */
+        /** @description Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket. */
         readonly LeaseKeepalive: {
             readonly leaseIds: readonly components["schemas"]["LeaseId"][];
         };
         readonly LeaseKeepaliveAck: {
             /** @constant */
             readonly ok: true;
-            /** @description In the order of the request; `ttlMs` null for a lease that does not exist (any more). */
-            readonly renewals: readonly {
-                readonly leaseId: components["schemas"]["LeaseId"];
-                readonly ttlMs: components["schemas"]["TtlMs"] | null;
-                readonly releaseAsked?: components["schemas"]["ReleaseAsked"];
-            }[];
+            /** @description In the order of the request. */
+            readonly renewals: readonly components["schemas"]["LeaseRenewal"][];
+        } | {
+            /** @constant */
+            readonly ok: false;
+            readonly error: components["schemas"]["Problem"];
+        };
+        /**
+         * @description `acquireLock`, or a campaign, over Socket.IO. It is acknowledged when the wait is over, however long that takes; until then the node renews a lease of its own, as long as the socket lives. After a
+         *     lost connection, the same message with the same `idempotencyKey` goes on waiting in the same place, on any node.
+         */
+        readonly LockAcquireMessage: {
+            readonly name: components["schemas"]["Key"];
+            readonly ttlMs?: components["schemas"]["TtlMs"];
+            readonly leaseId?: components["schemas"]["LeaseId"];
+            readonly waitMs?: components["schemas"]["WaitMs"];
+            readonly owner?: components["schemas"]["Owner"];
+            readonly limit?: components["schemas"]["HolderLimit"];
+            readonly reentryKey?: components["schemas"]["ReentryKey"];
+            readonly lockDelayMs?: components["schemas"]["LockDelayMs"];
+            readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
+            readonly requestSince?: components["schemas"]["Position"];
+            readonly storeId?: components["schemas"]["StoreId"];
+        } & ({
+            readonly ttlMs: components["schemas"]["TtlMs"];
+        } | {
+            readonly leaseId: components["schemas"]["LeaseId"];
+        });
+        readonly LockReleaseMessage: {
+            readonly name: components["schemas"]["Key"];
+            readonly leaseId: components["schemas"]["LeaseId"];
+            readonly fence: components["schemas"]["Fence"];
+            readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
+            readonly requestSince?: components["schemas"]["Position"];
+            readonly storeId?: components["schemas"]["StoreId"];
+        };
+        readonly LockProclaimMessage: {
+            readonly name: components["schemas"]["Key"];
+            readonly leaseId: components["schemas"]["LeaseId"];
+            readonly fence: components["schemas"]["Fence"];
+            readonly value: components["schemas"]["Owner"];
+            readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
+            readonly requestSince?: components["schemas"]["Position"];
+            readonly storeId?: components["schemas"]["StoreId"];
+        };
+        /** @description What the same operation answers over REST. */
+        readonly LockAck: {
+            /** @constant */
+            readonly ok: true;
+            readonly value: components["schemas"]["LockGranted"] | components["schemas"]["LockReleased"] | components["schemas"]["Proclaimed"];
         } | {
             /** @constant */
             readonly ok: false;
@@ -3167,8 +3948,8 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["RequestMismatchProblem"];
             };
         };
-        /** @description `out_of_range`: nothing was written. */
-        readonly OutOfRange: {
+        /** @description `out_of_range`, `approval_required`: nothing was written. */
+        readonly NotAddedTo: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
                 readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
@@ -3179,7 +3960,82 @@ export interface components {
                 readonly [name: string]: unknown;
             };
             content: {
-                readonly "application/problem+json": components["schemas"]["OutOfRangeProblem"];
+                readonly "application/problem+json": components["schemas"]["OutOfRangeProblem"] | components["schemas"]["ApprovalRequiredProblem"];
+            };
+        };
+        /** @description `approval_required`: nothing was written. */
+        readonly ApprovalRequired: {
+            headers: {
+                readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                readonly [name: string]: unknown;
+            };
+            content: {
+                readonly "application/problem+json": components["schemas"]["ApprovalRequiredProblem"];
+            };
+        };
+        /** @description `not_holder`, `approval_required`: nothing was written. */
+        readonly WriteRefused: {
+            headers: {
+                readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                readonly [name: string]: unknown;
+            };
+            content: {
+                readonly "application/problem+json": components["schemas"]["NotHolderProblem"] | components["schemas"]["ApprovalRequiredProblem"];
+            };
+        };
+        /** @description `rollout_unhealthy`, `approval_required`: nothing was written. */
+        readonly RolloutRefused: {
+            headers: {
+                readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                readonly [name: string]: unknown;
+            };
+            content: {
+                readonly "application/problem+json": components["schemas"]["RolloutUnhealthyProblem"] | components["schemas"]["ApprovalRequiredProblem"];
+            };
+        };
+        /** @description `rollout_not_found`: nothing was written. */
+        readonly RolloutNotFound: {
+            headers: {
+                readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                readonly [name: string]: unknown;
+            };
+            content: {
+                readonly "application/problem+json": components["schemas"]["RolloutNotFoundProblem"];
+            };
+        };
+        /** @description `lock_held`, `already_held`: nothing was written. */
+        readonly NotFree: {
+            headers: {
+                readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                readonly [name: string]: unknown;
+            };
+            content: {
+                readonly "application/problem+json": components["schemas"]["LockHeldProblem"] | components["schemas"]["AlreadyHeldProblem"];
             };
         };
         /** @description `reference_broken` */
@@ -3676,6 +4532,12 @@ export interface components {
         readonly MemberId: components["schemas"]["NodeId"];
         /** @description The lease. */
         readonly LeaseIdInPath: components["schemas"]["LeaseId"];
+        /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
+        readonly HoldMs: number;
+        /** @description With `fence`, the write counts only while that hold has this lock; else 409 `not_holder`. It takes the right to read the lock. */
+        readonly GuardLock: components["schemas"]["Key"];
+        /** @description See `lock`. */
+        readonly GuardFence: components["schemas"]["Fence"];
         /** @description Only names that start with it; an empty prefix selects all. */
         readonly Prefix: string;
         /**
@@ -3816,6 +4678,39 @@ export type LockHolder = components['schemas']['LockHolder'];
 export type LockWaiter = components['schemas']['LockWaiter'];
 export type Lock = components['schemas']['Lock'];
 export type LockPage = components['schemas']['LockPage'];
+export type ReentryKey = components['schemas']['ReentryKey'];
+export type LockDelayMs = components['schemas']['LockDelayMs'];
+export type HoldCount = components['schemas']['HoldCount'];
+export type Expired = components['schemas']['Expired'];
+export type LocksRequest = components['schemas']['LocksRequest'];
+export type LockFence = components['schemas']['LockFence'];
+export type LocksGranted = components['schemas']['LocksGranted'];
+export type LeaseRenewal = components['schemas']['LeaseRenewal'];
+export type LeasesRenewed = components['schemas']['LeasesRenewed'];
+export type Participant = components['schemas']['Participant'];
+export type Election = components['schemas']['Election'];
+export type CampaignRequest = components['schemas']['CampaignRequest'];
+export type ProclaimRequest = components['schemas']['ProclaimRequest'];
+export type Proclaimed = components['schemas']['Proclaimed'];
+export type GroupPage = components['schemas']['GroupPage'];
+export type JoinRequest = components['schemas']['JoinRequest'];
+export type LeaveRequest = components['schemas']['LeaveRequest'];
+export type BarrierRequest = components['schemas']['BarrierRequest'];
+export type BarrierArrival = components['schemas']['BarrierArrival'];
+export type ValueChange = components['schemas']['ValueChange'];
+export type ConfigDiff = components['schemas']['ConfigDiff'];
+export type RollbackRequest = components['schemas']['RollbackRequest'];
+export type PrefixRollbackRequest = components['schemas']['PrefixRollbackRequest'];
+export type PrefixRolledBack = components['schemas']['PrefixRolledBack'];
+export type RolloutStep = components['schemas']['RolloutStep'];
+export type RolloutLabels = components['schemas']['RolloutLabels'];
+export type RolloutRequest = components['schemas']['RolloutRequest'];
+export type RolloutEndRequest = components['schemas']['RolloutEndRequest'];
+export type Rollout = components['schemas']['Rollout'];
+export type ApproveRequest = components['schemas']['ApproveRequest'];
+export type ChangeApproved = components['schemas']['ChangeApproved'];
+export type DumpLine = components['schemas']['DumpLine'];
+export type Compaction = components['schemas']['Compaction'];
 export type BatchRequest = components['schemas']['BatchRequest'];
 export type BatchOperation = components['schemas']['BatchOperation'];
 export type GetConfigOperation = components['schemas']['GetConfigOperation'];
@@ -3885,6 +4780,9 @@ export type RequestMismatchProblem = components['schemas']['RequestMismatchProbl
 export type SchemaViolationProblem = components['schemas']['SchemaViolationProblem'];
 export type ReferenceBrokenProblem = components['schemas']['ReferenceBrokenProblem'];
 export type PreconditionRequiredProblem = components['schemas']['PreconditionRequiredProblem'];
+export type ApprovalRequiredProblem = components['schemas']['ApprovalRequiredProblem'];
+export type RolloutNotFoundProblem = components['schemas']['RolloutNotFoundProblem'];
+export type RolloutUnhealthyProblem = components['schemas']['RolloutUnhealthyProblem'];
 export type PrefixFullProblem = components['schemas']['PrefixFullProblem'];
 export type LimitReachedProblem = components['schemas']['LimitReachedProblem'];
 export type QuotaExceededProblem = components['schemas']['QuotaExceededProblem'];
@@ -3921,6 +4819,8 @@ export type ForwardLoopProblem = components['schemas']['ForwardLoopProblem'];
 export type RetryAfterMs = components['schemas']['RetryAfterMs'];
 export type WatchId = components['schemas']['WatchId'];
 export type WatchTarget = components['schemas']['WatchTarget'];
+export type EventFilter = components['schemas']['EventFilter'];
+export type PreviousVersion = components['schemas']['PreviousVersion'];
 export type Hello = components['schemas']['Hello'];
 export type WatchOpen = components['schemas']['WatchOpen'];
 export type WatchOpenAck = components['schemas']['WatchOpenAck'];
@@ -3934,6 +4834,7 @@ export type ConfigPutEvent = components['schemas']['ConfigPutEvent'];
 export type ConfigDeletedEvent = components['schemas']['ConfigDeletedEvent'];
 export type LockGrantedEvent = components['schemas']['LockGrantedEvent'];
 export type LockReleasedEvent = components['schemas']['LockReleasedEvent'];
+export type LockUpdatedEvent = components['schemas']['LockUpdatedEvent'];
 export type LockReleaseAskedEvent = components['schemas']['LockReleaseAskedEvent'];
 export type LockQueuedEvent = components['schemas']['LockQueuedEvent'];
 export type LockDequeuedEvent = components['schemas']['LockDequeuedEvent'];
@@ -3950,6 +4851,10 @@ export type WatchClose = components['schemas']['WatchClose'];
 export type WatchCloseAck = components['schemas']['WatchCloseAck'];
 export type LeaseKeepalive = components['schemas']['LeaseKeepalive'];
 export type LeaseKeepaliveAck = components['schemas']['LeaseKeepaliveAck'];
+export type LockAcquireMessage = components['schemas']['LockAcquireMessage'];
+export type LockReleaseMessage = components['schemas']['LockReleaseMessage'];
+export type LockProclaimMessage = components['schemas']['LockProclaimMessage'];
+export type LockAck = components['schemas']['LockAck'];
 export type LockGrantedMessage = components['schemas']['LockGrantedMessage'];
 export type LockAskedMessage = components['schemas']['LockAskedMessage'];
 export type LockLostMessage = components['schemas']['LockLostMessage'];
@@ -3976,7 +4881,12 @@ export type ResponseRevisionMismatch = components['responses']['RevisionMismatch
 export type ResponseTooLarge = components['responses']['TooLarge'];
 export type ResponseUnsupportedMediaType = components['responses']['UnsupportedMediaType'];
 export type ResponseRequestMismatch = components['responses']['RequestMismatch'];
-export type ResponseOutOfRange = components['responses']['OutOfRange'];
+export type ResponseNotAddedTo = components['responses']['NotAddedTo'];
+export type ResponseApprovalRequired = components['responses']['ApprovalRequired'];
+export type ResponseWriteRefused = components['responses']['WriteRefused'];
+export type ResponseRolloutRefused = components['responses']['RolloutRefused'];
+export type ResponseRolloutNotFound = components['responses']['RolloutNotFound'];
+export type ResponseNotFree = components['responses']['NotFree'];
 export type ResponseReferenceBroken = components['responses']['ReferenceBroken'];
 export type ResponsePreconditionRequired = components['responses']['PreconditionRequired'];
 export type ResponseNoRoom = components['responses']['NoRoom'];
@@ -4012,6 +4922,9 @@ export type ParameterKey = components['parameters']['Key'];
 export type ParameterLockName = components['parameters']['LockName'];
 export type ParameterMemberId = components['parameters']['MemberId'];
 export type ParameterLeaseIdInPath = components['parameters']['LeaseIdInPath'];
+export type ParameterHoldMs = components['parameters']['HoldMs'];
+export type ParameterGuardLock = components['parameters']['GuardLock'];
+export type ParameterGuardFence = components['parameters']['GuardFence'];
 export type ParameterPrefix = components['parameters']['Prefix'];
 export type ParameterLimit = components['parameters']['Limit'];
 export type ParameterCursor = components['parameters']['Cursor'];
@@ -4049,6 +4962,8 @@ export interface operations {
                 readonly cursor?: components["parameters"]["Cursor"];
                 /** @description Leave the values out. */
                 readonly keysOnly?: boolean;
+                /** @description List the keys as they were at this revision. A cursor has its own. */
+                readonly revision?: components["schemas"]["Revision"];
                 /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
@@ -4122,6 +5037,8 @@ export interface operations {
                 readonly raw?: boolean;
                 /** @description Read the key as it was at this revision. */
                 readonly revision?: components["schemas"]["Revision"];
+                /** @description A long poll. For up to so many ms the answer is held back while it would be 304, or, without `If-None-Match`, 404. Not with `revision`. */
+                readonly waitMs?: number;
                 /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
@@ -4201,6 +5118,7 @@ export interface operations {
             readonly 403: components["responses"]["PermissionDenied"];
             readonly 404: components["responses"]["KeyNotFound"];
             readonly 410: components["responses"]["Compacted"];
+            readonly 429: components["responses"]["LimitReached"];
             readonly 500: components["responses"]["Internal"];
             readonly 503: components["responses"]["Unavailable"];
             readonly 504: components["responses"]["RevisionNotReached"];
@@ -4213,6 +5131,10 @@ export interface operations {
                 readonly lease?: components["schemas"]["LeaseId"];
                 /** @description Set a schema whatever the values are that are there. They stay, and must keep it when they are written again. */
                 readonly force?: boolean;
+                /** @description With `fence`, the write counts only while that hold has this lock; else 409 `not_holder`. It takes the right to read the lock. */
+                readonly lock?: components["parameters"]["GuardLock"];
+                /** @description See `lock`. */
+                readonly fence?: components["parameters"]["GuardFence"];
             };
             readonly header?: {
                 /** @description The ETag that the key must have, with or without quotes; `*` when it only must exist. */
@@ -4315,6 +5237,7 @@ export interface operations {
             readonly 401: components["responses"]["Unauthenticated"];
             readonly 403: components["responses"]["PermissionDenied"];
             readonly 404: components["responses"]["LeaseNotFound"];
+            readonly 409: components["responses"]["WriteRefused"];
             readonly 412: components["responses"]["RevisionMismatch"];
             readonly 413: components["responses"]["TooLarge"];
             readonly 415: components["responses"]["UnsupportedMediaType"];
@@ -4329,7 +5252,12 @@ export interface operations {
     };
     readonly deleteConfig: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /** @description With `fence`, the write counts only while that hold has this lock; else 409 `not_holder`. It takes the right to read the lock. */
+                readonly lock?: components["parameters"]["GuardLock"];
+                /** @description See `lock`. */
+                readonly fence?: components["parameters"]["GuardFence"];
+            };
             readonly header?: {
                 /** @description The ETag that the key must have, with or without quotes; `*` when it only must exist. */
                 readonly "If-Match"?: components["parameters"]["IfMatch"];
@@ -4388,6 +5316,7 @@ export interface operations {
             readonly 401: components["responses"]["Unauthenticated"];
             readonly 403: components["responses"]["PermissionDenied"];
             readonly 404: components["responses"]["KeyNotFound"];
+            readonly 409: components["responses"]["WriteRefused"];
             readonly 412: components["responses"]["RevisionMismatch"];
             readonly 422: components["responses"]["RequestMismatch"];
             readonly 428: components["responses"]["PreconditionRequired"];
@@ -4473,6 +5402,7 @@ export interface operations {
             readonly 401: components["responses"]["Unauthenticated"];
             readonly 403: components["responses"]["PermissionDenied"];
             readonly 404: components["responses"]["KeyNotFound"];
+            readonly 409: components["responses"]["ApprovalRequired"];
             readonly 412: components["responses"]["RevisionMismatch"];
             readonly 413: components["responses"]["TooLarge"];
             readonly 415: components["responses"]["UnsupportedMediaType"];
@@ -4486,6 +5416,8 @@ export interface operations {
     readonly listLeases: {
         readonly parameters: {
             readonly query?: {
+                /** @description Only those with this owner. */
+                readonly owner?: components["schemas"]["Owner"];
                 /**
                  * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
                  *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
@@ -4929,7 +5861,7 @@ export interface operations {
         readonly parameters: {
             readonly query?: {
                 /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
-                readonly holdMs?: number;
+                readonly holdMs?: components["parameters"]["HoldMs"];
             };
             readonly header?: {
                 /**
@@ -5250,7 +6182,10 @@ export interface operations {
     };
     readonly breakLock: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /** @description Why. The audit trail records it, and watchers get it as the `comment` of the release. */
+                readonly reason?: string;
+            };
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
@@ -5610,7 +6545,7 @@ export interface operations {
             readonly 401: components["responses"]["Unauthenticated"];
             readonly 403: components["responses"]["PermissionDenied"];
             readonly 404: components["responses"]["LeaseNotFound"];
-            readonly 409: components["responses"]["OutOfRange"];
+            readonly 409: components["responses"]["NotAddedTo"];
             readonly 412: components["responses"]["RevisionMismatch"];
             readonly 413: components["responses"]["TooLarge"];
             readonly 415: components["responses"]["UnsupportedMediaType"];
@@ -5910,7 +6845,13 @@ export interface operations {
                 /** @description Only names that start with it; an empty prefix selects all. */
                 readonly prefix?: components["parameters"]["Prefix"];
                 /** @description What is watched. Members and the audit trail have no names, so `prefix` says nothing there. */
-                readonly kind?: "config" | "lock" | "lease" | "member" | "audit";
+                readonly kind?: "config" | "lock" | "lease" | "election" | "group" | "member" | "audit";
+                /** @description One name instead of a prefix. An election and a group need it. */
+                readonly key?: components["schemas"]["Key"];
+                /** @description Only these kinds of events, with commas between them. */
+                readonly events?: string;
+                /** @description Changes of config come with the version that they ended. */
+                readonly previous?: boolean;
                 /** @description The first revision of interest; by default the next one. `Last-Event-ID` comes before it. */
                 readonly from?: components["schemas"]["Revision"];
                 /** @description End when nothing came for so long. 0 gives what is there already. By default the stream has no end. */
@@ -6050,6 +6991,7 @@ export interface operations {
             readonly 401: components["responses"]["Unauthenticated"];
             readonly 403: components["responses"]["PermissionDenied"];
             readonly 404: components["responses"]["LeaseNotFound"];
+            readonly 409: components["responses"]["ApprovalRequired"];
             readonly 413: components["responses"]["TooLarge"];
             readonly 415: components["responses"]["UnsupportedMediaType"];
             readonly 422: components["responses"]["RefusedWrite"];
@@ -6059,6 +7001,1552 @@ export interface operations {
             readonly 503: components["responses"]["WriteUnavailable"];
             readonly 504: components["responses"]["OutcomeUnknown"];
             readonly 507: components["responses"]["NoRoom"];
+        };
+    };
+    readonly acquireLocks: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "names": [
+                 *         "accounts/1",
+                 *         "accounts/2"
+                 *       ],
+                 *       "ttlMs": 15000
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["LocksRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description All are held. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "locks": [
+                     *         {
+                     *           "name": "accounts/1",
+                     *           "fence": 44
+                     *         },
+                     *         {
+                     *           "name": "accounts/2",
+                     *           "fence": 45
+                     *         }
+                     *       ],
+                     *       "storeId": "926a1b0dabd4396d",
+                     *       "leaseId": "l44",
+                     *       "ttlMs": 15000
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["LocksGranted"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["LeaseNotFound"];
+            readonly 409: components["responses"]["NotFree"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 429: components["responses"]["LimitReached"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+            readonly 507: components["responses"]["QuotaExceeded"];
+        };
+    };
+    readonly keepAliveLeases: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "leaseIds": [
+                 *         "l44",
+                 *         "l46"
+                 *       ]
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["LeaseKeepalive"];
+            };
+        };
+        readonly responses: {
+            /** @description In the order of the request. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "renewals": [
+                     *         {
+                     *           "leaseId": "l44",
+                     *           "ttlMs": 15000
+                     *         },
+                     *         {
+                     *           "leaseId": "l46",
+                     *           "ttlMs": null
+                     *         }
+                     *       ]
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["LeasesRenewed"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+        };
+    };
+    readonly getElection: {
+        readonly parameters: {
+            readonly query?: {
+                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                readonly consistency?: components["parameters"]["Consistency"];
+                /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
+                readonly minRevision?: components["parameters"]["MinRevision"];
+            };
+            readonly header?: {
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The leader; null while there is none. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly "Keyhold-Consistency": components["headers"]["Keyhold-Consistency"];
+                    readonly "Keyhold-Staleness-Ms": components["headers"]["Keyhold-Staleness-Ms"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "scheduler",
+                     *       "leader": {
+                     *         "value": "worker-1",
+                     *         "fence": 44,
+                     *         "leaseId": "l44",
+                     *         "remainingMs": 9000
+                     *       },
+                     *       "waiting": 2
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["Election"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["Unavailable"];
+            readonly 504: components["responses"]["RevisionNotReached"];
+        };
+    };
+    readonly campaign: {
+        readonly parameters: {
+            readonly query?: {
+                /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
+                readonly holdMs?: components["parameters"]["HoldMs"];
+            };
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "ttlMs": 15000,
+                 *       "value": "worker-1"
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["CampaignRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description This candidate leads. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "scheduler",
+                     *       "fence": 44,
+                     *       "storeId": "926a1b0dabd4396d",
+                     *       "leaseId": "l44",
+                     *       "ttlMs": 15000,
+                     *       "ticket": null
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["LockGranted"];
+                };
+            };
+            /** @description Another one still does. */
+            readonly 202: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "scheduler",
+                     *       "ticket": 46,
+                     *       "position": 1,
+                     *       "leaseId": "l46",
+                     *       "ttlMs": 15000,
+                     *       "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["LockQueued"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["LeaseNotFound"];
+            readonly 409: components["responses"]["NotAcquired"];
+            readonly 410: components["responses"]["LeaseGone"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 429: components["responses"]["LimitReached"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+            readonly 507: components["responses"]["QuotaExceeded"];
+        };
+    };
+    readonly proclaim: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "leaseId": "l44",
+                 *       "fence": 44,
+                 *       "value": "worker-1, draining"
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["ProclaimRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description Proclaimed. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "scheduler",
+                     *       "fence": 44,
+                     *       "revision": 52
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["Proclaimed"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 409: components["responses"]["NotHolder"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+            readonly 507: components["responses"]["QuotaExceeded"];
+        };
+    };
+    readonly resign: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "leaseId": "l44",
+                 *       "fence": 44
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["ReleaseRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description Resigned. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "scheduler",
+                     *       "fence": 44,
+                     *       "revision": 52
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["LockReleased"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 409: components["responses"]["NotHolder"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+        };
+    };
+    readonly listGroup: {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
+                 *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+                 */
+                readonly limit?: components["parameters"]["Limit"];
+                /** @description The cursor that the previous page returned; opaque. */
+                readonly cursor?: components["parameters"]["Cursor"];
+                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                readonly consistency?: components["parameters"]["Consistency"];
+                /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
+                readonly minRevision?: components["parameters"]["MinRevision"];
+            };
+            readonly header?: {
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description One page of members in the order of names. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly "Keyhold-Consistency": components["headers"]["Keyhold-Consistency"];
+                    readonly "Keyhold-Staleness-Ms": components["headers"]["Keyhold-Staleness-Ms"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "items": [
+                     *         {
+                     *           "member": "w1",
+                     *           "value": "http://10.0.0.5",
+                     *           "fence": 44,
+                     *           "leaseId": "l44",
+                     *           "remainingMs": 9000
+                     *         }
+                     *       ],
+                     *       "cursor": null,
+                     *       "revision": 52
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["GroupPage"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["Unavailable"];
+            readonly 504: components["responses"]["RevisionNotReached"];
+        };
+    };
+    readonly joinGroup: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "member": "w1",
+                 *       "ttlMs": 15000,
+                 *       "value": "http://10.0.0.5"
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["JoinRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The hold that is the membership. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "workers/w1",
+                     *       "fence": 44,
+                     *       "storeId": "926a1b0dabd4396d",
+                     *       "leaseId": "l44",
+                     *       "ttlMs": 15000,
+                     *       "ticket": null
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["LockGranted"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["LeaseNotFound"];
+            readonly 409: components["responses"]["NotFree"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 429: components["responses"]["LimitReached"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+            readonly 507: components["responses"]["QuotaExceeded"];
+        };
+    };
+    readonly leaveGroup: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The lock's name. Slashes raw or as `%2F`. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "member": "w1",
+                 *       "leaseId": "l44",
+                 *       "fence": 44
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["LeaveRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The member is gone. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "workers/w1",
+                     *       "fence": 44,
+                     *       "revision": 52
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["LockReleased"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 409: components["responses"]["NotHolder"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+        };
+    };
+    readonly arriveAtBarrier: {
+        readonly parameters: {
+            readonly query?: {
+                /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
+                readonly holdMs?: components["parameters"]["HoldMs"];
+            };
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "parties": 3
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["BarrierRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description All have arrived. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "key": "payments/start",
+                     *       "passed": true,
+                     *       "round": 1,
+                     *       "position": 2,
+                     *       "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["BarrierArrival"];
+                };
+            };
+            /** @description Some are missing. */
+            readonly 202: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "key": "payments/start",
+                     *       "passed": false,
+                     *       "round": 1,
+                     *       "position": 2,
+                     *       "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["BarrierArrival"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["KeyNotFound"];
+            readonly 409: components["responses"]["NotAddedTo"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RefusedWrite"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+            readonly 507: components["responses"]["NoRoom"];
+        };
+    };
+    readonly diffConfig: {
+        readonly parameters: {
+            readonly query: {
+                /** @description The earlier revision. */
+                readonly from: components["schemas"]["Revision"];
+                /** @description The later one; by default the newest. */
+                readonly to?: components["schemas"]["Revision"];
+                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                readonly consistency?: components["parameters"]["Consistency"];
+                /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
+                readonly minRevision?: components["parameters"]["MinRevision"];
+            };
+            readonly header?: {
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description `from` and `to` are the modRevisions of the two versions; null where the key did not exist. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly "Keyhold-Consistency": components["headers"]["Keyhold-Consistency"];
+                    readonly "Keyhold-Staleness-Ms": components["headers"]["Keyhold-Staleness-Ms"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "key": "payments/db/pool",
+                     *       "from": 7,
+                     *       "to": 41,
+                     *       "changes": [
+                     *         {
+                     *           "op": "replace",
+                     *           "path": "/size",
+                     *           "before": 10,
+                     *           "value": 20
+                     *         }
+                     *       ]
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["ConfigDiff"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidReadRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["KeyNotFound"];
+            readonly 410: components["responses"]["Compacted"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["Unavailable"];
+            readonly 504: components["responses"]["RevisionNotReached"];
+        };
+    };
+    readonly rollbackConfig: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "toRevision": 1
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["RollbackRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The key has the old value. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly ETag: components["headers"]["ETag"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "key": "payments/db/pool",
+                     *       "created": false,
+                     *       "version": 4,
+                     *       "createRevision": 7,
+                     *       "modRevision": 52
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["ConfigWritten"];
+                };
+            };
+            /** @description It had been deleted. */
+            readonly 201: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly ETag: components["headers"]["ETag"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "key": "payments/db/pool",
+                     *       "created": true,
+                     *       "version": 1,
+                     *       "createRevision": 52,
+                     *       "modRevision": 52
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["ConfigWritten"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidReadRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["KeyNotFound"];
+            readonly 409: components["responses"]["ApprovalRequired"];
+            readonly 410: components["responses"]["Compacted"];
+            readonly 412: components["responses"]["RevisionMismatch"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RefusedWrite"];
+            readonly 428: components["responses"]["PreconditionRequired"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+            readonly 507: components["responses"]["NoRoom"];
+        };
+    };
+    readonly rollbackPrefix: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "prefix": "payments/",
+                 *       "toRevision": 1,
+                 *       "dryRun": true
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["PrefixRollbackRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description What was done; `revision` is null in a dry run. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "fromRevision": 51,
+                     *       "revision": 52,
+                     *       "restored": [
+                     *         "payments/db/pool"
+                     *       ],
+                     *       "deleted": [
+                     *         "payments/db/draft"
+                     *       ]
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["PrefixRolledBack"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidReadRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 409: components["responses"]["ApprovalRequired"];
+            readonly 410: components["responses"]["Compacted"];
+            readonly 412: components["responses"]["RevisionMismatch"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RefusedWrite"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+            readonly 507: components["responses"]["NoRoom"];
+        };
+    };
+    readonly startRollout: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "value": {
+                 *         "size": 24
+                 *       },
+                 *       "steps": [
+                 *         {
+                 *           "percent": 10,
+                 *           "forMs": 600000
+                 *         },
+                 *         {
+                 *           "percent": 50
+                 *         }
+                 *       ]
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["RolloutRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The first step has begun. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly ETag: components["headers"]["ETag"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "key": "payments/db/pool",
+                     *       "created": false,
+                     *       "version": 4,
+                     *       "createRevision": 7,
+                     *       "modRevision": 52
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["ConfigWritten"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["KeyNotFound"];
+            readonly 409: components["responses"]["RolloutRefused"];
+            readonly 412: components["responses"]["RevisionMismatch"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RefusedWrite"];
+            readonly 428: components["responses"]["PreconditionRequired"];
+            readonly 429: components["responses"]["LimitReached"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+            readonly 507: components["responses"]["NoRoom"];
+        };
+    };
+    readonly promoteRollout: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /** @example {} */
+                readonly "application/json": components["schemas"]["RolloutEndRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description Promoted. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly ETag: components["headers"]["ETag"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "key": "payments/db/pool",
+                     *       "created": false,
+                     *       "version": 4,
+                     *       "createRevision": 7,
+                     *       "modRevision": 52
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["ConfigWritten"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["RolloutNotFound"];
+            readonly 409: components["responses"]["ApprovalRequired"];
+            readonly 412: components["responses"]["RevisionMismatch"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+        };
+    };
+    readonly abortRollout: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /** @example {} */
+                readonly "application/json": components["schemas"]["RolloutEndRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description Aborted. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly ETag: components["headers"]["ETag"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "key": "payments/db/pool",
+                     *       "created": false,
+                     *       "version": 4,
+                     *       "createRevision": 7,
+                     *       "modRevision": 52
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["ConfigWritten"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["RolloutNotFound"];
+            readonly 412: components["responses"]["RevisionMismatch"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+        };
+    };
+    readonly approveChange: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
+                 *     different request under it answers 422.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
+                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The key. Slashes raw or as `%2F`. */
+                readonly key: components["parameters"]["Key"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "revision": 51
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["ApproveRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The change is made. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "key": "payments/db/pool",
+                     *       "stagedBy": "ann",
+                     *       "revision": 52
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["ChangeApproved"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["KeyNotFound"];
+            readonly 409: components["responses"]["ApprovalRequired"];
+            readonly 412: components["responses"]["RevisionMismatch"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RefusedWrite"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+            readonly 507: components["responses"]["NoRoom"];
+        };
+    };
+    readonly dumpConfig: {
+        readonly parameters: {
+            readonly query?: {
+                /** @description Only names that start with it; an empty prefix selects all. */
+                readonly prefix?: components["parameters"]["Prefix"];
+                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                readonly consistency?: components["parameters"]["Consistency"];
+                /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
+                readonly minRevision?: components["parameters"]["MinRevision"];
+            };
+            readonly header?: {
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The lines. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly "Keyhold-Consistency": components["headers"]["Keyhold-Consistency"];
+                    readonly "Keyhold-Staleness-Ms": components["headers"]["Keyhold-Staleness-Ms"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "revision": 52,
+                     *       "count": 0
+                     *     }
+                     */
+                    readonly "application/x-ndjson": components["schemas"]["DumpLine"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["Unavailable"];
+            readonly 504: components["responses"]["RevisionNotReached"];
+        };
+    };
+    readonly compactHistory: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /**
+                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
+                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
+                 *     own settings say (5 s by default).
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "revision": 0
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["Compaction"];
+            };
+        };
+        readonly responses: {
+            /** @description Compaction has begun. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "revision": 0
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["Compaction"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidReadRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
         };
     };
     readonly getCluster: {

@@ -180,7 +180,9 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
     "",
     ...(defaultEndpoints.includes(first) ? [] : [`For npx keyhold to ask them: export ${settings}`, ""]),
     ...(tokenFile === undefined ? [] : [`For npx keyhold to be the admin: export KEYHOLD_TOKEN=@${tokenFile}`, ""]),
-    `Kill a node (kill -9 <process>) and go on using the others; it starts again in ${restartDelayMs / 1000} s. Ctrl-C stops all of them.`,
+    nodes.length < 3
+      ? "Ctrl-C stops it."
+      : `Kill a node (kill -9 <process>) and go on using the others; it starts again in ${restartDelayMs / 1000} s. Ctrl-C stops all of them.`,
     "",
   ];
   console.log(lines.join("\n"));

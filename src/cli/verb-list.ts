@@ -15,6 +15,9 @@ export const verbs: readonly Verb[] = [
     { name: "del", summary: "delete keys", load: () => import("./verbs/del.ts") },
     { name: "ls", summary: "list keys and their values", load: () => import("./verbs/ls.ts") },
     { name: "history", summary: "show the versions of a key; bring one back", load: () => import("./verbs/history.ts") },
+    { name: "rollback", summary: "bring a prefix back to a revision", load: () => import("./verbs/rollback.ts") },
+    { name: "rollout", summary: "give a new value to some clients first", load: () => import("./verbs/rollout.ts") },
+    { name: "staged", summary: "propose a change; approve that of somebody else", load: () => import("./verbs/staged.ts") },
     { name: "watch", summary: "print changes as they are committed", load: () => import("./verbs/watch.ts") },
     { name: "edit", summary: "change a value in your editor", load: () => import("./verbs/edit.ts") },
     { name: "export", summary: "print config as a file", load: () => import("./verbs/export.ts") },
@@ -27,6 +30,9 @@ export const verbs: readonly Verb[] = [
   ]),
   ...verbsOf("Programs:", [
     { name: "lock", summary: "run a program under a lock; look at locks", load: () => import("./verbs/lock.ts") },
+    { name: "elect", summary: "run a program while it leads; show who does", load: () => import("./verbs/elect.ts") },
+    { name: "group", summary: "run a program as a member; list the members", load: () => import("./verbs/group.ts") },
+    { name: "barrier", summary: "wait until all parties have arrived", load: () => import("./verbs/barrier.ts") },
     { name: "env", summary: "run a program with config as its environment", load: () => import("./verbs/env.ts") },
     { name: "render", summary: "keep a file made of a template and config", load: () => import("./verbs/render.ts") },
     { name: "lease", summary: "grant, renew and end leases", load: () => import("./verbs/lease.ts") },
@@ -37,6 +43,7 @@ export const verbs: readonly Verb[] = [
     { name: "member", summary: "add, promote, replace and remove nodes", load: () => import("./verbs/member.ts") },
     { name: "transfer", summary: "let another node lead", load: () => import("./verbs/transfer.ts") },
     { name: "snapshot", summary: "save the whole store; begin a new cluster with it", load: () => import("./snapshot-verb.ts") },
+    { name: "compact", summary: "drop old revisions now", load: () => import("./verbs/compact.ts") },
     { name: "context", summary: "give clusters names, and choose one", load: () => import("./verbs/context.ts") },
   ]),
   ...verbsOf("Access:", [

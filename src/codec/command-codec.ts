@@ -10,6 +10,7 @@
  *   layout | kind | name of the principal | fields of the body | 0, or 1 and the name of the request | credential
  *
  * What came out when values were held against their schemas follows at the end (two more layouts): it may differ when the same request is repeated.
+ * Optional fields follow those of the body, in four more layouts (`optional-fields.ts`).
  * A command for the audit trail may go on with from where it was sent: address, id of the request.
  *
  * The fingerprint is of everything before it, the principal included: what is remembered under the id of a request is for whoever asked first.
@@ -17,12 +18,15 @@
  * The bounds of the fields are part of what the log means: an entry that does not keep them is skipped (DECISIONS 27), so changing one takes a
  * new cluster version, or replicas would differ.
  */
+
 import { Buffer } from "node:buffer";
 import { hash } from "node:crypto";
 import { unreachable } from "../base/assert.ts";
 import { isForAudit } from "../machine/audit.ts";
 import type { Command, CommandBody, NewCommand } from "../machine/command.ts";
 import { labelBytesMax, nameBytesMax, renewalsMax, requestIdBytesMax, valueBytesMax } from "../machine/limits.ts";
+import { toRevision } from "../machine/types.ts";
+import { hasOptionalFields } from "../machine/versions.ts";
 import { toLogIndex } from "../raft/types.ts";
 import {
   type ByteReader,
@@ -79,6 +83,8 @@ import {
   takeOrigin,
 } from "./identity-fields.ts";
 import { putLockBody, takeLockBody, ttl } from "./lock-fields.ts";
+import { putOptionalFields, takeOptionalFields } from "./optional-fields.ts";
+import { putRolloutBody, takeRolloutBody } from "./rollout-fields.ts";
 
 /**
  * The number of the layout, first in the bytes (DECISIONS 45). To raise it takes a new cluster version as well, which stops
@@ -89,6 +95,9 @@ const commandLayout = 2;
 const callerLayout = 3;
 /** What is added to the number of a layout when the values of the command were checked. */
 const checkedLayouts = 2;
+/** What is added to the number of a layout when optional fields follow those of the body. */
+const optionalLayouts = 4;
+const layoutMax = callerLayout + checkedLayouts + optionalLayouts;
 
 /** Bytes of all that a command holds besides a value; a thousand renewals need 8 KiB. */
 const fieldsBytesMax = 64 * 1024;
@@ -120,6 +129,12 @@ const bodyKinds = [
   "identityRecover",
   "principalLimit",
   "lockAsk",
+  "lockAcquireAll",
+  "lockProclaim",
+  "rolloutStart",
+  "rolloutEnd",
+  "historyCompact",
+  "historyPin",
 ] as const satisfies readonly CommandBody["kind"][];
 const label = { min: 0, max: labelBytesMax };
 const fingerprint = { min: 1, max: requestIdBytesMax };
@@ -136,11 +151,13 @@ export function encodeCommand({ caller, request, origin, checked, body }: NewCom
   const room = roomOf(body);
   const writer = room > fieldsBytesMax ? createWriter(room + fieldsBytesMax) : shared;
   writer.offset = 0;
-  const layout = caller === null ? commandLayout : callerLayout;
+  const hasOptional = hasOptionalFields(body);
+  const layout = (caller === null ? commandLayout : callerLayout) + (hasOptional ? optionalLayouts : 0);
   putByte(writer, layout);
   putKind(writer, body.kind, "body.kind", bodyKinds);
   if (caller !== null) putIdentityName(writer, caller.name, "caller.name");
   putBody(writer, body);
+  if (hasOptional) putOptionalFields(writer, body);
   const digest = request === null ? "" : fingerprintOf(writtenBytes(writer));
   // After the fingerprint, which is the same whether or not there was something to check.
   if (checked !== undefined) writer.bytes[0] = layout + checkedLayouts;
@@ -162,17 +179,16 @@ export function decodeCommand(bytes: Uint8Array): Command {
   if (bytes.byteLength > commandBytesMax) throw tooLong();
   const reader = createReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
   return commandFrom(() => {
-    const layout = takeByte(reader);
-    if (layout < commandLayout || layout > callerLayout + checkedLayouts)
-      throw new MalformedCommand(
-        "the layout of a command",
-        `${commandLayout} to ${callerLayout + checkedLayouts}, which this software reads`,
-      );
+    const number = takeByte(reader);
+    if (number < commandLayout || number > layoutMax)
+      throw new MalformedCommand("the layout of a command", `${commandLayout} to ${layoutMax}, which this software reads`);
+    const hasOptional = number >= commandLayout + optionalLayouts;
+    const layout = hasOptional ? number - optionalLayouts : number;
     const isChecked = layout >= commandLayout + checkedLayouts;
     const kind = takeKind(reader, "body.kind", bodyKinds);
     const hasCaller = layout === callerLayout + (isChecked ? checkedLayouts : 0);
     const principal = hasCaller ? takeIdentityName(reader, "caller.name") : null;
-    const body = takeBody(reader, kind);
+    const body = hasOptional ? takeOptionalFields(reader, takeBody(reader, kind)) : takeBody(reader, kind);
     const request = takeFlag(reader) ? takeRequest(reader) : null;
     const caller =
       principal === null ? null : { kind: "principal" as const, name: principal, credential: takeCredential(reader) };
@@ -236,6 +252,15 @@ function putBody(writer: ByteWriter, body: CommandBody): void {
     case "transaction":
       putTransaction(writer, body);
       return;
+    case "rolloutStart":
+    case "rolloutEnd":
+      putRolloutBody(writer, body);
+      return;
+    case "historyCompact":
+    case "historyPin":
+      putBounded(writer, body.revision, "body.revision", anyCount);
+      if (body.kind === "historyPin") putName(writer, nodeId(body.member), "body.member", nameBytesMax);
+      return;
     case "leaseGrant":
       putBounded(writer, body.ttlMs, "body.ttlMs", ttl);
       putTextOrNull(writer, body.owner, "body.owner", label);
@@ -248,6 +273,8 @@ function putBody(writer: ByteWriter, body: CommandBody): void {
       for (const leaseId of body.leaseIds) putLeaseId(writer, leaseId, "body.leaseIds");
       return;
     case "lockAcquire":
+    case "lockAcquireAll":
+    case "lockProclaim":
     case "lockRelease":
     case "lockCancel":
     case "lockBreak":
@@ -291,6 +318,15 @@ function takeBody(reader: ByteReader, kind: CommandBody["kind"]): CommandBody {
       return takeAdd(reader);
     case "transaction":
       return takeTransaction(reader);
+    case "rolloutStart":
+    case "rolloutEnd":
+      return takeRolloutBody(reader, kind);
+    case "historyCompact":
+    case "historyPin": {
+      const revision = toRevision(takeBounded(reader, "body.revision", anyCount));
+      if (kind === "historyCompact") return { kind, revision };
+      return { kind, revision, member: nodeId(takeName(reader, "body.member", nameBytesMax)) };
+    }
     case "leaseGrant":
       return { kind, ttlMs: takeBounded(reader, "body.ttlMs", ttl), owner: takeTextOrNull(reader, "body.owner", label) };
     case "leaseRevoke":
@@ -300,6 +336,8 @@ function takeBody(reader: ByteReader, kind: CommandBody["kind"]): CommandBody {
       return { kind, leaseIds: Array.from({ length }, () => takeLeaseId(reader, "body.leaseIds")) };
     }
     case "lockAcquire":
+    case "lockAcquireAll":
+    case "lockProclaim":
     case "lockRelease":
     case "lockCancel":
     case "lockBreak":

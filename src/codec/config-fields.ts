@@ -1,7 +1,7 @@
 /**
  * This file writes and reads what commands hold of config: puts, preconditions, and transactions.
  */
-import type { Checked, CommandBody, Condition, Precondition, Write } from "../machine/command.ts";
+import type { Checked, CommandBody, Condition, Guard, Precondition, Write } from "../machine/command.ts";
 import {
   commentBytesMax,
   conditionsMax,
@@ -35,7 +35,7 @@ import {
 
 // The place in a list is what is written: append only.
 const preconditionKinds = ["none", "absent", "exists", "modRevision"] as const satisfies readonly Precondition["kind"][];
-const conditionKinds = ["key", "fence"] as const satisfies readonly Condition["kind"][];
+const conditionKinds = ["key", "fence", "version", "value"] as const satisfies readonly Condition["kind"][];
 const findings = ["kept", "broken", "forced"] as const satisfies readonly Checked["finding"][];
 const writeKinds = ["put", "delete"] as const satisfies readonly Write["kind"][];
 
@@ -129,7 +129,10 @@ export function takeChecked(reader: ByteReader): Checked {
 /** Bytes that a transaction takes at most, if it keeps its bounds. */
 export function transactionRoom({ conditions, writes, otherwise }: BodyOf<"transaction">): number {
   let room = itemRoom;
-  for (const condition of conditions) room += itemRoom + textRoom(condition.kind === "key" ? condition.key : condition.name);
+  for (const condition of conditions) {
+    room += itemRoom + textRoom(condition.kind === "fence" ? condition.name : condition.key);
+    if (condition.kind === "value") room += condition.value.byteLength;
+  }
   for (const write of [...writes, ...otherwise]) {
     room += itemRoom + textRoom(write.key);
     if (write.kind === "put") room += textRoom(write.contentType) + textRoom(write.comment ?? "") + write.value.byteLength;
@@ -169,21 +172,34 @@ function checkWrites(...lists: readonly (readonly Write[])[]): void {
 
 function putCondition(writer: ByteWriter, condition: Condition): void {
   putKind(writer, condition.kind, "body.conditions.kind", conditionKinds);
-  if (condition.kind === "key") {
-    putName(writer, condition.key, "body.conditions.key", nameBytesMax);
-    putPrecondition(writer, condition.precondition);
-  } else {
-    putName(writer, condition.name, "body.conditions.name", nameBytesMax);
-    putBounded(writer, condition.fence, "body.conditions.fence", anyCount);
-  }
+  if (condition.kind === "fence") putGuard(writer, condition, "body.conditions");
+  else putName(writer, condition.key, "body.conditions.key", nameBytesMax);
+  if (condition.kind === "key") putPrecondition(writer, condition.precondition);
+  if (condition.kind === "version") putBounded(writer, condition.version, "body.conditions.version", anyCount);
+  if (condition.kind === "value") putValue(writer, condition.value, "body.conditions.value", valueBytesMax);
 }
 
 function takeCondition(reader: ByteReader): Condition {
   const kind = takeKind(reader, "body.conditions.kind", conditionKinds);
-  if (kind === "key")
-    return { kind, key: takeName(reader, "body.conditions.key", nameBytesMax), precondition: takePrecondition(reader) };
-  const name = takeName(reader, "body.conditions.name", nameBytesMax);
-  return { kind, name, fence: toFence(takeBounded(reader, "body.conditions.fence", anyCount)) };
+  if (kind === "fence") return { kind, ...takeGuard(reader, "body.conditions") };
+  const key = takeName(reader, "body.conditions.key", nameBytesMax);
+  if (kind === "key") return { kind, key, precondition: takePrecondition(reader) };
+  if (kind === "version") return { kind, key, version: takeBounded(reader, "body.conditions.version", anyCount) };
+  return { kind, key, value: takeValue(reader, "body.conditions.value", valueBytesMax) };
+}
+
+/** Writes the hold that a write depends on. */
+export function putGuard(writer: ByteWriter, { name, fence }: Guard, field: string): void {
+  putName(writer, name, `${field}.name`, nameBytesMax);
+  putBounded(writer, fence, `${field}.fence`, anyCount);
+}
+
+/** The inverse of `putGuard`. */
+export function takeGuard(reader: ByteReader, field: string): Guard {
+  return {
+    name: takeName(reader, `${field}.name`, nameBytesMax),
+    fence: toFence(takeBounded(reader, `${field}.fence`, anyCount)),
+  };
 }
 
 function putWrite(writer: ByteWriter, write: Write): void {

@@ -9,6 +9,7 @@ import {
   labelBytesMax,
   leaseTtlMsMax,
   leaseTtlMsMin,
+  locksTogetherMax,
   nameBytesMax,
   waitMsMax,
 } from "../machine/limits.ts";
@@ -37,16 +38,22 @@ const sharedLimit = { min: 2, max: holdersMax };
 
 type AcquireBody = Extract<CommandBody, { readonly kind: "lockAcquire" }>;
 
-type LockBody = Extract<CommandBody, { readonly kind: "lockAcquire" | "lockRelease" | "lockCancel" | "lockBreak" | "lockAsk" }>;
+type LockBody = Extract<CommandBody, { readonly kind: `lock${string}` }>;
+type AcquireAllBody = Extract<CommandBody, { readonly kind: "lockAcquireAll" }>;
 
 const label = { min: 0, max: labelBytesMax };
 const comment = { min: 0, max: commentBytesMax };
 /** Bounds of the TTL of a lease. */
 export const ttl = { min: leaseTtlMsMin, max: leaseTtlMsMax };
+const nameCount = { min: 1, max: locksTogetherMax };
 const wait = { min: 0, max: waitMsMax };
 
 /** Writes the fields of a command on locks. */
 export function putLockBody(writer: ByteWriter, body: LockBody): void {
+  if (body.kind === "lockAcquireAll") {
+    putAcquireAll(writer, body);
+    return;
+  }
   putName(writer, body.name, "body.name", nameBytesMax);
   switch (body.kind) {
     case "lockAcquire":
@@ -54,9 +61,11 @@ export function putLockBody(writer: ByteWriter, body: LockBody): void {
       putBounded(writer, body.waitMs, "body.waitMs", wait);
       putTextOrNull(writer, body.owner, "body.owner", label);
       return;
+    case "lockProclaim":
     case "lockRelease":
       putLeaseId(writer, body.leaseId, "body.leaseId");
       putBounded(writer, body.fence, "body.fence", anyCount);
+      if (body.kind === "lockProclaim") putTextOrNull(writer, body.owner, "body.owner", label);
       return;
     case "lockCancel":
       putBounded(writer, body.ticket, "body.ticket", anyCount);
@@ -74,6 +83,7 @@ export function putLockBody(writer: ByteWriter, body: LockBody): void {
 
 /** The fields in the order in which they are written. */
 export function takeLockBody(reader: ByteReader, kind: LockBody["kind"]): LockBody {
+  if (kind === "lockAcquireAll") return takeAcquireAll(reader);
   const name = takeName(reader, "body.name", nameBytesMax);
   switch (kind) {
     case "lockAcquire": {
@@ -81,9 +91,12 @@ export function takeLockBody(reader: ByteReader, kind: LockBody["kind"]): LockBo
       const waitMs = takeBounded(reader, "body.waitMs", wait);
       return { kind, name, ...lease, waitMs, owner: takeTextOrNull(reader, "body.owner", label) };
     }
+    case "lockProclaim":
     case "lockRelease": {
       const leaseId = takeLeaseId(reader, "body.leaseId");
-      return { kind, name, leaseId, fence: toFence(takeBounded(reader, "body.fence", anyCount)) };
+      const fence = toFence(takeBounded(reader, "body.fence", anyCount));
+      if (kind === "lockRelease") return { kind, name, leaseId, fence };
+      return { kind, name, leaseId, fence, owner: takeTextOrNull(reader, "body.owner", label) };
     }
     case "lockCancel":
       return { kind, name, ticket: toTicket(takeBounded(reader, "body.ticket", anyCount)) };
@@ -96,6 +109,26 @@ export function takeLockBody(reader: ByteReader, kind: LockBody["kind"]): LockBo
     default:
       return unreachable(kind);
   }
+}
+
+function putAcquireAll(writer: ByteWriter, { names, lease, owner }: AcquireAllBody): void {
+  putBounded(writer, names.length, "body.names.length", nameCount);
+  for (const name of different(names)) putName(writer, name, "body.names", nameBytesMax);
+  putLease(writer, { lease, limit: 1 });
+  putTextOrNull(writer, owner, "body.owner", label);
+}
+
+function takeAcquireAll(reader: ByteReader): AcquireAllBody {
+  const length = takeBounded(reader, "body.names.length", nameCount);
+  const names = different(Array.from({ length }, () => takeName(reader, "body.names", nameBytesMax)));
+  const { lease, limit } = takeLease(reader);
+  if (limit !== 1) throw new MalformedCommand("body.lease.kind", `one of ${leaseKinds.join(", ")}`);
+  return { kind: "lockAcquireAll", names, lease, owner: takeTextOrNull(reader, "body.owner", label) };
+}
+
+function different(names: readonly string[]): readonly string[] {
+  if (new Set(names).size < names.length) throw new MalformedCommand("body.names", "a list of different locks");
+  return names;
 }
 
 function putLease(writer: ByteWriter, { lease, limit }: Pick<AcquireBody, "lease" | "limit">): void {

@@ -13,5 +13,6 @@ export const commandVariables = {
   KEYHOLD_TOKEN: "the token that says who you are, or `@` and the file that has it",
   KEYHOLD_LOCK: "for programs under `lock run`: the name of the lock",
   KEYHOLD_FENCE: "for programs under `lock run`: the fence of the hold, for what the lock protects",
+  KEYHOLD_LEASE: "for programs under `lock run`: the lease of the hold, for keys that end with it",
   KEYHOLD_STORE: "for programs under `lock run`: the store that the fence belongs to, for the header `Keyhold-Store`",
 } as const;

@@ -3,6 +3,7 @@
  * then it carries out the entry's own payload, then it forgets a bounded share of old requests and revisions. The same entries give the
  * same state and the same answers on every node.
  */
+
 import { assert, unreachable } from "../base/assert.ts";
 import { err } from "../base/result.ts";
 import type { Entry, Payload } from "../raft/types.ts";
@@ -11,6 +12,7 @@ import type { ChangeBatch } from "./change.ts";
 import type { Command, CommandBody, Outcome } from "./command.ts";
 import { configAdd, configDelete, configPut, presentKey } from "./commands/config-commands.ts";
 import { expire } from "./commands/expiry.ts";
+import { historyCompact, historyPin } from "./commands/history-commands.ts";
 import {
   identityBegin,
   principalDelete,
@@ -22,9 +24,19 @@ import {
   tokenRevoke,
 } from "./commands/identity-commands.ts";
 import { leaseGrant, leaseRenew, leaseRevoke } from "./commands/lease-commands.ts";
-import { lockAcquire, lockAsk, lockBreak, lockCancel, lockRelease, waitOn } from "./commands/lock-commands.ts";
+import {
+  lockAcquire,
+  lockAcquireAll,
+  lockAsk,
+  lockBreak,
+  lockCancel,
+  lockProclaim,
+  lockRelease,
+  waitOn,
+} from "./commands/lock-commands.ts";
 import { askForChange, changeMembership, memberHello } from "./commands/members.ts";
 import { identityRecover } from "./commands/recovery.ts";
+import { advanceRollouts, rolloutEnd, rolloutStart } from "./commands/rollout-commands.ts";
 import { transact } from "./commands/transaction.ts";
 import { compact } from "./config/compaction.ts";
 import { countForPolicies } from "./config/policies.ts";
@@ -81,6 +93,7 @@ function applyNext(draft: Draft, entry: AppliedEntry): Applied {
   draft.work += workPerEntry;
   expire(draft);
   const outcome = carryOut(draft, entry.payload);
+  advanceRollouts(draft);
   countForPolicies(draft);
   compact(draft);
   forgetRequests(draft);
@@ -164,6 +177,14 @@ function run(draft: Draft, body: CommandBody, requestId: string | null): Outcome
       return configAdd(draft, body);
     case "transaction":
       return transact(draft, body);
+    case "rolloutStart":
+      return rolloutStart(draft, body);
+    case "rolloutEnd":
+      return rolloutEnd(draft, body);
+    case "historyCompact":
+      return historyCompact(draft, body);
+    case "historyPin":
+      return historyPin(draft, body);
     case "leaseGrant":
       return leaseGrant(draft, body);
     case "leaseRevoke":
@@ -172,6 +193,10 @@ function run(draft: Draft, body: CommandBody, requestId: string | null): Outcome
       return leaseRenew(draft, body);
     case "lockAcquire":
       return lockAcquire(draft, body, requestId);
+    case "lockAcquireAll":
+      return lockAcquireAll(draft, body);
+    case "lockProclaim":
+      return lockProclaim(draft, body);
     case "lockRelease":
       return lockRelease(draft, body);
     case "lockCancel":

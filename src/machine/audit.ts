@@ -42,7 +42,7 @@ export type Deed = {
   readonly action: AuditAction;
   /** The name of the role, principal or lock, or the id of the token, member or store. */
   readonly target: string;
-  /** Other names that it is about: the roles that a principal was given, or the leases that it may have, the principal of a token, the store that was saved, the members that approved. */
+  /** Other names that it is about: the roles that a principal was given, or the leases that it may have, the principal of a token, the store that was saved, the members that approved, why a lock was broken. */
   readonly about: readonly string[];
 };
 

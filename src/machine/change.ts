@@ -7,10 +7,16 @@ import type { ConfigRecord, Fence, LeaseEnding, LeaseId, Revision, Ticket } from
 /** Why a lease ended; `expired` when nobody ended it and its time was up. */
 export type LeaseEndReason = "expired" | LeaseEnding;
 
+/** Of what ends with a lease: present when nobody ended that, and its time was up. */
+export type Expiry = { readonly expired?: true };
+
+/** Only for watches that ask: the version that the change ended; null when there was none, `omitted` when the batch has no room for it. */
+type WithPrevious = { readonly previous?: ConfigRecord | null | "omitted" };
+
 /** One change as watchers receive it. Renewals are no changes, and neither are refused commands. */
 export type Change =
-  | { readonly kind: "configPut"; readonly key: string; readonly record: ConfigRecord }
-  | { readonly kind: "configDeleted"; readonly key: string; readonly reason: "deleted" | "leaseEnded" }
+  | ({ readonly kind: "configPut"; readonly key: string; readonly record: ConfigRecord } & WithPrevious)
+  | ({ readonly kind: "configDeleted"; readonly key: string; readonly reason: "deleted" | "leaseEnded" } & Expiry & WithPrevious)
   | {
       readonly kind: "lockGranted";
       readonly name: string;
@@ -26,6 +32,19 @@ export type Change =
       readonly fence: Fence;
       readonly leaseId: LeaseId;
       readonly reason: "released" | "broken" | "leaseEnded";
+      /** As in `Expiry`. */
+      readonly expired?: true;
+      /** Why it was broken. */
+      readonly comment?: string;
+    }
+  /** A hold goes on with another owner, or was entered or left once more. */
+  | {
+      readonly kind: "lockUpdated";
+      readonly name: string;
+      readonly fence: Fence;
+      readonly leaseId: LeaseId;
+      readonly owner: string | null;
+      readonly count: number;
     }
   /** Somebody asked the holder to let go; the hold goes on. */
   | {
@@ -59,7 +78,13 @@ export type Change =
 export type ChangeBatch = { readonly revision: Revision; readonly wallTimeMs: number; readonly changes: readonly Change[] };
 
 /** What a watch selects. `prefix: ""` is everything of the kind. */
-export type WatchTarget =
+export type WatchTarget = (
   | { readonly kind: "config" | "lock" | "lease"; readonly key: string }
   | { readonly kind: "config" | "lock" | "lease"; readonly prefix: string }
-  | { readonly kind: "member" };
+  | { readonly kind: "member" }
+) & {
+  /** Only changes of these kinds; absent: all. */
+  readonly events?: readonly Change["kind"][];
+  /** Changes of config come with the version that they ended. */
+  readonly previous?: boolean;
+};

@@ -5,7 +5,7 @@ import type { Result } from "../base/result.ts";
 import type { LogIndex, NodeId } from "../raft/types.ts";
 import type { Origin } from "./audit.ts";
 import type { AccessRefusal, Grant, PrincipalCaller, TokenRecord } from "./caller.ts";
-import type { Fence, LeaseChoice, LeaseId, LockHold, ReleaseAsked, Revision, Ticket } from "./types.ts";
+import type { Fence, HoldTerms, LeaseChoice, LeaseId, LockHold, ReleaseAsked, Revision, RolloutPlan, Ticket } from "./types.ts";
 
 /** What must hold for the key at the moment of apply; the comparison happens nowhere else. */
 export type Precondition =
@@ -17,7 +17,14 @@ export type Precondition =
 /** What a transaction asks of the state that it meets: a hold counts while its lease lives, and a key while the lease that it is tied to does. */
 export type Condition =
   | { readonly kind: "key"; readonly key: string; readonly precondition: Precondition }
-  | { readonly kind: "fence"; readonly name: string; readonly fence: Fence };
+  | ({ readonly kind: "fence" } & Guard)
+  /** A key that does not exist has version 0. */
+  | { readonly kind: "version"; readonly key: string; readonly version: number }
+  /** Byte for byte. */
+  | { readonly kind: "value"; readonly key: string; readonly value: Uint8Array };
+
+/** A hold that must still have its lock when a write is applied. */
+export type Guard = { readonly name: string; readonly fence: Fence };
 
 /** What a transaction writes. Deleting a key that does not exist changes nothing. */
 export type Write =
@@ -45,8 +52,28 @@ export type CommandBody =
       readonly leaseId: LeaseId | null;
       readonly author: string | null;
       readonly comment: string | null;
+      readonly guard?: Guard;
     }
-  | { readonly kind: "configDelete"; readonly key: string; readonly precondition: Precondition }
+  | { readonly kind: "configDelete"; readonly key: string; readonly precondition: Precondition; readonly guard?: Guard }
+  /** Writes a version with the value that the key has, and a rollout beside it, in place of one that is under way. */
+  | {
+      readonly kind: "rolloutStart";
+      readonly key: string;
+      readonly plan: RolloutPlan;
+      readonly precondition: Precondition;
+      readonly comment: string | null;
+    }
+  /** Ends a rollout: all clients get its value, or none does. */
+  | {
+      readonly kind: "rolloutEnd";
+      readonly key: string;
+      readonly outcome: "promoted" | "aborted";
+      readonly precondition: Precondition;
+    }
+  /** Makes `revision` the oldest one that can be read, over as many entries as that takes. */
+  | { readonly kind: "historyCompact"; readonly revision: Revision }
+  /** A member says that one of its watchers has read up to `revision` only. */
+  | { readonly kind: "historyPin"; readonly member: NodeId; readonly revision: Revision }
   /** Adds to the number that a key has, which is 0 when there is no such key. The sum must be from `min` to `max`; all are safe integers. */
   | {
       readonly kind: "configAdd";
@@ -70,7 +97,7 @@ export type CommandBody =
   | { readonly kind: "leaseRevoke"; readonly leaseId: LeaseId }
   /** Many renewals in one entry: those that one turn of a node collected. */
   | { readonly kind: "leaseRenew"; readonly leaseIds: readonly LeaseId[] }
-  | {
+  | (HoldTerms & {
       readonly kind: "lockAcquire";
       readonly name: string;
       readonly lease: LeaseChoice;
@@ -79,11 +106,26 @@ export type CommandBody =
       readonly owner: string | null;
       /** How many may hold the lock at once, this one included: 1 is alone. It is granted when every holder allows one more. */
       readonly limit: number;
+    })
+  /** Tries once, and grants all of these different locks or none. The first one owns a lease that begins with them. */
+  | {
+      readonly kind: "lockAcquireAll";
+      readonly names: readonly string[];
+      readonly lease: LeaseChoice;
+      readonly owner: string | null;
+    }
+  /** Gives a hold another owner: what a leader tells those who observe it. */
+  | {
+      readonly kind: "lockProclaim";
+      readonly name: string;
+      readonly leaseId: LeaseId;
+      readonly fence: Fence;
+      readonly owner: string | null;
     }
   | { readonly kind: "lockRelease"; readonly name: string; readonly leaseId: LeaseId; readonly fence: Fence }
   | { readonly kind: "lockCancel"; readonly name: string; readonly ticket: Ticket }
   /** Ends the hold without its holder's consent, for operators. */
-  | { readonly kind: "lockBreak"; readonly name: string }
+  | { readonly kind: "lockBreak"; readonly name: string; readonly reason?: string }
   /** Asks whoever holds the lock to let go of it. They are told, and that is all that happens. `by` counts where nobody is asked who calls. */
   | { readonly kind: "lockAsk"; readonly name: string; readonly by: string | null; readonly reason: string | null }
   /**
@@ -197,6 +239,8 @@ export type LockAcquired =
       readonly ttlMs: number;
       /** The ticket it waited under, null when the lock was free. */
       readonly ticket: Ticket | null;
+      /** How often the hold is acquired now; absent: once. */
+      readonly count?: number;
     }
   /** `position` counts from 1, and may count waiters whose end is due. The lease runs from now on. */
   | {
@@ -223,11 +267,19 @@ export type Answers = {
   readonly configDelete: { readonly revision: Revision };
   readonly configAdd: ConfigAdded;
   readonly transaction: Transacted;
+  readonly rolloutStart: ConfigWritten;
+  readonly rolloutEnd: ConfigWritten;
+  readonly historyCompact: { readonly revision: Revision };
+  readonly historyPin: { readonly revision: Revision };
   readonly leaseGrant: LeaseGranted;
   readonly leaseRevoke: { readonly revision: Revision };
   readonly leaseRenew: LeasesRenewed;
   readonly lockAcquire: LockAcquired;
-  readonly lockRelease: { readonly revision: Revision };
+  /** `fences` are in the order of the names. */
+  readonly lockAcquireAll: { readonly fences: readonly Fence[]; readonly leaseId: LeaseId; readonly ttlMs: number };
+  readonly lockProclaim: { readonly revision: Revision };
+  /** `count` says how often the hold is still acquired; absent when it has ended. */
+  readonly lockRelease: { readonly revision: Revision; readonly count?: number };
   readonly lockCancel: { readonly revision: Revision };
   readonly lockBreak: { readonly revision: Revision; readonly fence: Fence };
   readonly lockAsk: { readonly revision: Revision; readonly fences: readonly Fence[] };
@@ -257,8 +309,22 @@ export type Refusal =
   /** What is remembered of it, and answered to a repeat, names no violations. */
   | { readonly kind: "schemaViolation"; readonly violations: readonly SchemaViolation[] }
   | { readonly kind: "leaseNotFound"; readonly leaseId: LeaseId }
+  | { readonly kind: "rolloutNotFound" }
+  /** A rollout would be aborted at once, because this key is not `true`. */
+  | { readonly kind: "rolloutUnhealthy"; readonly healthKey: string }
+  /** `revision` is the newest. */
+  | { readonly kind: "futureRevision"; readonly revision: Revision }
   /** Tried once and taken. */
-  | { readonly kind: "lockHeld"; readonly holder: LockHold; readonly remainingMs: number; readonly queueLength: number }
+  | {
+      readonly kind: "lockHeld";
+      readonly holder: LockHold;
+      readonly remainingMs: number;
+      readonly queueLength: number;
+      /** The hold has ended, and `remainingMs` are those of its lock-delay. */
+      readonly delayed?: true;
+      /** Which lock, when several were asked for. */
+      readonly name?: string;
+    }
   /** This lease already holds the lock, or waits for it. */
   | { readonly kind: "alreadyHeld"; readonly leaseId: LeaseId }
   /** The wait deadline passed in the queue. */
@@ -285,7 +351,7 @@ export type Refusal =
       readonly limit: number;
     }
   /** The policy of `prefix` wants it of each write. */
-  | { readonly kind: "preconditionRequired" | "commentRequired"; readonly prefix: string }
+  | { readonly kind: "preconditionRequired" | "commentRequired" | "approvalRequired"; readonly prefix: string }
   | { readonly kind: "roleNotFound"; readonly role: string }
   | { readonly kind: "principalNotFound"; readonly principal: string }
   | { readonly kind: "tokenNotFound"; readonly tokenId: string }
@@ -297,7 +363,16 @@ export type Refusal =
   | { readonly kind: "lastAdmin" };
 
 /** The replicated bounds that a command can run into; their values are in `limits.ts`. */
-export type LimitName = "leases" | "leasesPerPrincipal" | "queueLength" | "holdingsPerLease" | "roles" | "principals" | "tokens";
+export type LimitName =
+  | "leases"
+  | "leasesPerPrincipal"
+  | "queueLength"
+  | "holdingsPerLease"
+  | "holdCount"
+  | "rollouts"
+  | "roles"
+  | "principals"
+  | "tokens";
 
 /** Schemas or values have changed since a write was checked: its node checks it again, and nothing is remembered. */
 export type CheckOutdated = { readonly kind: "checkOutdated" };

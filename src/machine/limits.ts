@@ -30,6 +30,12 @@ export const endedBytesMax = 2 * 1024 * 1024;
 export const queueLengthMax = 10_000;
 /** Holders of one lock: each acquire looks at all of them. */
 export const holdersMax = 100;
+/** Locks that one command acquires. Fewer than `holdingsPerEndingMax`, so that they end together. */
+export const locksTogetherMax = 32;
+/** How often a holder may have acquired its lock without releasing it: more is a recursion without an end. */
+export const holdCountMax = 1_000;
+/** Milliseconds that a lock may stay closed after its holder was lost. Nobody can shorten that, so it is short. */
+export const lockDelayMsMax = 60_000;
 /** Renewals in one command: some milliseconds of apply. */
 export const renewalsMax = 1_000;
 
@@ -47,6 +53,18 @@ export const schemasMax = 256;
 export const schemaBytesMax = 64 * 1024;
 /** Policies: each write looks at all of them. A node sees to it, as for schemas. */
 export const policiesMax = 64;
+/** Rollouts that are under way: each write looks at all of them. */
+export const rolloutsMax = 64;
+/** Bytes of the value of a rollout, which every reader of its key is sent beside the present one. */
+export const rolloutBytesMax = 64 * 1024;
+/** Steps of a rollout. Each makes a version of its key. */
+export const rolloutStepsMax = 16;
+/** Milliseconds that a step may last: thirty days. */
+export const rolloutStepMsMax = 30 * 24 * 60 * 60 * 1000;
+/** Labels by which a rollout selects clients. */
+export const rolloutLabelsMax = 8;
+/** Rollouts that one entry moves on: each may copy a value of a MiB. */
+export const rolloutsPerEntryMax = 2;
 /** Keys that one entry counts for policies, and bytes of values that are read for it: some ms of apply. */
 export const countedPerEntryMax = 256;
 /** See `countedPerEntryMax`. */
@@ -76,6 +94,10 @@ export const requestIdBytesMax = 128;
 
 /** Old revisions that can be read and watched. At 1,000 writes a second: 100 s for a watcher to come back without a snapshot. */
 export const revisionsKeptMax = 100_000;
+/** Old revisions that are kept at most while a watcher still needs them. */
+export const revisionsPinnedMax = 200_000;
+/** Milliseconds of cluster time for which a member's pin keeps them: one that died holds up nothing for longer. */
+export const pinMs = 30_000;
 /** Bytes of superseded values that are kept; beyond it the oldest revisions are compacted. */
 export const historyBytesMax = 256 * 1024 * 1024;
 /** Changes that one entry compacts at most. More than an entry usually adds, so that compaction catches up. */
@@ -105,6 +127,6 @@ export const forgottenPerEntryMax = 16;
 export const numbersPerRow = 32;
 /**
  * Versions that ended within so many revisions stand together in `history`, and are dropped together: a write of the state changes few
- * pages of the disk, however many keys there are (DECISIONS 84). An old version is looked for in eight places at most.
+ * pages of the disk, however many keys there are (DECISIONS 84). An old version is looked for in eight places, fourteen while history is pinned.
  */
 export const revisionsPerSpan = 16_384;

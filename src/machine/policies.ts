@@ -9,6 +9,8 @@ export type Policy = {
   /** A write must say which version it expects, or which lock its author holds. */
   readonly preconditionRequired?: boolean;
   readonly commentRequired?: boolean;
+  /** A change must have been staged by another principal than the one that makes it. */
+  readonly approvalRequired?: boolean;
   /** Keys that there may be, and bytes of their values. Deletions, and values that become no larger, always pass. */
   readonly keysMax?: number;
   readonly bytesMax?: number;
@@ -42,6 +44,7 @@ export const policySchema = JSON.stringify({
   properties: {
     preconditionRequired: { type: "boolean" },
     commentRequired: { type: "boolean" },
+    approvalRequired: { type: "boolean" },
     keysMax: count,
     bytesMax: count,
     keptVersionsMax: count,

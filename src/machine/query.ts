@@ -31,10 +31,12 @@ export type Query =
       readonly limit: number;
       readonly bytesMax: number;
     }
+  /** The version that a key had at a revision, also below the window if that version is the present one or a policy keeps it. */
+  | { readonly kind: "configVersion"; readonly key: string; readonly revision: Revision }
   /** The policies for prefixes that the caller may read, with what they have counted. */
   | { readonly kind: "policies" }
   | { readonly kind: "lease"; readonly leaseId: LeaseId }
-  | { readonly kind: "leaseList"; readonly after: LeaseId | null; readonly limit: number }
+  | { readonly kind: "leaseList"; readonly after: LeaseId | null; readonly limit: number; readonly owner?: string }
   | { readonly kind: "lock"; readonly name: string; readonly queueLimit: number }
   /** Whether the hold with this fence still has the lock. */
   | { readonly kind: "fence"; readonly name: string; readonly fence: Fence }
@@ -80,6 +82,8 @@ export type FenceView =
 export type LockView = {
   readonly name: string;
   readonly holders: readonly HoldView[];
+  /** What is left of a lock-delay; absent without one. */
+  readonly delayMs?: number;
   /** May count, for a moment, waiters whose end is due. */
   readonly queueLength: number;
   /** The first `queueLimit` waiters that are not due, in order; fewer while very many before them are due. */
@@ -122,6 +126,7 @@ export type Page<Item> = { readonly items: readonly Item[]; readonly next: strin
 /** The answer to each kind of query; null where the thing does not exist. A lock always does: any name that is not held is free. */
 export type QueryAnswers = {
   readonly config: ConfigEntry | null;
+  readonly configVersion: ConfigEntry | null;
   readonly configList: Page<ConfigEntry>;
   readonly configHistory: Page<PastVersion>;
   readonly policies: readonly PolicyRecord[];

@@ -9,6 +9,15 @@ import type { CommandBody } from "./command.ts";
 export const schemaRoot = "_schemas/";
 /** The same for policies. */
 export const policyRoot = "_policies/";
+/** What the keys of changes begin with that wait for an approval; the rest of such a key is the key that is to change. */
+export const stagedRoot = "_staged/";
+/** The content type of a staged change that deletes its key. */
+export const deletionType = "application/vnd.keyhold.deletion+json";
+
+/** Whether the value of a key means something to the store itself, and so must be the same for all clients. */
+export function isReserved(key: string): boolean {
+  return isRule(key) || key.startsWith(stagedRoot);
+}
 
 /** What the keys begin with for which the value of `key` is the schema; undefined when it is none. */
 export function schemaScope(key: string): string | undefined {
@@ -36,6 +45,7 @@ export type KeyWrite = { readonly key: string; readonly value: Uint8Array | null
 export function writesOf(body: CommandBody): readonly (readonly KeyWrite[])[] {
   if (body.kind === "configPut") return [[body]];
   if (body.kind === "configDelete") return [[{ key: body.key, value: null }]];
+  if (body.kind === "rolloutStart") return [[{ key: body.key, value: body.plan.value }]];
   if (body.kind !== "transaction") return [];
   return [body.writes, body.otherwise].map((writes) =>
     writes.map((write) => ({ key: write.key, value: write.kind === "put" ? write.value : null })),

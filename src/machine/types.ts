@@ -49,7 +49,31 @@ export type ConfigRecord = {
   readonly comment: string | null;
   /** Unix time of the writing leader, for people; no rule reads it. */
   readonly wallTimeMs: number;
+  /** Another value that some clients are to use already; absent for most versions. */
+  readonly rollout?: Rollout;
 };
+
+/** For `forMs` of cluster time, `percent` of all clients use the new value; null: until somebody decides. */
+export type RolloutStep = { readonly percent: number; readonly forMs: number | null };
+
+/** How a new value, which is JSON, is to reach clients. When the last step is over, it becomes the value of the key. */
+export type RolloutPlan = {
+  readonly value: Uint8Array;
+  /** At least one. */
+  readonly steps: readonly RolloutStep[];
+  /** A client that has all of them, if there are any, uses the new value in every step. */
+  readonly labels: readonly (readonly [name: string, value: string])[];
+  /** The rollout is aborted as soon as this key is anything but `true`. */
+  readonly healthKey: string | null;
+};
+
+/** A plan, and the index of its present step. */
+export type Rollout = RolloutPlan & { readonly step: number };
+
+/** Bytes of the values in a version: its own, and that of its rollout. */
+export function valueBytesOf({ value, rollout }: Pick<ConfigRecord, "value" | "rollout">): number {
+  return value.byteLength + (rollout?.value.byteLength ?? 0);
+}
 
 /** A lease as it is stored. `ttlMs` and `deadlineMs` are milliseconds of cluster time; the deadline never moves back. */
 export type LeaseRecord = {
@@ -92,8 +116,16 @@ export type HoldingRecord =
   | { readonly kind: "lock" }
   | { readonly kind: "waiter"; readonly ticket: Ticket };
 
+/** What an acquire may ask for besides the lock; absent unless it does. */
+export type HoldTerms = {
+  /** An acquire with the key of a present hold enters that hold once more. */
+  readonly reentryKey?: string;
+  /** When the hold expires or is broken, nobody gets the lock for so many ms. */
+  readonly lockDelayMs?: number;
+};
+
 /** A hold as it is stored. `grantedAtWallMs` is the Unix time of the granting leader, for people. */
-export type LockHold = {
+export type LockHold = HoldTerms & {
   readonly fence: Fence;
   readonly leaseId: LeaseId;
   /** The ticket it waited under, null when the lock was free. */
@@ -102,16 +134,23 @@ export type LockHold = {
   readonly grantedAtWallMs: number;
   /** How many may hold the lock at once, for all that this holder knows; absent when it is alone. */
   readonly limit?: number;
+  /** How often it was acquired and not released; absent: once. */
+  readonly count?: number;
+  /** It was acquired together with the lock that owns its lease, so its end is the end of that lease. */
+  readonly together?: true;
 };
 
 /**
- * A lock that is held or waited for; a free lock has no record. Holders are in grant order, and never more than any of them allows. Without a
- * holder, every waiter in the queue is due.
+ * A lock that is held, waited for or delayed; a free lock has no record. Holders are in grant order, and never more than any of them allows. Without a
+ * holder and a delay, every waiter in the queue is due.
  */
-export type LockRecord = { readonly holders: readonly LockHold[]; readonly queueLength: number };
+export type LockRecord = { readonly holders: readonly LockHold[]; readonly queueLength: number; readonly delay?: LockDelay };
+
+/** Nobody is granted the lock before `deadlineMs`, because `hold` was lost and its holder may still be at work. */
+export type LockDelay = { readonly deadlineMs: ClusterTimeMs; readonly hold: LockHold };
 
 /** A place in a lock's queue. `deadlineMs` (cluster time) ends the wait, not the lease. */
-export type WaiterRecord = {
+export type WaiterRecord = HoldTerms & {
   readonly ticket: Ticket;
   /** Its TTL runs during the wait: without a renewal the wait ends with the lease (DECISIONS 34). */
   readonly leaseId: LeaseId;
@@ -129,3 +168,8 @@ export type WaiterRecord = {
 export type LeaseChoice =
   | { readonly kind: "existing"; readonly leaseId: LeaseId }
   | { readonly kind: "own"; readonly ttlMs: number };
+
+/** The terms of an acquire or a wait, as they are stored. */
+export function termsOf({ reentryKey, lockDelayMs }: HoldTerms): HoldTerms {
+  return { ...(reentryKey === undefined ? {} : { reentryKey }), ...(lockDelayMs === undefined ? {} : { lockDelayMs }) };
+}

@@ -80,10 +80,21 @@ export function weightOf(body: CommandBody): number {
     case "transaction":
       return [...body.writes, ...body.otherwise].reduce(
         (bytes, write) => bytes + requestBytes + (write.kind === "put" ? write.value.byteLength : 0),
-        requestBytes * (1 + body.conditions.length),
+        body.conditions.reduce(
+          (bytes, one) => bytes + requestBytes + (one.kind === "value" ? one.value.byteLength : 0),
+          requestBytes,
+        ),
       );
     case "leaseRenew":
       return requestBytes + leaseIdBytes * body.leaseIds.length;
+    case "rolloutStart":
+      return requestBytes + body.plan.value.byteLength;
+    case "lockAcquireAll":
+      return requestBytes * body.names.length;
+    case "rolloutEnd":
+    case "historyCompact":
+    case "historyPin":
+    case "lockProclaim":
     case "configDelete":
     case "configAdd":
     case "leaseGrant":

@@ -7,7 +7,6 @@ import { err, ok, type Result } from "../base/result.ts";
 import { type AccessRefusal, type Caller, thisNode } from "../machine/caller.ts";
 import type { WatchTarget } from "../machine/change.ts";
 import type { Answers, CommandBody, OutcomeOf } from "../machine/command.ts";
-import { readChanges } from "../machine/config/change-log.ts";
 import { clusterTouches } from "../machine/identity/touches.ts";
 import type { Query, QueryAnswers } from "../machine/query.ts";
 import { readMeta } from "../machine/state/meta.ts";
@@ -48,7 +47,9 @@ import { AnswerQueue, answerWeightOf, type NotMade, readKindOf, refusalOf } from
 import { awaitTicket } from "./waits/held-acquire.ts";
 import type { ReadEnd } from "./waits/reads.ts";
 import { TicketWaits } from "./waits/ticket-waits.ts";
+import { changeLogOf } from "./watches/change-log-of.ts";
 import { GuardedWatches } from "./watches/guarded-watches.ts";
+import { historyPins } from "./watches/history-pins.ts";
 import { WatchHub } from "./watches/watch-hub.ts";
 import { openSnapshot } from "./watches/watch-snapshot.ts";
 import { WriteGates } from "./write-gates.ts";
@@ -112,6 +113,7 @@ export class KeyholdNode implements KeyholdService {
   readonly #writes: WriteGates;
   readonly #reads: Gate;
   readonly #publication: SelfPublication | undefined;
+  readonly #pinHistory: (nowMs: number) => void;
   #stopTicking: () => void = () => undefined;
   #ticks = 0;
 
@@ -143,15 +145,8 @@ export class KeyholdNode implements KeyholdService {
     this.#guarded = new GuardedWatches(this.#access);
     const execute: KeyholdService["execute"] = (command, asked) => this.execute(command, asked);
     this.#changes = new ClusterChanges({ access: this.#access, driver: this.#driver, clock, execute });
-    this.#hub = new WatchHub({
-      changeLog: {
-        revision: () => readMeta(tables).revision,
-        read: (after, limits) => readChanges(tables, { after, ...limits }),
-      },
-      recentBatchesMax: options.recentBatchesMax,
-      recentBytesMax: options.recentBytesMax,
-      soon: (task) => ports.turns.soon(task),
-    });
+    this.#hub = new WatchHub({ ...options, changeLog: changeLogOf(tables), soon: (task) => ports.turns.soon(task) });
+    this.#pinHistory = historyPins(options.driver.raft.id, { hub: this.#hub, driver: this.#driver });
     this.#publication = publicationOf(options, { driver: this.#driver, clock: ports.clock, events });
   }
 
@@ -395,6 +390,8 @@ export class KeyholdNode implements KeyholdService {
       this.#driver.propose({ body, caller: thisNode, request: null, deadlineMs, settle: () => undefined });
     });
     this.#guarded.tick();
-    if (++this.#ticks % ticksPerPublication === 0) this.#publication?.check();
+    if (++this.#ticks % ticksPerPublication !== 0) return;
+    this.#publication?.check();
+    this.#pinHistory(this.#nowMs());
   }
 }

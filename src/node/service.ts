@@ -22,6 +22,7 @@ export type {
   CommandBody,
   Condition,
   ConfigWritten,
+  Guard,
   LockAcquired,
   Precondition,
   Refusal,
@@ -36,6 +37,7 @@ export {
   leaseTtlMsMax,
   nameBytesMax,
   renewalsMax,
+  rolloutBytesMax,
   transactionWritesMax,
   waitMsMax,
 } from "../machine/limits.ts";
@@ -52,9 +54,11 @@ export type {
   TokenView,
 } from "../machine/query.ts";
 export { waitersShownMax } from "../machine/reads/views.ts";
+export { deletionType, isReserved, stagedRoot } from "../machine/rule-keys.ts";
+export { compareKeys } from "../machine/state/tables.ts";
 export { commentFault, labelFault, nameFault, type TextFault } from "../machine/texts.ts";
-export type { ConfigRecord, Fence, LeaseId, LockHold, Revision, Ticket } from "../machine/types.ts";
-export { parseLeaseId, toFence, toRevision, toTicket } from "../machine/types.ts";
+export type { ConfigRecord, Fence, LeaseId, LockHold, Revision, Rollout, Ticket } from "../machine/types.ts";
+export { parseLeaseId, termsOf, toFence, toRevision, toTicket } from "../machine/types.ts";
 export type { MembershipChange, NodeId, Role } from "../raft/types.ts";
 export { isNodeId, toLogIndex, toNodeId } from "../raft/types.ts";
 export { digestOf, partsOfToken, tokenText } from "./access.ts";
@@ -62,6 +66,7 @@ export type { ChangeEnd, ChangeRefusal } from "./members/membership-changes.ts";
 export type { TransferEnd } from "./members/transfers.ts";
 export { readinessOf } from "./readiness.ts";
 export type { TransferProgress } from "./snapshots/snapshot-transfer.ts";
+export { bytesOfChange } from "./watches/batch-bytes.ts";
 
 /** Why the cluster, not the state machine, could not answer. */
 export type Unavailable =

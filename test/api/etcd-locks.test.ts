@@ -58,11 +58,14 @@ test("a leader is elected, told to others, and followed by the next one", async 
   const kv = { key, create_revision: rev, mod_revision: rev, version: "1", value: encoded("<me>"), lease };
   expect((await first).value).toEqual({ result: { header, kv } });
   expect(await callEtcd(api, "/election/leader", { name: "<e>" })).toEqual({ status: 200, body: { header, kv } });
+  expect((await callEtcd(api, "/election/proclaim", { leader: { key }, value: "<still me>" })).status).toBe(200);
+  expect((await observed.next()).value).toMatchObject({ result: { kv: { key, value: encoded("<still me>") } } });
   const next = callEtcd(api, "/election/campaign", { name: "<e>", value: "<you>" });
   while ((await lockOf("e")).queueLength === 0);
   expect((await callEtcd(api, "/election/resign", { leader: { name: encoded("<e>"), key, rev, lease } })).status).toBe(200);
   expect((await next).status).toBe(200);
   expect((await observed.next()).value).toMatchObject({ result: { kv: { value: encoded("<you>") } } });
+  expect((await callEtcd(api, "/election/proclaim", { leader: { key } })).body).toMatchObject({ error: "election: not leader" });
   await observed.return();
   await until(() => api.service.status().watches === 0);
 });
@@ -74,7 +77,7 @@ test("what names no lock, no lease or no hold is refused", async () => {
     ["/lock/unlock", { key: "<l>" }, 400, "This is no key that a lock or an election gave."],
     ["/election/resign", {}, 400, "This is no key that a lock or an election gave."],
     ["/election/campaign", { name: "<e>", value: "/w==" }, 400, "The value of a leader is UTF-8 of at most 256 bytes."],
-    ["/election/proclaim", {}, 501, "A leader keeps the value of its campaign: resign, and campaign with another one."],
+    ["/election/proclaim", {}, 400, "This is no key that a lock or an election gave."],
   ];
   for (const [path, request, status, error] of refused)
     expect(await callEtcd(api, path, request)).toMatchObject({ status, body: { error } });

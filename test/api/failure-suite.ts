@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import type { OperationId } from "../../api/contract/contract.ts";
-import { parseLeaseId, toRevision } from "../../src/node/service.ts";
+import { parseLeaseId, toRevision, toTicket } from "../../src/node/service.ts";
 import type { Fault } from "./faulty-service.ts";
 import { send, type TestApi } from "./harness.ts";
 import { samples } from "./samples.ts";
@@ -14,6 +14,10 @@ const reads = of(
   "listConfig",
   "getConfig",
   "resolveConfig",
+  "diffConfig",
+  "dumpConfig",
+  "getElection",
+  "listGroup",
   "getConfigHistory",
   "getPolicies",
   "listLeases",
@@ -35,13 +39,24 @@ const plainReads = of(
   "listAudit",
 );
 /** Writes that make something, which takes room. */
-const creations = of("putConfig", "addConfig", "runTransaction", "grantLease", "acquireLock");
-const named = [...creations, ...of("deleteConfig", "revokeLease", "releaseLock", "cancelWait", "breakLock", "askForRelease")];
+const acquires = of("acquireLock", "acquireLocks", "campaign", "joinGroup");
+const creations = [...acquires, ...of("putConfig", "addConfig", "runTransaction", "grantLease", "startRollout")];
+const rollbacks = of("rollbackConfig", "rollbackPrefix");
+/** Writes of values that are made of a put, an addition or a transaction. */
+const derived = [...rollbacks, ...of("approveChange", "arriveAtBarrier")];
+const rolloutEnds = of("promoteRollout", "abortRollout");
+const named = [
+  ...creations,
+  ...derived,
+  ...rolloutEnds,
+  ...of("proclaim", "resign", "leaveGroup"),
+  ...of("deleteConfig", "revokeLease", "releaseLock", "cancelWait", "breakLock", "askForRelease"),
+];
 const identityCreations = of("putRole", "putPrincipal", "createToken");
 const identityWrites = [...identityCreations, ...of("deleteRole", "limitPrincipal", "deletePrincipal", "revokeToken")];
 const patches = of("patchConfig");
 const allNamed = [...named, ...patches, ...identityWrites];
-const writes = [...allNamed, ...of("keepAliveLease")];
+const writes = [...allNamed, ...of("keepAliveLease", "keepAliveLeases", "compactHistory")];
 const statuses = of("getCluster", "listNodes");
 const leaseId = parseLeaseId("l1") ?? ("l1" as never);
 
@@ -77,13 +92,13 @@ const faults: readonly {
     fault: { kind: "compacted", compactRevision: toRevision(7) },
     code: "compacted",
     status: 410,
-    samples: reads.slice(0, 3),
+    samples: [...reads.slice(0, 4), ...rollbacks],
   },
   {
     fault: { kind: "futureRevision", revision: toRevision(7) },
     code: "future_revision",
     status: 400,
-    samples: reads.slice(0, 3),
+    samples: [...reads.slice(0, 4), ...rollbacks],
   },
   { fault: { kind: "requestForgotten", requestId: "r" }, code: "outcome_unknown", status: 504, samples: allNamed },
   { fault: { kind: "requestMismatch", requestId: "r" }, code: "request_mismatch", status: 422, samples: allNamed },
@@ -97,13 +112,29 @@ const faults: readonly {
     fault: { kind: "quotaExceeded", used: 99, limit: 100 },
     code: "quota_exceeded",
     status: 507,
-    samples: [...creations, ...patches, ...of("askForRelease")],
+    samples: [...creations, ...patches, ...derived, ...of("askForRelease", "proclaim")],
   },
   {
     fault: { kind: "leaseNotFound", leaseId },
     code: "lease_not_found",
     status: 404,
-    samples: of("acquireLock", "putConfig", "addConfig", "runTransaction"),
+    samples: [...acquires, ...of("putConfig", "addConfig", "runTransaction")],
+  },
+  { fault: { kind: "alreadyHeld", leaseId }, code: "already_held", status: 409, samples: acquires },
+  { fault: { kind: "leaseGone", leaseId }, code: "lease_gone", status: 410, samples: of("campaign") },
+  { fault: { kind: "waitCancelled", ticket: toTicket(1) }, code: "wait_cancelled", status: 409, samples: of("campaign") },
+  {
+    fault: { kind: "revisionMismatch", actual: null },
+    code: "revision_mismatch",
+    status: 412,
+    samples: [...rolloutEnds, ...of("startRollout")],
+  },
+  { fault: { kind: "schemaViolation", violations: [] }, code: "schema_violation", status: 422, samples: derived },
+  {
+    fault: { kind: "prefixFull", prefix: "", unit: "keys", used: 1, limit: 1 },
+    code: "prefix_full",
+    status: 507,
+    samples: derived,
   },
 ];
 

@@ -39,6 +39,11 @@ async function twice(request: Request): Promise<Answer> {
 const held = (name: string, body: object = {}) =>
   ask({ method: "POST", path: `/v1/locks/${name}/acquire?holdMs=0`, body: { ttlMs: 60_000, ...body } });
 
+async function holdOf(name: string): Promise<object> {
+  const { leaseId, fence } = (await ask({ method: "GET", path: `/v1/elections/${name}` })).body["leader"] as Answer["body"];
+  return { leaseId, fence };
+}
+
 /** What there must be before, and the request. The order is that in which they can be made. */
 const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   putConfig: () => twice(samples.putConfig),
@@ -73,6 +78,25 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   askForRelease: async () => {
     await held("asked");
     await twice({ method: "POST", path: "/v1/locks/asked/ask", body: {} });
+  },
+  acquireLocks: () => twice({ ...samples.acquireLocks, body: { names: ["n1", "n2"], ttlMs: 60_000 } }),
+  campaign: () => twice(samples.campaign),
+  proclaim: async () => twice({ ...samples.proclaim, body: { ...(await holdOf("e")), value: "v" } }),
+  resign: async () => twice({ ...samples.resign, body: await holdOf("e") }),
+  joinGroup: () => twice(samples.joinGroup),
+  leaveGroup: async () => twice({ ...samples.leaveGroup, body: { ...(await holdOf("g/m")), member: "m" } }),
+  arriveAtBarrier: () => twice(samples.arriveAtBarrier),
+  rollbackConfig: () => twice(samples.rollbackConfig),
+  rollbackPrefix: async () => {
+    const { modRevision } = (await ask({ method: "PUT", path: "/v1/config/samples/new", body: {} })).body;
+    await twice({ ...samples.rollbackPrefix, body: { prefix: "samples/", toRevision: 0, fromRevision: modRevision } });
+  },
+  startRollout: () => twice(samples.startRollout),
+  promoteRollout: () => twice(samples.promoteRollout),
+  abortRollout: () => ask(samples.startRollout).then(() => twice(samples.abortRollout)),
+  approveChange: async () => {
+    const { modRevision } = (await ask({ method: "PUT", path: "/v1/config/_staged/k", body: {} })).body;
+    await twice({ ...samples.approveChange, body: { revision: modRevision } });
   },
   breakLock: () => twice(samples.breakLock),
   putRole: () => twice(samples.putRole),

@@ -2,6 +2,7 @@
  * This file runs all tests of REST in one process, on one node, and then asks whether the document and the answers are
  * the same set. Every answer was held against the document when it came (contract-recorder.ts).
  */
+
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { codeByMembershipRefusal } from "../../api/contract/membership-problem.ts";
 import { codeByServiceError, type ProblemCode } from "../../api/contract/problem.ts";
@@ -13,6 +14,7 @@ import { describeBatches } from "./batch-suite.ts";
 import { describeChanges } from "./changes-suite.ts";
 import { describeConfig } from "./config-suite.ts";
 import { answersDocumented, answersSeen, forgetAnswers } from "./contract-recorder.ts";
+import { describeCoordination } from "./coordination-suite.ts";
 import { describeFailures } from "./failure-suite.ts";
 import { startApi, type TestApi } from "./harness.ts";
 import { describeHostile } from "./hostile-suite.ts";
@@ -21,9 +23,11 @@ import { describeLeases } from "./lease-suite.ts";
 import { describeLocks } from "./lock-suite.ts";
 import { describeMembers } from "./member-suite.ts";
 import { describeOps } from "./ops-suite.ts";
+import { describePast } from "./past-suite.ts";
 import { describePatches } from "./patch-suite.ts";
 import { describePolicies } from "./policy-suite.ts";
 import { describeReferences } from "./resolve-suite.ts";
+import { describeRollouts } from "./rollout-suite.ts";
 import { describeSchemas } from "./schema-suite.ts";
 import { describeSnapshots } from "./snapshot-suite.ts";
 import { describeTransactions } from "./transaction-suite.ts";
@@ -84,6 +88,9 @@ describe("schemas", () => describeSchemas(running));
 describe("policies", () => describePolicies(running));
 describe("references", () => describeReferences(running));
 describe("transactions", () => describeTransactions(running));
+describe("coordination", () => describeCoordination(running));
+describe("past", () => describePast(running));
+describe("rollout", () => describeRollouts(running));
 describe("access", describeAccess);
 describe("audit", describeAudit);
 describe("identity", () => describeIdentity(running));

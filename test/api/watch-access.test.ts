@@ -50,7 +50,15 @@ describe("a connection", () => {
 
 test("every message of a client is tried here", () => {
   const messages = (document["x-socket-io"] as unknown as { readonly clientToServer: object }).clientToServer;
-  expect(Object.keys(messages).sort()).toEqual(["lease:keepalive", "watch:ack", "watch:close", "watch:open"]);
+  expect(Object.keys(messages).sort()).toEqual([
+    "lease:keepalive",
+    "lock:acquire",
+    "lock:proclaim",
+    "lock:release",
+    "watch:ack",
+    "watch:close",
+    "watch:open",
+  ]);
 });
 
 test("watch:open shows what may be read, refuses where that is nothing, and takes no right to open for one to close", async () => {
@@ -85,6 +93,32 @@ test("lease:keepalive renews the leases of its caller, and knows no others", asy
     (await (await connected(token)).ask("lease:keepalive", { leaseIds: [leaseId] }))["renewals"];
   expect(await renewals(other)).toEqual([{ leaseId, ttlMs: null }]);
   expect(await renewals(mine)).toEqual([{ leaseId, ttlMs: 30_000 }]);
+});
+
+test("messages about locks take the right to acquire them, and change only the holds of their caller", async () => {
+  const grants = [{ kind: "lock", verbs: ["acquire"], prefix: "a/" }] as const;
+  const [mine, other] = [await connected(await api.principal(grants)), await connected(await api.principal(grants))];
+  const asked = { name: "a/1", ttlMs: 30_000, reentryKey: "same" };
+  const { leaseId, fence } = (await mine.ask("lock:acquire", asked))["value"] as { leaseId: string; fence: number };
+  const messages = [
+    ["lock:acquire", asked, "lock_held"],
+    ["lock:proclaim", { leaseId, fence, value: "v" }, "not_holder"],
+    ["lock:release", { leaseId, fence }, "not_holder"],
+  ] as const;
+  for (const [event, message, code] of messages) {
+    expect(await mine.ask(event, { ...message, name: "b/1" })).toMatchObject({ error: { code: "permission_denied" } });
+    expect(await other.ask(event, { ...message, name: "a/1" })).toMatchObject({ error: { code } });
+    expect(await mine.ask(event, { ...message, name: "a/1" })).toMatchObject({ ok: true, value: { fence } });
+  }
+});
+
+test("a prefix that is narrowed to what may be read keeps its filter", async () => {
+  const client = await connected(await api.principal([{ kind: "config", verbs: ["read"], prefix: "f/" }]));
+  await client.ask("watch:open", watchOf("w", { kind: "config", prefix: "", events: ["configDeleted"] }));
+  await sendAs(api.on, api.admin, { method: "PUT", path: "/v1/config/f/1", body: {} });
+  await sendAs(api.on, api.admin, { method: "DELETE", path: "/v1/config/f/1" });
+  await client.until(() => client.batches("w").length > 0);
+  expect(client.batches("w")).toMatchObject([{ events: [{ kind: "configDeleted" }] }]);
 });
 
 test("an open connection loses everything with its token", async () => {

@@ -2,7 +2,7 @@
  * This file gives the tests of one file a real node, and clients of it that are closed at the end.
  */
 import { afterAll, beforeAll } from "vitest";
-import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
+import { createClient, type KeyholdClient, type Result } from "../../openapi/client/index.ts";
 import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
 
 /** Starts a node before the tests of the file that calls this, and returns what makes a client of it. */
@@ -27,4 +27,11 @@ export function withTestCluster(): () => KeyholdClient {
 export async function waitersOf(client: KeyholdClient, name: string): Promise<number> {
   const lock = await client.locks.inspect(name);
   return lock.ok ? lock.value.queueLength : Number.NaN;
+}
+
+/** The value of a call that must succeed. */
+export async function must<Value>(call: Promise<Result<Value, unknown>>): Promise<Value> {
+  const result = await call;
+  if (!result.ok) throw new Error(JSON.stringify(result.error));
+  return result.value;
 }

@@ -57,6 +57,15 @@ describe("where to go on", () => {
 });
 
 describe("what is told", () => {
+  test("the fragments of a revision are one item, and those of a broken connection are not told twice", () => {
+    const cursor = new WatchCursor({ revision: 7 });
+    const begun = { watchId, batches: [{ ...putAt(7), more: true as const }] };
+    expect(cursor.takeEvents(begun)).toEqual([]);
+    expect(cursor.reopen()).toEqual({ revision: 7 });
+    expect(cursor.takeEvents(begun)).toEqual([]);
+    expect(cursor.takeEvents(events(7, 8))).toMatchObject([{ events: { length: 2 } }, { events: { length: 1 } }]);
+  });
+
   test("the parts of a snapshot are one item, followed by synced", () => {
     const cursor = new WatchCursor("snapshot");
     cursor.takeSnapshot({ watchId, revision: 40, config: [entryAt(3, "a")], locks: [], leases: [] });

@@ -56,9 +56,16 @@ export const arbitraryCheck: fc.Arbitrary<Pick<NewCommand, "checked">> = fc.oneo
     .map((checked) => ({ checked })),
 );
 
+const guard = fc.record({ name, fence: count.map(toFence) }, { noNullPrototype: true });
+const lease = fc.oneof(
+  leaseId.map((id) => ({ kind: "existing", leaseId: id }) as const),
+  ttlMs.map((ms) => ({ kind: "own", ttlMs: ms }) as const),
+);
 const condition: fc.Arbitrary<Condition> = fc.oneof(
   fc.record({ key: name, precondition }).map((fields) => ({ kind: "key" as const, ...fields })),
   fc.record({ name, fence: count.map(toFence) }).map((fields) => ({ kind: "fence" as const, ...fields })),
+  fc.record({ key: name, version: count }).map((fields) => ({ kind: "version" as const, ...fields })),
+  fc.record({ key: name, value: fc.uint8Array() }).map((fields) => ({ kind: "value" as const, ...fields })),
 );
 const put = fc.record({
   key: name,
@@ -89,7 +96,29 @@ const rows: Rows = {
     },
     { noNullPrototype: true },
   ),
-  configDelete: fc.record({ key: name, precondition }),
+  configDelete: fc.record({ key: name, precondition, guard }, { requiredKeys: ["key", "precondition"] }),
+  rolloutStart: fc.record({
+    key: name,
+    precondition,
+    comment: textOrNull,
+    plan: fc.record(
+      {
+        value: fc.uint8Array(),
+        steps: fc.array(fc.record({ percent: fc.nat(100), forMs: fc.option(ttlMs) }, { noNullPrototype: true }), {
+          minLength: 1,
+          maxLength: 16,
+        }),
+        labels: fc.array(fc.tuple(text, text), { maxLength: 8 }),
+        healthKey: fc.option(name),
+      },
+      { noNullPrototype: true },
+    ),
+  }),
+  rolloutEnd: fc.record({ key: name, precondition, outcome: fc.constantFrom("promoted", "aborted") }),
+  historyCompact: fc.record({ revision: count.map(toRevision) }),
+  historyPin: fc.record({ revision: count.map(toRevision), member: fc.constantFrom("n1", "n2").map(toNodeId) }),
+  lockAcquireAll: fc.record({ names: fc.uniqueArray(name, { minLength: 1, maxLength: 32 }), lease, owner: textOrNull }),
+  lockProclaim: fc.record({ name, leaseId, fence: count.map(toFence), owner: textOrNull }),
   configAdd: fc.record({
     key: name,
     by: signed,
@@ -103,19 +132,21 @@ const rows: Rows = {
   leaseGrant: fc.record({ ttlMs, owner: textOrNull }),
   leaseRevoke: fc.record({ leaseId }),
   leaseRenew: fc.record({ leaseIds: fc.array(leaseId, { maxLength: 40 }) }),
-  lockAcquire: fc.record({
-    name,
-    lease: fc.oneof(
-      leaseId.map((id) => ({ kind: "existing", leaseId: id }) as const),
-      ttlMs.map((ms) => ({ kind: "own", ttlMs: ms }) as const),
-    ),
-    waitMs: fc.nat(86_400_000),
-    owner: textOrNull,
-    limit: fc.oneof(fc.constant(1), fc.integer({ min: 2, max: 100 })),
-  }),
+  lockAcquire: fc.record(
+    {
+      name,
+      lease,
+      waitMs: fc.nat(86_400_000),
+      owner: textOrNull,
+      limit: fc.oneof(fc.constant(1), fc.integer({ min: 2, max: 100 })),
+      reentryKey: identityName,
+      lockDelayMs: fc.integer({ min: 1, max: 60_000 }),
+    },
+    { requiredKeys: ["name", "lease", "waitMs", "owner", "limit"] },
+  ),
   lockRelease: fc.record({ name, leaseId, fence: count.map(toFence) }),
   lockCancel: fc.record({ name, ticket: count.map(toTicket) }),
-  lockBreak: fc.record({ name }),
+  lockBreak: fc.record({ name, reason: name }, { requiredKeys: ["name"] }),
   lockAsk: fc.record({ name, by: textOrNull, reason: textOrNull }),
   memberHello: fc.record({
     id: fc.stringMatching(/^[a-z0-9][a-z0-9._-]{0,63}$/).map(toNodeId),

@@ -113,6 +113,10 @@ test("the guide's limits are those of the code", () => {
     ["the body of another request", bytes(defaultApiLimits.bodyBytesMax)],
     ["schemas, and the bytes of one", `${number(machine.schemasMax)}, ${bytes(machine.schemaBytesMax)}`],
     ["policies", number(machine.policiesMax)],
+    [
+      "rollouts under way, the bytes of one, and its steps",
+      `${machine.rolloutsMax}, ${bytes(machine.rolloutBytesMax)}, ${machine.rolloutStepsMax}`,
+    ],
     ["a key, or the name of a lock", bytes(machine.nameBytesMax)],
     ["an owner, or a content type", bytes(machine.labelBytesMax)],
     ["a comment", bytes(machine.commentBytesMax)],
@@ -123,6 +127,10 @@ test("the guide's limits are those of the code", () => {
     ["what can be attached to one lease", number(machine.holdingsPerLeaseMax)],
     ["holders of one lock", number(machine.holdersMax)],
     ["waiters of one lock", number(machine.queueLengthMax)],
+    ["waiters through one node", number(defaultApiLimits.waitersMax)],
+    ["locks that are acquired together", number(machine.locksTogetherMax)],
+    ["how often one hold is entered", number(machine.holdCountMax)],
+    ["a lock-delay", `${number(machine.lockDelayMsMax)} ms`],
     [
       "old revisions that are kept",
       `${number(machine.revisionsKeptMax)}, and ${bytes(machine.historyBytesMax)} of superseded values`,

@@ -30,6 +30,15 @@ const commands: { readonly [Kind in CommandBody["kind"]]: readonly Extract<Comma
     { ...put, precondition: make.modRevision(2 ** 40) },
   ],
   configDelete: [make.remove("k")],
+  rolloutStart: [
+    make.rollout("k", "1"),
+    make.rollout("k", "1", { steps: [{ percent: 5, forMs: 300 }], labels: [["a", "b"]], healthKey: "h" }),
+  ],
+  rolloutEnd: [make.endRollout("k", "promoted"), make.endRollout("k", "aborted")],
+  historyCompact: [{ kind: "historyCompact", revision: toRevision(7) }],
+  historyPin: [{ kind: "historyPin", revision: toRevision(7), member: toNodeId("n1") }],
+  lockAcquireAll: [make.acquireAll(["m", "n"])],
+  lockProclaim: [{ ...make.release("n", "l7", 7), kind: "lockProclaim", owner: "me" }],
   transaction: [
     {
       kind: "transaction",
@@ -101,6 +110,20 @@ const cases: readonly Case[] = [
   ...Object.entries(commands).flatMap(([kind, bodies]) =>
     bodies.map((body, position) => ({ name: `${kind} ${position + 1}`, by: null, body })),
   ),
+  { name: "with a guard", by: null, body: { ...make.remove("k"), guard: { name: "n", fence: toFence(7) } } },
+  { name: "with terms", by: null, body: { ...make.acquire("n"), reentryKey: "e", lockDelayMs: 300 } },
+  { name: "with a reason", by: null, body: { ...make.breakLock("n"), reason: "why" } },
+  {
+    name: "with more comparisons",
+    by: null,
+    body: make.transaction(
+      [
+        { kind: "version", key: "k", version: 3 },
+        { kind: "value", key: "k", value },
+      ],
+      {},
+    ),
+  },
   { name: "named", by: named, body: make.breakLock("n") },
   { name: "named without a past", by: { ...named, since: null }, body: make.breakLock("n") },
   { name: "with a token", by: null, caller: withToken, body: make.breakLock("n") },

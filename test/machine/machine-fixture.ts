@@ -8,7 +8,7 @@ import type { Change, ChangeBatch } from "../../src/machine/change.ts";
 import type { Answers, CommandBody, Condition, OutcomeOf, Precondition } from "../../src/machine/command.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import type { TableWriter } from "../../src/machine/state/tables.ts";
-import { type LeaseId, parseLeaseId, toFence, toRevision, toTicket } from "../../src/machine/types.ts";
+import { type LeaseId, parseLeaseId, type RolloutPlan, toFence, toRevision, toTicket } from "../../src/machine/types.ts";
 import { toClusterTimeMs, toLogIndex, toTerm } from "../../src/raft/types.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 
@@ -55,6 +55,17 @@ export const make = {
       text === null ? ({ kind: "delete", key } as const) : { ...put, key, value: bytes(text) },
     );
     return { kind: "transaction", conditions, writes: asked, otherwise: [] } as const;
+  },
+  /** By default one step, until somebody decides. */
+  rollout(key: string, value: string, more: Partial<RolloutPlan> = {}) {
+    const plan = { value: bytes(value), steps: [{ percent: 10, forMs: null }], labels: [], healthKey: null, ...more };
+    return { kind: "rolloutStart", key, plan, precondition: noPrecondition, comment: null } as const;
+  },
+  endRollout(key: string, outcome: "promoted" | "aborted") {
+    return { kind: "rolloutEnd", key, outcome, precondition: noPrecondition } as const;
+  },
+  acquireAll(names: readonly string[], ttlMs = 10_000) {
+    return { kind: "lockAcquireAll", names, lease: { kind: "own", ttlMs }, owner: null } as const;
   },
   lease(ttlMs: number) {
     return { kind: "leaseGrant", ttlMs, owner: null } as const;

@@ -11,8 +11,9 @@ import { newDraft } from "../../src/machine/state/draft.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { toRevision } from "../../src/machine/types.ts";
-import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
-import { expectRisingFences, expectSameState, expectTidy, stepModel, steps } from "./histories.ts";
+import { writeAll } from "../contracts/memory-tables.ts";
+import { expectRisingFences, expectSameState, expectTidy } from "./comparisons.ts";
+import { newestTables, stepModel, steps } from "./histories.ts";
 import { NaiveModel } from "./naive-model.ts";
 import { answer } from "./questions.ts";
 import { expectSame } from "./same.ts";
@@ -33,7 +34,7 @@ describe("random histories", () => {
     fc.assert(
       fc.property(steps(80), (plans) => {
         const model = new NaiveModel();
-        const tables = new MemoryTables();
+        const tables = newestTables();
         for (const [i, one] of plans.entries()) {
           const { entry, outcome, batches } = stepModel(model, one, i + 1);
           const applied = at(applyEntries(tables, [entry]), 0);
@@ -56,7 +57,7 @@ describe("random histories", () => {
     fc.assert(
       fc.property(steps(60), fc.nat(), (plans, pick) => {
         const model = new NaiveModel();
-        const tables = new MemoryTables();
+        const tables = newestTables();
         applyEntries(
           tables,
           plans.map((one, i) => stepModel(model, one, i + 1).entry),
@@ -66,7 +67,7 @@ describe("random histories", () => {
         for (let i = 0; i < oldest; i++) passNextChange(draft);
         tables.put("meta", "state", draft.meta);
         for (let revision = oldest; revision <= model.revision; revision++) {
-          const all = { kind: "configList", prefix: "", after: null, limit: 100, bytesMax: 1_000 } as const;
+          const all = { kind: "configList", prefix: "", after: null, limit: 100, bytesMax: 1_000_000 } as const;
           const list = answer(tables, { ...all, revision: toRevision(revision) });
           expect(list).toEqual({ ok: true, value: { items: at(model.keysAt, revision), next: null, revision } });
           const bounds = { after: toRevision(revision), batchesMax: 1_000, bytesMax: 1_000_000 };
@@ -93,9 +94,9 @@ describe("random histories", () => {
         const model = new NaiveModel();
         const steps = plans.map((one, i) => stepModel(model, one, i + 1));
         const entries = steps.map((step) => step.entry);
-        const whole = new MemoryTables();
+        const whole = newestTables();
         const outcomes = applyEntries(whole, entries);
-        const base = new MemoryTables();
+        const base = newestTables();
         const staged = new StagedTables(base);
         const stagedOutcomes: unknown[] = [];
         for (let done = 0, i = 0; done < entries.length; i++) {

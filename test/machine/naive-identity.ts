@@ -16,16 +16,22 @@ type Denial = Extract<Refusal, { readonly kind: "unauthenticated" | "permissionD
 function deedsOf(body: CommandBody): readonly Deed[] {
   switch (body.kind) {
     case "configPut":
-      return putsOf(body.key);
+      return [...putsOf(body.key), ...reading("lock", body.guard?.name)];
     case "configDelete":
-      return [{ verb: "delete", kind: "config", name: body.key }];
+      return [{ verb: "delete", kind: "config", name: body.key }, ...reading("lock", body.guard?.name)];
+    case "rolloutStart":
+      return [{ verb: "write", kind: "config", name: body.key }, ...reading("config", body.plan.healthKey)];
+    case "rolloutEnd":
+      return [{ verb: "write", kind: "config", name: body.key }];
+    case "lockAcquireAll":
+      return body.names.map((name) => ({ verb: "acquire", kind: "lock", name }));
     case "configAdd":
       return [{ verb: "read", kind: "config", name: body.key }, ...putsOf(body.key)];
     case "transaction":
       return [
         ...body.conditions.map(
           (one): Deed =>
-            one.kind === "key" ? { verb: "read", kind: "config", name: one.key } : { verb: "read", kind: "lock", name: one.name },
+            "key" in one ? { verb: "read", kind: "config", name: one.key } : { verb: "read", kind: "lock", name: one.name },
         ),
         ...[...body.writes, ...body.otherwise].flatMap((one): readonly Deed[] =>
           one.kind === "put" ? putsOf(one.key) : [{ verb: "delete", kind: "config", name: one.key }],
@@ -35,6 +41,7 @@ function deedsOf(body: CommandBody): readonly Deed[] {
       return [{ verb: "write", kind: "lease", name: "" }];
     case "lockAcquire":
     case "lockRelease":
+    case "lockProclaim":
     case "lockCancel":
       return [{ verb: "acquire", kind: "lock", name: body.name }];
     case "lockBreak":
@@ -43,12 +50,18 @@ function deedsOf(body: CommandBody): readonly Deed[] {
     case "leaseRevoke":
     case "leaseRenew":
       return [];
+    case "historyCompact":
+    case "historyPin":
     case "memberHello":
     case "membershipAsk":
       return [{ verb: "manage", kind: "cluster", name: "" }];
     default:
       return [{ verb: "manage", kind: "identity", name: "" }];
   }
+}
+
+function reading(kind: ResourceKind, name: string | null | undefined): readonly Deed[] {
+  return typeof name === "string" ? [{ verb: "read", kind, name }] : [];
 }
 
 /** Who sets a schema learns what values are there. */

@@ -26,8 +26,13 @@ export type Lease = {
   ending: LeaseEnding | null;
   releaseAsked?: ReleaseAsked;
 };
+type Terms = { reentryKey?: string; lockDelayMs?: number };
+/** A lock-delay of the naive model. */
+export type Delay = { name: string; deadlineMs: number; hold: Hold };
 /** A hold of the naive model. */
-export type Hold = {
+export type Hold = Terms & {
+  count?: number;
+  together?: true;
   name: string;
   fence: number;
   leaseId: LeaseId;
@@ -36,7 +41,7 @@ export type Hold = {
   limit: number;
 };
 /** A place in a queue of the naive model. */
-export type Wait = {
+export type Wait = Terms & {
   name: string;
   ticket: number;
   leaseId: LeaseId;
@@ -59,13 +64,15 @@ export type EndReason = "released" | "broken" | WaitEnd;
 /** By code unit. */
 export const byText = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0);
 
-/** The lease or the wait that ends next: by its deadline, leases first. */
+/** What ends next: by its deadline, then delays, leases and waits in this order. */
 export function firstDue(model: {
   readonly nowMs: number;
   readonly leases: readonly Lease[];
   readonly waits: readonly Wait[];
-}): Lease | Wait | undefined {
+  readonly delays: readonly Delay[];
+}): Lease | Wait | Delay | undefined {
   const due = [
+    ...model.delays.map((delay) => ({ one: delay, kind: -1, id: delay.name.charCodeAt(0) })),
     ...model.leases.map((lease) => ({ one: lease, kind: 0, id: lease.number })),
     ...model.waits.map((wait) => ({ one: wait, kind: 1, id: wait.ticket })),
   ].filter(({ one }) => one.deadlineMs <= model.nowMs);
@@ -86,11 +93,11 @@ export function refusalOf(reason: WaitEnd, ticket: Ticket, leaseId: LeaseId): Re
 /** What whoever does not wait is told of the holder. */
 export function heldBy(
   holder: Hold & { readonly grantedAtWallMs: number },
-  lock: { readonly remainingMs: number; readonly queueLength: number },
+  lock: { readonly remainingMs: number; readonly queueLength: number; readonly delayed?: true; readonly name?: string },
 ): Refusal {
-  const { fence, leaseId, ticket, owner, grantedAtWallMs, limit } = holder;
+  const { name: _, fence, ticket, limit, ...rest } = holder;
   const shown = {
-    ...{ fence: toFence(fence), leaseId, ticket: ticket === null ? null : toTicket(ticket), owner, grantedAtWallMs },
+    ...{ fence: toFence(fence), ticket: ticket === null ? null : toTicket(ticket), ...rest },
     ...(limit === 1 ? {} : { limit }),
   };
   return { kind: "lockHeld", holder: shown, ...lock };
@@ -102,7 +109,9 @@ export function admits(holders: readonly Hold[], limit: number): boolean {
 }
 
 /** What a put says of its key. */
-export type Version = Pick<Body<"configPut">, "key" | "value" | "contentType" | "leaseId" | "author" | "comment">;
+export type Version = Pick<Body<"configPut">, "key" | "value" | "contentType" | "leaseId" | "author" | "comment"> & {
+  readonly rollout?: ConfigRecord["rollout"];
+};
 
 /** Whether a condition of a transaction holds: what is due is over. */
 export function isMet(
@@ -115,18 +124,31 @@ export function isMet(
   }
   const record = model.keys.find(({ key }) => key === condition.key)?.record;
   const isOver = typeof record?.leaseId === "string" && model.lease(record.leaseId) === undefined;
+  if (condition.kind === "version") return condition.version === (isOver ? 0 : (record?.version ?? 0));
+  if (condition.kind === "value") return !isOver && record?.value.join() === condition.value.join();
   return mismatch(condition, isOver ? undefined : record) === undefined;
 }
 
 /** What a put makes of the version before. */
 export function versionOf(
-  { value, contentType, leaseId, author, comment }: Version,
+  { value, contentType, leaseId, author, comment, rollout }: Version,
   old: ConfigRecord | undefined,
   now: { readonly revision: Revision; readonly wallTimeMs: number },
 ): ConfigRecord {
   const [version, createRevision] = [(old?.version ?? 0) + 1, old?.createRevision ?? now.revision];
   const { revision: modRevision, wallTimeMs } = now;
-  return { value, contentType, version, createRevision, modRevision, leaseId, author, comment, wallTimeMs };
+  return {
+    value,
+    contentType,
+    version,
+    createRevision,
+    modRevision,
+    leaseId,
+    author,
+    comment,
+    wallTimeMs,
+    ...(rollout && { rollout }),
+  };
 }
 
 /** What a precondition that does not hold is refused with. */
@@ -137,4 +159,9 @@ export function mismatch(body: { readonly precondition: Precondition }, old: Con
     (wanted.kind === "exists" && old === undefined) ||
     (wanted.kind === "modRevision" && old?.modRevision !== wanted.revision);
   return wrong ? { kind: "revisionMismatch", actual: old?.modRevision ?? null } : undefined;
+}
+
+/** The fields that a hold has only when they were asked for. */
+export function optional(asked: object): Pick<Hold, keyof Terms | "together"> {
+  return Object.fromEntries(Object.entries(asked).filter(([name]) => ["reentryKey", "lockDelayMs", "together"].includes(name)));
 }

@@ -4,10 +4,12 @@
 import { err, ok } from "../../src/base/result.ts";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
 import type { Change } from "../../src/machine/change.ts";
-import type { Outcome } from "../../src/machine/command.ts";
-import { type ConfigRecord, type LeaseId, type Revision, toRevision } from "../../src/machine/types.ts";
+import type { Outcome, Refusal } from "../../src/machine/command.ts";
+import { type ConfigRecord, type LeaseId, type Revision, toFence, toRevision } from "../../src/machine/types.ts";
 import type { Body, Hold, Key, Lease, Version } from "./naive-records.ts";
 import { byText, isMet, mismatch, versionOf } from "./naive-records.ts";
+
+const saysTrue = (record: ConfigRecord | undefined) => new TextDecoder().decode(record?.value) === "true";
 
 /** What all of the model changes. */
 export abstract class NaiveStore {
@@ -16,6 +18,8 @@ export abstract class NaiveStore {
   revision = 0;
   keys: Key[] = [];
   holds: Hold[] = [];
+  leases: Lease[] = [];
+  rollouts: { key: string; healthKey: string | null; deadlineMs: number; failed: boolean }[] = [];
   batches: { revision: number; wallTimeMs: number; changes: Change[] }[] = [];
   /** Whose command runs; null is everybody who is not asked. */
   caller: PrincipalCaller | null = null;
@@ -37,12 +41,78 @@ export abstract class NaiveStore {
     return undefined;
   }
 
+  /** Whether the time of a lease is up, and nobody ended it before. */
+  protected hasExpired(leaseId: LeaseId | null | undefined): boolean {
+    return this.leases.some(({ id, ending, deadlineMs }) => id === leaseId && ending === null && deadlineMs <= this.nowMs);
+  }
+
+  #unguarded({ guard }: Pick<Body<"configPut">, "guard">): Refusal | undefined {
+    if (guard === undefined || isMet(this, { kind: "fence", ...guard })) return undefined;
+    const holder = this.holds.find(({ name, leaseId }) => name === guard.name && this.lease(leaseId) !== undefined);
+    return { kind: "notHolder", fence: holder === undefined ? null : toFence(holder.fence) };
+  }
+
+  protected startRollout({ key, plan, comment, ...body }: Body<"rolloutStart">): Outcome {
+    const old = this.#withoutFailedRollout(key);
+    const refusal = mismatch(body, old);
+    if (refusal !== undefined || old === undefined) return err(refusal ?? { kind: "keyNotFound" });
+    const { healthKey } = plan;
+    if (healthKey !== null && !saysTrue(this.settledKey(healthKey))) return err({ kind: "rolloutUnhealthy", healthKey });
+    return this.#rewrite(key, { comment, author: this.caller?.name ?? null, rollout: { ...plan, step: 0 } });
+  }
+
+  protected endRollout({ key, outcome, ...body }: Body<"rolloutEnd">): Outcome {
+    const old = this.#withoutFailedRollout(key);
+    const refusal = mismatch(body, old);
+    if (refusal !== undefined || old?.rollout === undefined) return err(refusal ?? { kind: "rolloutNotFound" });
+    const ended =
+      outcome === "promoted" ? { value: old.rollout.value, contentType: "application/json" } : { comment: "rollout aborted" };
+    return this.#rewrite(key, { ...ended, author: this.caller?.name ?? null });
+  }
+
+  /** One rollout that has failed ends, or else one whose step is over goes on. */
+  protected advanceRollout(): void {
+    const due = this.rollouts.find(({ failed }) => failed) ?? this.rollouts.find(({ deadlineMs }) => deadlineMs <= this.nowMs);
+    const rollout = due && this.#withoutFailedRollout(due.key)?.rollout;
+    if (due === undefined || rollout === undefined) return;
+    if (rollout.step === rollout.steps.length - 1)
+      this.#rewrite(due.key, { value: rollout.value, contentType: "application/json" });
+    else this.#rewrite(due.key, { rollout: { ...rollout, step: rollout.step + 1 } });
+  }
+
+  #withoutFailedRollout(key: string): ConfigRecord | undefined {
+    this.settledKey(this.settledKey(key)?.rollout?.healthKey ?? key);
+    if (this.rollouts.some((one) => one.key === key && one.failed))
+      this.#rewrite(key, { author: null, comment: "rollout aborted by its health key" });
+    return this.settledKey(key);
+  }
+
+  /** A version like the present one without its rollout, but for `news`. */
+  #rewrite(key: string, news: Partial<Version>): Outcome {
+    const [old, { caller }] = [this.settledKey(key) as ConfigRecord, this];
+    this.caller = null;
+    const { version, createRevision, modRevision } = this.putKey({ key, ...old, rollout: undefined, ...news }, old);
+    this.caller = caller;
+    this.commit();
+    return ok({ created: false, version, createRevision, modRevision });
+  }
+
+  #changed(key: string, record?: ConfigRecord): void {
+    this.rollouts = this.rollouts.filter((one) => one.key !== key);
+    const { healthKey = null, steps = [], step = 0 } = record?.rollout ?? {};
+    const deadlineMs = this.nowMs + (steps[step]?.forMs ?? Number.POSITIVE_INFINITY);
+    if (steps.length > 0) this.rollouts.push({ key, healthKey, deadlineMs, failed: false });
+    for (const one of this.rollouts)
+      if (one.healthKey === key && !saysTrue(record)) Object.assign(one, { failed: true, deadlineMs: this.nowMs });
+  }
+
   protected put(body: Body<"configPut">): Outcome {
     const old = this.settledKey(body.key);
-    const refusal = mismatch(body, old);
+    const refusal = this.#unguarded(body) ?? mismatch(body, old);
     if (refusal !== undefined) return err(refusal);
     const { leaseId } = body;
-    if (leaseId !== null && this.usable(leaseId) === undefined) return err({ kind: "leaseNotFound", leaseId });
+    if (leaseId !== null && leaseId !== old?.leaseId && this.usable(leaseId) === undefined)
+      return err({ kind: "leaseNotFound", leaseId });
     const { version, createRevision, modRevision } = this.putKey(body, old);
     this.commit();
     return ok({ created: old === undefined, version, createRevision, modRevision });
@@ -74,12 +144,13 @@ export abstract class NaiveStore {
     const record = versionOf({ ...put, author: this.caller?.name ?? put.author ?? null }, old, now);
     this.keys = [...this.keys.filter((one) => one.key !== put.key), { key: put.key, record }];
     this.open.push({ kind: "configPut", key: put.key, record });
+    this.#changed(put.key, record);
     return record;
   }
 
   protected delete(body: Body<"configDelete">): Outcome {
     const old = this.settledKey(body.key);
-    const refusal = mismatch(body, old);
+    const refusal = this.#unguarded(body) ?? mismatch(body, old);
     if (refusal !== undefined) return err(refusal);
     if (old === undefined) return err({ kind: "keyNotFound" });
     this.removeKey(body.key, "deleted");
@@ -89,9 +160,10 @@ export abstract class NaiveStore {
   protected transact({ conditions, writes, otherwise }: Body<"transaction">): Outcome {
     const first = conditions.findIndex((condition) => !isMet(this, condition));
     const chosen = (first < 0 ? writes : otherwise).map((write) => ({ write, old: this.settledKey(write.key) }));
-    for (const { write } of chosen) {
+    for (const { write, old } of chosen) {
       const leaseId = write.kind === "put" ? write.leaseId : null;
-      if (leaseId !== null && this.usable(leaseId) === undefined) return err({ kind: "leaseNotFound", leaseId });
+      if (leaseId !== null && leaseId !== old?.leaseId && this.usable(leaseId) === undefined)
+        return err({ kind: "leaseNotFound", leaseId });
     }
     for (const { write, old } of chosen) {
       if (write.kind === "put") this.putKey(write, old);
@@ -102,8 +174,10 @@ export abstract class NaiveStore {
   }
 
   protected removeKey(key: string, reason: "deleted" | "leaseEnded"): void {
+    const isExpired = reason === "leaseEnded" && this.hasExpired(this.keys.find((one) => one.key === key)?.record.leaseId);
+    this.#changed(key);
     this.keys = this.keys.filter((one) => one.key !== key);
-    this.open.push({ kind: "configDeleted", key, reason });
+    this.open.push({ kind: "configDeleted", key, reason, ...(isExpired && { expired: true }) });
   }
 
   protected next(): Revision {

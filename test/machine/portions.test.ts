@@ -9,8 +9,9 @@ import { applyEntries } from "../../src/machine/apply.ts";
 import { leaseKey } from "../../src/machine/state/keys.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { toFence } from "../../src/machine/types.ts";
-import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
-import { expectRisingFences, expectSameState, expectTidy, plan, stepModel } from "./histories.ts";
+import { writeAll } from "../contracts/memory-tables.ts";
+import { expectRisingFences, expectSameState, expectTidy } from "./comparisons.ts";
+import { newestTables, plan, stepModel } from "./histories.ts";
 import { leaseId, MachineFixture, make } from "./machine-fixture.ts";
 import { NaiveModel } from "./naive-model.ts";
 import { expectSame } from "./same.ts";
@@ -48,7 +49,7 @@ describe("what is due and not ended yet", () => {
     fc.assert(
       fc.property(steps, (plans) => {
         const model = new NaiveModel(portions);
-        const tables = new MemoryTables();
+        const tables = newestTables();
         for (const [i, one] of plans.entries()) {
           const { entry, outcome, batches } = stepModel(model, one, i + 1);
           const applied = at(applyEntries(tables, [entry]), 0);
@@ -67,7 +68,7 @@ describe("what is due and not ended yet", () => {
     fc.assert(
       fc.property(steps, (plans) => {
         const model = new NaiveModel(portions);
-        const base = new MemoryTables();
+        const base = newestTables();
         const tables = new StagedTables(base);
         for (const [i, one] of plans.entries()) {
           const { entry, outcome, batches } = stepModel(model, one, i + 1);

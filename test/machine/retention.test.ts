@@ -2,18 +2,24 @@
  * This file tests what is bounded: the window of old revisions and the counts of things. Counters are set as if much had
  * happened before, where making it happen would take long.
  */
+
 import { describe, expect, test } from "vitest";
 import { readChanges } from "../../src/machine/config/change-log.ts";
 import {
   compactedPerEntryMax,
   historyBytesMax,
+  holdCountMax,
   holdingsPerLeaseMax,
   leasesMax,
+  pinMs,
   queueLengthMax,
   revisionsKeptMax,
+  revisionsPinnedMax,
+  rolloutsMax,
 } from "../../src/machine/limits.ts";
 import type { MetaRecord } from "../../src/machine/state/records.ts";
 import { toRevision } from "../../src/machine/types.ts";
+import { toNodeId } from "../../src/raft/types.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer } from "./questions.ts";
 
@@ -28,18 +34,39 @@ function compactWith(fixture: MachineFixture, historyBytes = historyBytesMax + 1
   fixture.tick();
 }
 
+function skipTo(fixture: MachineFixture, revision: number): void {
+  fixture.tables.put("meta", "state", { ...meta(fixture), revision: toRevision(revision) });
+}
+
 describe("the window of old revisions", () => {
   test("holds so many changes and no more", () => {
     const fixture = new MachineFixture();
     for (let i = 0; i < 10; i++) fixture.do(make.put("k", "x"));
     // Only the numbers matter: rows of the skipped revisions are not looked at before compaction comes to them.
-    fixture.tables.put("meta", "state", { ...meta(fixture), revision: toRevision(revisionsKeptMax - 1) });
+    skipTo(fixture, revisionsKeptMax - 1);
     fixture.do(make.put("k", "x"));
     expect(meta(fixture).compactRevision).toBe(0);
     fixture.do(make.put("k", "x"));
     expect(meta(fixture).compactRevision).toBe(1);
     fixture.do(make.put("k", "x"));
     expect(meta(fixture).compactRevision).toBe(2);
+  });
+
+  test.each([
+    ["its time is up", (fixture: MachineFixture) => fixture.advance(pinMs)],
+    ["an operator compacts", (fixture: MachineFixture) => fixture.do({ kind: "historyCompact", revision: toRevision(4) })],
+    ["the hard cap is passed", (fixture: MachineFixture) => skipTo(fixture, revisionsPinnedMax + 4)],
+  ])("is held open by the pin of a member until %s", (_, end) => {
+    const fixture = new MachineFixture();
+    for (let i = 0; i < compactedPerEntryMax + 10; i++) fixture.do(make.put("k", "x"));
+    fixture.do({ kind: "historyPin", member: toNodeId("n1"), revision: toRevision(2) });
+    fixture.do({ kind: "historyPin", member: toNodeId("n2"), revision: toRevision(3) });
+    skipTo(fixture, revisionsKeptMax + 4);
+    fixture.advance(pinMs - 1).tick();
+    expect(meta(fixture).compactRevision).toBe(2);
+    end(fixture);
+    fixture.tick();
+    expect(meta(fixture).compactRevision).toBe(4);
   });
 
   test("passes a bounded number of changes with each entry", () => {
@@ -93,6 +120,23 @@ describe("the window of old revisions", () => {
 });
 
 describe("a limit", () => {
+  test("refuses a rollout too many, but not one in place of another", () => {
+    const fixture = new MachineFixture();
+    for (let i = 0; i <= rolloutsMax; i++) fixture.do(make.put(`k${i}`, "0"));
+    for (let i = 1; i <= rolloutsMax; i++) fixture.do(make.rollout(`k${i}`, "1"));
+    expect(fixture.run(make.rollout("k0", "1"))).toMatchObject({ error: { limit: "rollouts" } });
+    fixture.do(make.rollout("k1", "2"));
+    fixture.do(make.remove("k1"));
+    fixture.do(make.rollout("k0", "1"));
+  });
+
+  test("refuses a reentry too many", () => {
+    const fixture = new MachineFixture();
+    const again = { ...make.acquire("deep"), reentryKey: "me" };
+    for (let i = 0; i < holdCountMax; i++) fixture.do(again);
+    expect(fixture.run(again)).toMatchObject({ error: { limit: "holdCount" } });
+  });
+
   test("refuses a lease too many, to a grant and to a lock, but not to one that exists", () => {
     const fixture = new MachineFixture();
     fixture.do(make.lease(1_000));

@@ -2,12 +2,15 @@
  * This file runs drivers of two software versions together, as an upgrade does node by node, and proposes what cannot be
  * read. The newer software brought a command that the older does not know.
  */
+
 import { describe, expect, test } from "vitest";
 import { MalformedCommand } from "../../src/codec/command-fields.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
+import { toFence } from "../../src/machine/types.ts";
 import { commandSinceVersion } from "../../src/machine/versions.ts";
 import type { SoftwareVersion } from "../../src/node/writes/version-gate.ts";
+import { make } from "../machine/machine-fixture.ts";
 import { DriverCluster, type Machine } from "./driver-cluster.ts";
 
 const older: SoftwareVersion = { supported: 1, commandSince: commandSinceVersion };
@@ -70,6 +73,23 @@ describe("an upgrade from version 1 to 2", () => {
     expect(readMeta(n3.driver.tables).clusterVersion).toBe(1);
     expect([n1.fatal, n2.fatal]).toEqual([[], []]);
   });
+});
+
+test("what version 5 added to commands that were there before waits for that version", () => {
+  const cluster = new DriverCluster();
+  for (const machine of cluster.machines) sayHello(cluster, machine, machine === cluster.n3 ? 4 : 5);
+  const guard = { name: "jobs", fence: toFence(1) };
+  const bodies: readonly CommandBody[] = [
+    { ...make.put("k", "v"), guard },
+    { ...make.remove("k"), guard },
+    { ...make.acquire("jobs"), reentryKey: "me" },
+    { ...make.acquire("jobs"), lockDelayMs: 1 },
+    { ...make.breakLock("jobs"), reason: "why" },
+    make.transaction([{ kind: "version", key: "k", version: 1 }], { k: "v" }),
+    make.put("_policies/prod/", '{"approvalRequired":true}'),
+  ];
+  for (const body of bodies)
+    expect(cluster.propose(cluster.n1, body), body.kind).toEqual([{ kind: "upgradeInProgress", needs: 5, clusterVersion: 4 }]);
 });
 
 test("an id belongs to the first instance that said hello under it", () => {

@@ -68,6 +68,7 @@ class World {
   constructor(recentBatchesMax: number) {
     this.hub = new WatchHub({
       changeLog: {
+        withPrevious: (batch) => ok(batch),
         revision: () => toRevision(this.log.length),
         read: (after, { batchesMax, wants }) => {
           const compactRevision = toRevision(this.#compactRevision);

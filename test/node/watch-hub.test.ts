@@ -24,6 +24,7 @@ function setUp(options: { recentBatchesMax?: number; compactRevision?: number } 
   let tasks: (() => void)[] = [];
   const hub = new WatchHub({
     changeLog: {
+      withPrevious: (batch) => ok(batch),
       revision: () => toRevision(log.length),
       read: (after, { batchesMax }) => {
         const compactRevision = toRevision(options.compactRevision ?? 0);

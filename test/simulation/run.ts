@@ -309,7 +309,7 @@ class Run {
     const start = { storeId: cluster?.clusterId ?? "", instances: cluster?.first ?? {}, membership };
     const snapshots = this.#watchers.flatMap((watcher) => watcher.snapshots);
     const truth = replay(entries, { ...start, committedAtMs: invariants.committedAtMs, snapshots });
-    this.#room.push(truth.quota.counts);
+    this.#room.push({ ...truth.quota.counts, ...truth.meaning.counts });
     const committed = committedWrites(truth.facts);
     this.#facts.push(...truth.facts);
     for (const node of this.#cluster.nodes) {
@@ -336,6 +336,7 @@ class Run {
       ...checkForeignRequests(truth.facts, start.storeId, { findingsMax }),
       ...checkStaleReads(staleReads, committed),
       ...truth.quota.findings,
+      ...truth.meaning.findings,
       ...truth.snapshotFindings,
       ...checkChanges(this.#cluster.operators.agreed, { entries, first: membership }),
     ];

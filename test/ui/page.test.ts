@@ -89,6 +89,22 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await page.context().close();
   });
 
+  test("approves a staged change, and promotes a rollout", async () => {
+    await put("_staged/app/decided", "proposed");
+    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/_staged/app/decided`);
+    const stored = async () => (await call(node.apiUrl, { path: "/v1/config/app/decided" }))?.body["value"];
+    await page.getByRole("button", { name: "Approve" }).click();
+    await expect.poll(stored, { timeout: 10_000 }).toBe("proposed");
+    const json = { value: "rolled out", steps: [{ percent: 5 }] };
+    await call(node.apiUrl, { method: "POST", path: "/v1/rollouts/app/decided/start", json });
+    await see(page, "5 % of all clients");
+    expect(await findings(page)).toEqual([]);
+    await page.getByRole("button", { name: "Promote" }).click();
+    await expect.poll(stored, { timeout: 10_000 }).toBe("rolled out");
+    expect(objections).toEqual([]);
+    await page.context().close();
+  });
+
   test("counts down as the cluster does, and breaks a lock for whoever types its name", async () => {
     await call(node.apiUrl, { method: "POST", path: "/v1/locks/job/acquire", json: { ttlMs: 50_000, owner: "me" } });
     const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#locks`);

@@ -49,7 +49,7 @@ export const rooms: readonly Room[] = [
     packages: [],
   },
   { room: "src/machine/state", world: "pure", imports: machineState, packages: [] },
-  { room: "src/machine/config", world: "pure", imports: ["src/base", machine, "src/machine/state"], packages: [] },
+  { room: "src/machine/config", world: "pure", imports: [...aboveState, "src/machine/leases/due.ts"], packages: [] },
   { room: "src/machine/identity", world: "pure", imports: ["src/base", machine, "src/machine/state"], packages: [] },
   { room: "src/machine/leases", world: "pure", imports: [...aboveState, "src/machine/identity"], packages: [] },
   { room: "src/machine/locks", world: "pure", imports: [...aboveState, "src/machine/leases"], packages: [] },
@@ -172,7 +172,7 @@ export const rooms: readonly Room[] = [
     world: "played",
     imports: [
       ...["src/base", machine, "src/machine/config", "src/machine/identity", "src/machine/leases", "src/machine/reads"],
-      ...["src/machine/state", node],
+      ...["src/machine/state", "src/raft/types.ts", node],
     ],
     packages: [],
   },
@@ -344,7 +344,11 @@ export const rooms: readonly Room[] = [
   {
     room: "api/watch",
     world: "played",
-    imports: [service, "src/base", "api", "api/contract"],
+    imports: [
+      ...[service, "src/base", "api", "api/contract"],
+      // A lock means the same over a socket.
+      ...["api/rest/election-routes.ts", "api/rest/exchange-options.ts", "api/rest/lock-routes.ts", "api/rest/routing.ts"],
+    ],
     packages: ["socket.io", "types of node:http", "types of node:stream"],
     // A server that listens to nothing: requests are handed to it.
     ports: { "api/watch/watch-gateway.ts": ["createServer of node:http"] },

@@ -20,12 +20,12 @@ export type Allowed = {
 /** Equal on every machine and on every call; `Math.random` is not, so `Math` is listed by its members. */
 const deterministic = [
   ...["Error", "JSON", "Map", "Number", "Object", "Set", "String", "Uint8Array"],
-  ...["Math.ceil", "Math.floor", "Math.max", "Math.min"],
+  ...["Math.ceil", "Math.floor", "Math.imul", "Math.max", "Math.min"],
 ];
 
 /** By world; a `free` file may use everything. */
 export const worlds: { readonly [W in Exclude<World, "free">]: Allowed } = {
-  pure: { globals: [...deterministic, "Math.imul"], refusedSyntax: ["import.meta", "a dynamic import", "async"] },
+  pure: { globals: deterministic, refusedSyntax: ["import.meta", "a dynamic import", "async"] },
   played: {
     globals: [
       ...deterministic,

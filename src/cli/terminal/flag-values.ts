@@ -63,3 +63,15 @@ export function redisUrl(text: string): string {
   if (URL.canParse(text) && /^rediss?:$/.test(new URL(text).protocol)) return text;
   throw new InvalidArgumentError("It is no URL such as redis://127.0.0.1:6379.");
 }
+
+/** The flags that were given, as options of a call. */
+export function given<Flags extends object>(flags: Flags): { [Name in keyof Flags]?: Exclude<Flags[Name], undefined> } {
+  return Object.fromEntries(Object.entries(flags).filter(([, value]) => value !== undefined)) as ReturnType<typeof given<Flags>>;
+}
+
+/** A lock and its fence, as in `reports/nightly@44`. */
+export function guard(text: string): { readonly name: string; readonly fence: number } {
+  const [, name, fence] = /^(.+)@([0-9]+)$/.exec(text) ?? [];
+  if (name === undefined || fence === undefined) throw new InvalidArgumentError(`${text} is no hold such as reports/nightly@44.`);
+  return { name, fence: revision(fence) };
+}

@@ -1,26 +1,30 @@
 /**
  * This file is `keyhold del`: deletes keys.
  */
+
 import type { Command } from "commander";
+import type { Guard } from "../../../openapi/client/index.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
-import { revision } from "../terminal/flag-values.ts";
+import { given, guard, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 
-type Flags = { readonly ifRevision?: number; readonly ignoreMissing?: true };
+type Flags = { readonly ifRevision?: number; readonly ifHeld?: Guard; readonly ignoreMissing?: true };
 
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
     .argument("<keys...>")
     .option("--if-revision <number>", "only if the key still has this revision; for one key", revision)
+    .option("--if-held <lock@fence>", "only while this hold has its lock; under lock run: $KEYHOLD_LOCK@$KEYHOLD_FENCE", guard)
     .option("--ignore-missing", "a key that does not exist is no error")
     .addHelpText("after", examples("keyhold del app/theme", "keyhold del app/theme app/font --ignore-missing"))
     .action(
       onCluster<Flags, [readonly string[]]>(async ({ client, flags, print }, keys) => {
         const { ifRevision, ignoreMissing } = flags;
         if (ifRevision !== undefined && keys.length > 1) return fail("usage", "--if-revision is the revision of one key");
+        const expect = ifRevision === undefined ? undefined : { revision: ifRevision };
         for (const key of keys) {
-          const deleted = await client.config.delete(key, ifRevision === undefined ? {} : { expect: { revision: ifRevision } });
+          const deleted = await client.config.delete(key, given({ expect, guard: flags.ifHeld }));
           if (!deleted.ok && deleted.error.code === "key_not_found" && ignoreMissing === true) continue;
           if (!deleted.ok) return failWith(key, deleted.error);
           const at = deleted.value.revision;

@@ -1,16 +1,18 @@
 /**
  * This file is `keyhold history`: the versions that a key had, and how to bring one back.
  */
+
 import type { Command } from "commander";
 import type { ConfigVersion, KeyholdClient } from "../../../openapi/client/index.ts";
 import { allItems } from "../cluster/listed.ts";
-import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
+import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
 import { revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { shownValue } from "../terminal/output.ts";
 import { inOneLine } from "../terminal/text.ts";
 
-type Flags = { readonly restore?: number; readonly comment?: string };
+type Flags = { readonly restore?: number; readonly diff?: number; readonly comment?: string };
 
 const shownLengthMax = 60;
 
@@ -19,6 +21,7 @@ export function define(command: Command): void {
   withClusterFlags(command, "table")
     .argument("<key>")
     .option("--restore <revision>", "write the value that the key had at this revision once more, as a new version", revision)
+    .option("--diff <revision>", "show what has changed in the value since this revision", revision)
     .option("-m, --comment <text>", "with --restore: why, for the people who look later")
     .addHelpText(
       "after",
@@ -26,6 +29,7 @@ export function define(command: Command): void {
     )
     .action(
       onCluster<Flags, [string]>(async ({ client, flags, print }, key) => {
+        if (flags.diff !== undefined) return showDiff({ client, print }, { key, from: flags.diff });
         const read = await allItems((next) => client.config.history(key, { limit: 1000, ...next }));
         if (!read.ok) return failWith(key, read.error);
         const { items, revision: newest } = read.value;
@@ -52,7 +56,7 @@ export function define(command: Command): void {
             heads: ["REVISION", "VALUE", "WRITTEN", "BY", "COMMENT", "ENDED"],
             rows: items.map((item) => [
               item.modRevision,
-              inOneLine(shownValue(item.value), shownLengthMax),
+              valuesOf(item),
               item.updatedAt,
               item.author,
               item.comment,
@@ -63,6 +67,24 @@ export function define(command: Command): void {
         return "ok";
       }),
     );
+}
+
+function valuesOf({ value, rollout }: ConfigVersion): string {
+  const short = (one: unknown) => inOneLine(shownValue(one), shownLengthMax);
+  return rollout === undefined ? short(value) : `${short(value)}, and ${short(rollout.value)} for ${rollout.percent} %`;
+}
+
+async function showDiff(
+  { client, print }: Pick<Session<Flags>, "client" | "print">,
+  { key, from }: { readonly key: string; readonly from: number },
+): Promise<Exit> {
+  const diff = await client.config.diff(key, { from });
+  if (!diff.ok) return failWith(key, diff.error);
+  const { changes } = diff.value;
+  const rows = changes.map(({ path, before, value }) => [path === "" ? "(all)" : path, shownValue(before), shownValue(value)]);
+  const people = rows.length === 0 ? `${key} is as it was at revision ${from}` : { heads: ["PATH", "BEFORE", "NOW"], rows };
+  await print({ data: diff.value, items: changes, raw: changes.map(({ path }) => path).join("\n"), people });
+  return "ok";
 }
 
 /** Writes an old value, unless somebody changed the key since its history was read. Returns a sentence when there was none. */

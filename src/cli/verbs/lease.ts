@@ -1,10 +1,11 @@
 /**
  * This file is `keyhold lease`: leases, to which keys can be tied.
  */
+
 import type { Command } from "commander";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
-import { timeOption } from "../terminal/flag-values.ts";
+import { given, timeOption } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
 import { timeText } from "../terminal/text.ts";
 
@@ -12,10 +13,11 @@ import { timeText } from "../terminal/text.ts";
 export function define(command: Command): void {
   withClusterFlags(command.command("ls"), "table")
     .description("list the leases")
+    .option("--owner <text>", "only those with this owner")
     .addHelpText("after", examples("keyhold lease ls"))
     .action(
-      onCluster<object, []>(async ({ client, print }) => {
-        const read = await allItems((next) => client.leases.list({ limit: 1000, ...next }));
+      onCluster<{ readonly owner?: string }, []>(async ({ client, flags: { owner }, print }) => {
+        const read = await allItems((next) => client.leases.list({ limit: 1000, ...given({ owner }), ...next }));
         if (!read.ok) return failWith("the leases", read.error);
         const { items } = read.value;
         if (items.length === 0) say("There are no leases.");

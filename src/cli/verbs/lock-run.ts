@@ -3,11 +3,13 @@
  * in time, and killed at the deadline of this process, which is before that of the cluster. When the lock is gone already, it is killed
  * at once. Against a machine that stands still only the fence helps, which the program finds in its environment.
  */
+
 import { hostname } from "node:os";
-import type { Hold, KeyholdClient } from "../../../openapi/client/index.ts";
+import type { Hold, HoldOfAll, KeyholdClient } from "../../../openapi/client/index.ts";
 import type { Session } from "../cluster/on-cluster.ts";
 import { Program, passSignals } from "../programs/program.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
+import { given } from "../terminal/flag-values.ts";
 import { type Failure, fail, failWith, say } from "../terminal/messages.ts";
 import { timeText } from "../terminal/text.ts";
 
@@ -18,6 +20,9 @@ export type LockRunFlags = {
   readonly grace?: number;
   readonly owner?: string;
   readonly limit?: number;
+  readonly lockDelay?: number;
+  readonly reentryKey?: string;
+  readonly also?: readonly string[];
 };
 
 /** How often is looked at what is left of the hold. */
@@ -48,19 +53,25 @@ export async function runUnderLock(
   });
   const telling = setTimeout(() => void tellHolder(client, name, () => program === undefined), tellAfterMs);
   try {
-    const acquired = await client.locks.acquire(name, { ttlMs: ttl, waitMs: wait, owner, limit, signal: giveUp.signal });
+    const terms = given({ lockDelayMs: flags.lockDelay, reentryKey: flags.reentryKey });
+    const asked = { ttlMs: ttl, waitMs: wait, owner, signal: giveUp.signal };
+    const acquired =
+      flags.also === undefined
+        ? await client.locks.acquire(name, { ...asked, limit, ...terms })
+        : await client.locks.acquireAll([name, ...flags.also], asked);
     clearTimeout(telling);
     if (!acquired.ok) {
       if (interrupted !== undefined) return fail("failed", `${name}: ${interrupted} while waiting`);
       return failWith(name, await withHolder(client, name, acquired.error));
     }
-    const hold = acquired.value;
+    const hold: Hold & Partial<HoldOfAll> = acquired.value;
     hold.onReleaseAsked(({ by, reason }) =>
       say(`${by ?? "Somebody"} asks for the lock ${name}${reason === null ? "." : `: ${reason}`}`),
     );
     program = new Program(command, {
       KEYHOLD_LOCK: name,
-      KEYHOLD_FENCE: String(hold.fence),
+      KEYHOLD_FENCE: String(hold.fences?.get(name) ?? hold.fence),
+      KEYHOLD_LEASE: hold.leaseId,
       KEYHOLD_STORE: hold.storeId,
     });
     return await untilEnded(hold, program, grace);

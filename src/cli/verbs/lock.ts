@@ -1,12 +1,13 @@
 /**
  * This file is `keyhold lock`: a program that runs only while it holds a lock, and a look at the locks of others.
  */
+
 import { userInfo } from "node:os";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { Lock } from "../../../openapi/client/index.ts";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
-import { duration, integer, timeOption } from "../terminal/flag-values.ts";
+import { duration, given, integer, timeOption } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
 import { type Cell, timeText } from "../terminal/text.ts";
 import type { LockRunFlags } from "./lock-run.ts";
@@ -23,6 +24,14 @@ export function define(command: Command): void {
       "--grace <time>",
       "how long the program has between SIGTERM and SIGKILL when the lock cannot be kept; a fifth of --ttl",
       duration,
+    )
+    .option("--lock-delay <time>", "if this hold expires or is broken, nobody gets the lock for so long; at most 1m", duration)
+    .option(
+      "--reentry-key <text>",
+      "whoever names the same key while this holds the lock gets it as well, such as a nested script",
+    )
+    .addOption(
+      new Option("--also <names...>", "further locks: all are acquired, or none").conflicts(["limit", "lockDelay", "reentryKey"]),
     )
     .option("--owner <text>", "who holds it, for people who look; by default this machine and process")
     .option(
@@ -81,7 +90,7 @@ function defineShow(command: Command): void {
       onCluster<object, [string]>(async ({ client, print }, name) => {
         const read = await client.locks.inspect(name);
         if (!read.ok) return failWith(name, read.error);
-        const { holders, queue, queueLength } = read.value;
+        const { holders, queue, queueLength, delayMs } = read.value;
         const held = holders.map((holder) => [
           holder.releaseAsked === undefined ? "holds it" : `was asked to let go by ${holder.releaseAsked.by ?? "somebody"}`,
           holder.owner ?? null,
@@ -89,6 +98,7 @@ function defineShow(command: Command): void {
           holder.fence,
           timeText(holder.remainingMs),
         ]);
+        if (delayMs !== undefined) held.push(["lock-delay", null, null, null, timeText(delayMs)]);
         const waiting = queue.map((waiter, place) => [
           `waits, place ${place + 1}`,
           waiter.owner ?? null,
@@ -134,10 +144,11 @@ function defineBreak(command: Command): void {
   withClusterFlags(command.command("break"), "table")
     .description("take a lock from its holder, who may not notice before its next renewal")
     .argument("<name>")
-    .addHelpText("after", examples("keyhold lock break reports/nightly"))
+    .option("-r, --reason <text>", "why, for the audit trail")
+    .addHelpText("after", examples("keyhold lock break reports/nightly --reason 'its machine is gone'"))
     .action(
-      onCluster<object, [string]>(async ({ client, print }, name) => {
-        const broken = await client.locks.break(name);
+      onCluster<{ readonly reason?: string }, [string]>(async ({ client, flags: { reason }, print }, name) => {
+        const broken = await client.locks.break(name, given({ reason }));
         if (!broken.ok) return failWith(name, broken.error);
         const { fence } = broken.value;
         await print({ data: broken.value, raw: String(fence), people: `${name} was taken from the holder of fence ${fence}` });
@@ -146,8 +157,9 @@ function defineBreak(command: Command): void {
     );
 }
 
-function rowOf({ name, holders, queueLength }: Lock): readonly Cell[] {
+function rowOf({ name, holders, queueLength, delayMs }: Lock): readonly Cell[] {
   const [holder] = holders;
+  if (holder === undefined && delayMs !== undefined) return [name, "(lock-delay)", null, timeText(delayMs), queueLength];
   if (holder === undefined) return [name, null, null, null, queueLength];
   return [name, holder.owner ?? holder.leaseId, holder.fence, timeText(holder.remainingMs), queueLength];
 }

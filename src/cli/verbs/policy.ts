@@ -11,6 +11,7 @@ import { defineRuleVerbs, prefixText } from "./rules.ts";
 type SetFlags = {
   readonly needsCondition?: true;
   readonly needsComment?: true;
+  readonly needsApproval?: true;
   readonly keys?: number;
   readonly bytes?: number;
   readonly keepVersions?: number;
@@ -26,6 +27,7 @@ export function define(command: Command): void {
     .argument("<prefix>", prefixText)
     .option("--needs-condition", "refuse writes that do not say which version they expect")
     .option("--needs-comment", "refuse values without a comment")
+    .option("--needs-approval", "refuse changes that no second principal has approved: keyhold staged")
     .option("--keys <number>", "how many keys there may be", count)
     .option("--bytes <number>", "how many bytes their values may have together", count)
     .option("--keep-versions <number>", "how many old versions of a key stay when others are dropped", count)
@@ -44,6 +46,7 @@ export function define(command: Command): void {
         const policy = {
           ...(needsCondition === undefined ? {} : { preconditionRequired: true }),
           ...(needsComment === undefined ? {} : { commentRequired: true }),
+          ...(flags.needsApproval === undefined ? {} : { approvalRequired: true }),
           ...(keys === undefined ? {} : { keysMax: keys }),
           ...(bytes === undefined ? {} : { bytesMax: bytes }),
           ...(keepVersions === undefined ? {} : { keptVersionsMax: keepVersions }),

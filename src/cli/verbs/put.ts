@@ -1,13 +1,14 @@
 /**
  * This file is `keyhold put`: writes one value.
  */
+
 import { readFileSync } from "node:fs";
 import type { Command } from "commander";
-import type { Expectation } from "../../../openapi/client/index.ts";
+import type { Expectation, Guard } from "../../../openapi/client/index.ts";
 import type { Result } from "../../base/result.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
 import { reasonOf, type Typed, typedArgument, typedFile } from "../documents/values.ts";
-import { revision } from "../terminal/flag-values.ts";
+import { guard, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 
 type Flags = {
@@ -16,6 +17,7 @@ type Flags = {
   readonly type?: string;
   readonly create?: true;
   readonly ifRevision?: number;
+  readonly ifHeld?: Guard;
   readonly lease?: string;
   readonly comment?: string;
 };
@@ -30,6 +32,7 @@ export function define(command: Command): void {
     .option("--type <content-type>", "the content type, such as text/plain; by default that of the file's name")
     .option("--create", "only if the key does not exist")
     .option("--if-revision <number>", "only if the key still has this revision", revision)
+    .option("--if-held <lock@fence>", "only while this hold has its lock; under lock run: $KEYHOLD_LOCK@$KEYHOLD_FENCE", guard)
     .option("--lease <id>", "delete the key when this lease ends")
     .option("-m, --comment <text>", "why, for the people who look later")
     .addHelpText(
@@ -49,6 +52,7 @@ export function define(command: Command): void {
         const written = await client.config.put(key, value, {
           ...(expect === undefined ? {} : { expect }),
           ...(contentType === undefined ? {} : { contentType }),
+          ...(flags.ifHeld === undefined ? {} : { guard: flags.ifHeld }),
           ...(flags.lease === undefined ? {} : { leaseId: flags.lease }),
           ...(flags.comment === undefined ? {} : { comment: flags.comment }),
         });

@@ -1,16 +1,23 @@
 /**
  * This file is `keyhold watch`: changes as they are committed, one line each.
  */
+
 import { type Command, Option } from "commander";
 import type { WatchEvent, WatchItem } from "../../../openapi/client/index.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
-import { revision } from "../terminal/flag-values.ts";
+import { given, revision } from "../terminal/flag-values.ts";
 import { examples, failWith } from "../terminal/messages.ts";
 import { shownValue } from "../terminal/output.ts";
 
 const kinds = ["config", "lock", "lease", "member"] as const;
-type Flags = { readonly kind: (typeof kinds)[number]; readonly from?: number; readonly changes?: true };
+type Flags = {
+  readonly kind: (typeof kinds)[number];
+  readonly from?: number;
+  readonly changes?: true;
+  readonly previous?: true;
+  readonly events?: readonly WatchEvent["kind"][];
+};
 
 /** Describes the verb. */
 export function define(command: Command): void {
@@ -18,6 +25,8 @@ export function define(command: Command): void {
     .argument("[prefix]", "only names that begin with it", "")
     .addOption(new Option("--kind <kind>", "what to watch").choices(kinds).default("config"))
     .addOption(new Option("--changes", "leave out what is there already").conflicts("from"))
+    .option("--events <kinds...>", "only these kinds of changes, such as configDeleted")
+    .option("--previous", "with -o jsonl: each change of config has the version that it ended")
     .option("--from <revision>", "begin with the changes of this revision", revision)
     .addHelpText(
       "after",
@@ -31,7 +40,7 @@ async function follow({ client, flags, print, format }: Session<Flags>, prefix: 
   const stop = new AbortController();
   for (const name of ["SIGINT", "SIGTERM"] as const) process.once(name, () => stop.abort());
   const start = from === undefined ? (changes === true ? "now" : "snapshot") : { revision: from };
-  const targets = [kind === "member" ? { kind } : { kind, prefix }];
+  const targets = [kind === "member" ? { kind } : { kind, prefix, ...given({ previous: flags.previous, events: flags.events }) }];
   for await (const item of client.watch({ targets, from: start, signal: stop.signal })) {
     if (item.kind === "failed") return failWith("the watch", item.error);
     for (const { data, line } of linesOf(item)) {
@@ -69,8 +78,10 @@ function linesOf(item: Exclude<WatchItem, { readonly kind: "failed" }>): readonl
 
 function sentenceOf(event: WatchEvent): string {
   switch (event.kind) {
-    case "configPut":
-      return `${event.key} = ${shownValue(event.value)}`;
+    case "configPut": {
+      const { key, value, rollout } = event;
+      return `${key} = ${shownValue(value)}${rollout === undefined ? "" : `, and ${shownValue(rollout.value)} for ${rollout.percent} %`}`;
+    }
     case "configDeleted":
       return `${event.key} deleted${event.reason === "leaseEnded" ? " with its lease" : ""}`;
     case "lockGranted":
@@ -79,6 +90,8 @@ function sentenceOf(event: WatchEvent): string {
       return `${event.name} ${event.reason === "leaseEnded" ? "lost with its lease" : event.reason} (fence ${event.fence})`;
     case "lockReleaseAsked":
       return `${event.name} asked for by ${event.by ?? "somebody"}${event.reason === null ? "" : `: ${event.reason}`}`;
+    case "lockUpdated":
+      return `${event.name} held by ${event.owner ?? event.leaseId} under fence ${event.fence}${event.count > 1 ? `, ${event.count} times` : ""}`;
     case "lockQueued":
       return `${event.name} waited for by ${event.owner ?? event.leaseId}`;
     case "lockDequeued":

@@ -1,14 +1,16 @@
 /**
  * This file runs the commands on config keys. Their preconditions are compared here and nowhere else.
  */
+
 import { unreachable } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import type { CommandBody, ConfigWritten, OutcomeOf, Precondition, Refusal } from "../command.ts";
+import type { CommandBody, ConfigWritten, Guard, OutcomeOf, Precondition, Refusal } from "../command.ts";
 import { numberValue, sumOf } from "../config/counters.ts";
 import { type ConfigVersion, deleteKey, putKey } from "../config/entries.ts";
 import { policyRefusal } from "../config/policies.ts";
 import { liveLease } from "../leases/due.ts";
 import { addHolding, checkHoldable, removeHolding } from "../leases/holdings.ts";
+import { liveHolders } from "../locks/locks.ts";
 import { begin, commit, type Draft, type Transaction } from "../state/draft.ts";
 import { configHoldingKey } from "../state/keys.ts";
 import { presentBytes, putGrowth } from "../state/usage.ts";
@@ -21,9 +23,9 @@ export function configPut(draft: Draft, asked: Extract<CommandBody, { readonly k
   // Who has an identity is the author, whatever the command says.
   const version = principal === null ? asked : { ...asked, author: principal };
   const previous = presentKey(draft, asked.key);
-  const mismatch = checkPrecondition(asked.precondition, previous);
+  const mismatch = checkGuard(draft, asked.guard) ?? checkPrecondition(asked.precondition, previous);
   if (mismatch !== undefined) return err(mismatch);
-  return putVersion(draft, { key: asked.key, previous, version }, { isConditional: asked.precondition.kind !== "none" });
+  return putVersion(draft, { key: asked.key, previous, version }, { isConditional: hasCondition(asked) });
 }
 
 /** Adds to the number that a key has, and tells the sum. The content type stays, and the lease as well unless another one is given. */
@@ -44,17 +46,22 @@ export function configAdd(draft: Draft, asked: Extract<CommandBody, { readonly k
   return written.ok ? ok({ ...written.value, value: sum.value }) : written;
 }
 
-function putVersion(
+/** Writes a version, unless a policy, its lease or the quota refuses it. */
+export function putVersion(
   draft: Draft,
   put: Put,
   { isConditional }: { readonly isConditional: boolean },
 ): Result<ConfigWritten, Refusal> {
   const refusal = policyRefusal(draft, [put], () => isConditional) ?? checkTie(draft, put) ?? checkRoom(draft, growthOf(put));
-  if (refusal !== undefined) return err(refusal);
+  return refusal === undefined ? ok(commitPut(draft, put)) : err(refusal);
+}
+
+/** Writes a version in a revision of its own. */
+export function commitPut(draft: Draft, put: Put): ConfigWritten {
   const transaction = begin(draft);
   const { version, createRevision, modRevision } = writePut(draft, transaction, put);
   commit(draft, transaction);
-  return ok({ created: put.previous === undefined, version, createRevision, modRevision });
+  return { created: put.previous === undefined, version, createRevision, modRevision };
 }
 
 /** Deletes a key. A failed precondition is reported before a missing key. */
@@ -64,10 +71,10 @@ export function configDelete(
 ): OutcomeOf<"configDelete"> {
   const { key } = command;
   const previous = presentKey(draft, key);
-  const mismatch = checkPrecondition(command.precondition, previous);
+  const mismatch = checkGuard(draft, command.guard) ?? checkPrecondition(command.precondition, previous);
   if (mismatch !== undefined) return err(mismatch);
   if (previous === undefined) return err({ kind: "keyNotFound" });
-  const refusal = policyRefusal(draft, [{ key, previous }], () => command.precondition.kind !== "none");
+  const refusal = policyRefusal(draft, [{ key, previous }], () => hasCondition(command));
   if (refusal !== undefined) return err(refusal);
   const transaction = begin(draft);
   writeDelete(draft, transaction, { key, previous });
@@ -124,7 +131,18 @@ export function presentKey(draft: Draft, key: string): ConfigRecord | undefined 
   return undefined;
 }
 
-function checkPrecondition(precondition: Precondition, record: ConfigRecord | undefined): Refusal | undefined {
+function hasCondition({ precondition, guard }: { readonly precondition: Precondition; readonly guard?: Guard }): boolean {
+  return precondition.kind !== "none" || guard !== undefined;
+}
+
+function checkGuard(draft: Draft, guard: Guard | undefined): Refusal | undefined {
+  if (guard === undefined) return undefined;
+  const holders = liveHolders(draft, guard.name);
+  return holders.some(({ fence }) => fence === guard.fence) ? undefined : { kind: "notHolder", fence: holders[0]?.fence ?? null };
+}
+
+/** Why a precondition does not hold for a key with this newest version, or undefined. */
+export function checkPrecondition(precondition: Precondition, record: ConfigRecord | undefined): Refusal | undefined {
   return holds(precondition, record) ? undefined : { kind: "revisionMismatch", actual: record?.modRevision ?? null };
 }
 

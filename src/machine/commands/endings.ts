@@ -9,10 +9,10 @@ import type { LeaseEndReason } from "../change.ts";
 import type { Refusal } from "../command.ts";
 import { deleteKey } from "../config/entries.ts";
 import { uncount } from "../leases/allowance.ts";
-import { isDue, putDeadline } from "../leases/due.ts";
+import { isDue, liveLease, putDeadline } from "../leases/due.ts";
 import { removeHolding } from "../leases/holdings.ts";
 import { endedBytesMax, holdingsPerEndingMax } from "../limits.ts";
-import { dropHold, type HoldEndReason } from "../locks/locks.ts";
+import { dropDelay, dropHold, type HoldEndReason } from "../locks/locks.ts";
 import { closeRanks, dropWaiter, handOver, type WaitEndReason, type Waiter } from "../locks/queue.ts";
 import { addChange, begin, commit, type Draft, type Transaction } from "../state/draft.ts";
 import { holdingsOf, leaseDeadlineKey, leaseKey, lockHoldingKey, parseHoldingName, waiterKey } from "../state/keys.ts";
@@ -36,6 +36,8 @@ type LeaseEnd = {
   readonly reason: LeaseEndReason;
   /** Of the hold or wait that owns the lease. */
   readonly ownReason: HoldEndReason | WaitEndReason;
+  /** Why that hold is broken. */
+  readonly comment?: string | undefined;
 };
 
 /**
@@ -73,22 +75,32 @@ export function endLease(draft: Draft, end: LeaseEnd): { readonly revision: Revi
 /** Ends one hold, with the lease when the hold owns it, hands the lock over, and returns the revision of the end. */
 export function endHold(
   draft: Draft,
-  end: { readonly name: string; readonly hold: LockHold; readonly reason: HoldEndReason },
+  end: { readonly name: string; readonly hold: LockHold; readonly reason: HoldEndReason; readonly comment?: string | undefined },
 ): Revision {
-  const { name, reason } = end;
+  const { name, reason, comment } = end;
   const { leaseId } = end.hold;
   const lease = draft.tables.get("leases", leaseKey(leaseId));
   assert(lease !== undefined, `lock ${JSON.stringify(name)} is held by lease ${leaseId}, which is gone`);
   if (lease.ownedByLock === name) {
     const why = reason === "leaseEnded" ? (lease.ending ?? "expired") : "holdEnded";
-    return endLease(draft, { leaseId, lease, reason: why, ownReason: reason }).revision;
+    return endLease(draft, { leaseId, lease, reason: why, ownReason: reason, comment }).revision;
   }
   const transaction = begin(draft);
-  dropHold(draft, transaction, { name, leaseId, reason });
+  dropHold(draft, transaction, { name, leaseId, reason, comment });
   removeHolding(draft, leaseId, lockHoldingKey(leaseId, name));
   commit(draft, transaction);
   handOver(draft, name, end.hold);
+  // Its holder learns of a loss by the lease alone, so locks that were acquired together end together.
+  const shared = end.hold.together === true ? liveLease(draft.tables, leaseId, draft.meta.clusterTimeMs) : undefined;
+  if (shared !== undefined) endLease(draft, { leaseId, lease: shared, reason: "holdEnded", ownReason: "leaseEnded" });
   return transaction.revision;
+}
+
+/** Ends the lock-delay of a lock, and hands the lock over. */
+export function endDelay(draft: Draft, name: string): void {
+  const delay = dropDelay(draft, name);
+  assert(delay !== undefined, `lock ${JSON.stringify(name)} has a deadline and no delay`);
+  handOver(draft, name, delay.hold);
 }
 
 /** Takes a waiter out of the queue, with the lease when the wait owns it, and returns the revision of that. */
@@ -126,7 +138,7 @@ function endOwn(
   const record = draft.tables.get("waiters", waiterKey(name, toTicket(lease.grantRevision)));
   if (record === undefined) {
     const reason = ownReason === "released" || ownReason === "broken" ? ownReason : "leaseEnded";
-    freed.push({ name, hold: dropHold(draft, transaction, { name, leaseId, reason }) });
+    freed.push({ name, hold: dropHold(draft, transaction, { name, leaseId, reason, comment: end.comment }) });
     return;
   }
   const reason = ownReason === "cancelled" || ownReason === "waitTimeout" ? ownReason : "leaseEnded";

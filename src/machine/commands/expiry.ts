@@ -2,21 +2,23 @@
  * This file ends what is due at an entry's cluster time, before the entry's own command runs: a bounded share of it, by
  * deadline and then by id. Later entries end the rest; until then `due.ts` lets nothing treat it as alive (DECISIONS 33).
  */
+
 import { assert, unreachable } from "../../base/assert.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
+import { hasDeadlines } from "../leases/due.ts";
 import { endedBytesMax, endedPerEntryMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import { type DeadlineOwner, deadlinesAfter, keyAfter, leaseKey, parseDeadlineKey, waiterKey } from "../state/keys.ts";
 import type { TableReader } from "../state/tables.ts";
-import { endLease, endWait } from "./endings.ts";
+import { endDelay, endLease, endWait } from "./endings.ts";
 
 /** Ends leases and waits that are due, until none is left or the bounds of one entry are reached. */
 export function expire(draft: Draft): void {
   const { meta, tables } = draft;
   const below = deadlinesAfter(meta.clusterTimeMs);
   if (meta.dueFrom >= below) return;
-  if (meta.leaseCount === 0) {
-    // A wait has a lease, too. To look for nothing on disk would cost each entry more than its own work.
+  if (!hasDeadlines(meta)) {
+    // To look for nothing on disk would cost each entry more than its own work.
     meta.dueFrom = below;
     return;
   }
@@ -48,9 +50,12 @@ function nextFrom(tables: TableReader, now: ClusterTimeMs): string {
   return below;
 }
 
-/** Ends one lease or wait that is due, or the next portion of it; returns how many things ended. */
+/** Ends one lock-delay, lease or wait that is due, or the next portion of it; returns how many things ended. */
 function endOwner(draft: Draft, owner: DeadlineOwner): number {
   switch (owner.kind) {
+    case "delay":
+      endDelay(draft, owner.name);
+      return 1;
     case "lease": {
       const { leaseId } = owner;
       const lease = draft.tables.get("leases", leaseKey(leaseId));

@@ -1,21 +1,24 @@
 /**
  * This file runs the commands on locks.
  */
+
 import { assert } from "../../base/assert.ts";
-import { err, ok } from "../../base/result.ts";
-import type { CommandBody, OutcomeOf, Refusal } from "../command.ts";
+import { at } from "../../base/at.ts";
+import { err, ok, type Result } from "../../base/result.ts";
+import type { CommandBody, Guard, OutcomeOf, Refusal } from "../command.ts";
 import { noteDone } from "../identity/audit-trail.ts";
 import { isDue, namedLease, waits } from "../leases/due.ts";
 import { checkHoldable } from "../leases/holdings.ts";
 import { remainingMs, renewLease } from "../leases/leases.ts";
-import { queueLengthMax } from "../limits.ts";
-import { admits, grant, readLock } from "../locks/locks.ts";
+import { holdCountMax, queueLengthMax } from "../limits.ts";
+import { admits, type Granted, grant, readLock, updateHold } from "../locks/locks.ts";
 import { enqueue, isAwaited } from "../locks/queue.ts";
 import { addChange, begin, commit, type Draft } from "../state/draft.ts";
 import { leaseKey, lockHoldingKey, waiterKey } from "../state/keys.ts";
 import { askGrowth, holdGrowth } from "../state/usage.ts";
-import type { LeaseChoice, LeaseId, LeaseRecord, LockRecord, Ticket } from "../types.ts";
-import { endDueWait, endHold, endWait } from "./endings.ts";
+import type { LeaseChoice, LeaseId, LeaseRecord, LockHold, LockRecord, Ticket } from "../types.ts";
+import { termsOf } from "../types.ts";
+import { endDelay, endDueWait, endHold, endWait } from "./endings.ts";
 import { checkLeaseCount } from "./lease-limit.ts";
 import { checkQuota } from "./quota.ts";
 
@@ -27,38 +30,112 @@ export function lockAcquire(draft: Draft, command: Acquire, requestId: string | 
   settleHolders(draft, name);
   if (lease.kind === "existing") settleWaitOf(draft, name, lease.leaseId);
   const lock = readLock(draft.tables, name);
+  const entered = holdToEnter(draft, lock, command);
+  if (entered !== undefined) return reenter(draft, entered, command);
   const newest = lock.holders.at(-1);
   // Who could have the lock beside the present holders does not pass those who wait.
-  const isGranted = newest === undefined || (admits(lock, limit) && !isAwaited(draft, name, newest));
+  const isGranted = admits(lock, limit) && (newest === undefined || !isAwaited(draft, name, newest));
   const refusal =
     checkNotHeldBy(draft, { name, lease }) ??
     (isGranted ? undefined : checkPlace(draft, { lock, waitMs })) ??
     checkLeaseLimit(draft, lease) ??
     checkQuota(draft, holdGrowth({ name, owner, principal: draft.rights.principal }));
   if (refusal !== undefined) return err(refusal);
+  const terms = termsOf(command);
   const transaction = begin(draft);
   if (!isGranted) {
-    const queued = enqueue(draft, transaction, { name, lease, waitMs, owner, requestId, limit });
+    const queued = enqueue(draft, transaction, { name, lease, waitMs, owner, requestId, limit, terms });
     commit(draft, transaction);
     return ok({ kind: "queued", ...queued });
   }
-  const granted = grant(draft, transaction, { name, lease, ticket: null, owner, limit });
+  const granted = grant(draft, transaction, { name, lease, ticket: null, owner, limit, terms });
   commit(draft, transaction);
   return ok(granted);
 }
 
-/** Ends the hold with this lease and fence; refused with the fence that holds now when it is another one. */
+/** The hold of the same caller with the reentry key of an acquire. */
+function holdToEnter(draft: Draft, { holders }: LockRecord, { reentryKey }: Acquire): LockHold | undefined {
+  if (reentryKey === undefined) return undefined;
+  const { principal } = draft.rights;
+  return holders.find((hold) => hold.reentryKey === reentryKey && leaseOf(draft, hold.leaseId).principal === principal);
+}
+
+/** Counts one more acquire of a hold. Its lease is renewed, because whoever is granted a lock counts the TTL from the request. */
+function reenter(draft: Draft, hold: LockHold, { name, lease, limit }: Acquire): OutcomeOf<"lockAcquire"> {
+  const { fence, leaseId } = hold;
+  // Who asks to be alone is not given a hold that others may share.
+  if (limit < (hold.limit ?? 1) || (lease.kind === "existing" && lease.leaseId !== leaseId))
+    return err({ kind: "alreadyHeld", leaseId });
+  const count = (hold.count ?? 1) + 1;
+  if (count > holdCountMax) return err({ kind: "limitReached", limit: "holdCount", max: holdCountMax });
+  renewLease(draft, leaseId);
+  updateHold(draft, name, { ...hold, count });
+  return ok({ kind: "granted", fence, leaseId, ttlMs: leaseOf(draft, leaseId).ttlMs, ticket: null, count });
+}
+
+/** Grants all locks, each with a fence of its own, or none; it waits for none of them, so it cannot deadlock (DECISIONS 115). */
+export function lockAcquireAll(
+  draft: Draft,
+  { names, lease, owner }: Extract<CommandBody, { readonly kind: "lockAcquireAll" }>,
+): OutcomeOf<"lockAcquireAll"> {
+  for (const name of names) {
+    settleHolders(draft, name);
+    if (lease.kind === "existing") settleWaitOf(draft, name, lease.leaseId);
+    const taken = checkNotHeldBy(draft, { name, lease }) ?? checkPlace(draft, { lock: readLock(draft.tables, name), waitMs: 0 });
+    if (taken !== undefined) return err(taken.kind === "lockHeld" ? { ...taken, name } : taken);
+  }
+  const { principal } = draft.rights;
+  const bytes = names.reduce((sum, name) => sum + holdGrowth({ name, owner, principal }), 0);
+  const full = checkLeaseLimit(draft, lease, names.length - 1) ?? checkQuota(draft, bytes);
+  if (full !== undefined) return err(full);
+  const isOwned = lease.kind === "own" || leaseOf(draft, lease.leaseId).ownedByLock !== null;
+  const terms = isOwned ? ({ together: true } as const) : {};
+  const grants: Granted[] = [];
+  for (const name of names) {
+    const [first] = grants;
+    const shared: LeaseChoice = first === undefined ? lease : { kind: "existing", leaseId: first.leaseId };
+    const transaction = begin(draft);
+    grants.push(grant(draft, transaction, { name, lease: shared, ticket: null, owner, limit: 1, terms }));
+    commit(draft, transaction);
+  }
+  const { leaseId, ttlMs } = at(grants, 0);
+  return ok({ fences: grants.map(({ fence }) => fence), leaseId, ttlMs });
+}
+
+/** Gives the hold with this lease and fence another owner. */
+export function lockProclaim(
+  draft: Draft,
+  command: Extract<CommandBody, { readonly kind: "lockProclaim" }>,
+): OutcomeOf<"lockProclaim"> {
+  const { name, owner } = command;
+  const hold = namedHold(draft, command);
+  if (!hold.ok) return hold;
+  const full = checkQuota(draft, holdGrowth({ name, owner, principal: null }));
+  return full === undefined ? ok({ revision: updateHold(draft, name, { ...hold.value, owner }) }) : err(full);
+}
+
+/** Ends the hold with this lease and fence, once it was released as often as acquired; refused with the fence that holds now when it is another one. */
 export function lockRelease(
   draft: Draft,
   command: Extract<CommandBody, { readonly kind: "lockRelease" }>,
 ): OutcomeOf<"lockRelease"> {
-  const { name, leaseId, fence } = command;
+  const { name } = command;
+  const found = namedHold(draft, command);
+  if (!found.ok) return found;
+  const hold = found.value;
+  const count = (hold.count ?? 1) - 1;
+  if (count > 0) return ok({ revision: updateHold(draft, name, { ...hold, count }), count });
+  return ok({ revision: endHold(draft, { name, hold, reason: "released" }) });
+}
+
+/** The hold that a command names, if it has the lock and is the caller's. */
+function namedHold(draft: Draft, { name, leaseId, fence }: Guard & { readonly leaseId: LeaseId }): Result<LockHold, Refusal> {
   settleHolders(draft, name);
   const { holders } = readLock(draft.tables, name);
   const hold = holders.find((holder) => holder.fence === fence && holder.leaseId === leaseId);
   if (hold === undefined || namedLease(draft, leaseId) === undefined)
     return err({ kind: "notHolder", fence: holders[0]?.fence ?? null });
-  return ok({ revision: endHold(draft, { name, hold, reason: "released" }) });
+  return ok(hold);
 }
 
 /** Takes a waiter out of the queue. */
@@ -75,12 +152,12 @@ export function lockCancel(
 
 /** Ends the hold that was granted first, whoever has it; refused when the lock is free. */
 export function lockBreak(draft: Draft, command: Extract<CommandBody, { readonly kind: "lockBreak" }>): OutcomeOf<"lockBreak"> {
-  const { name } = command;
+  const { name, reason: comment } = command;
   settleHolders(draft, name);
   const hold = readLock(draft.tables, name).holders[0];
   if (hold === undefined) return err({ kind: "notHolder", fence: null });
-  noteDone(draft, { action: "lockBroken", target: name, about: [] });
-  return ok({ revision: endHold(draft, { name, hold, reason: "broken" }), fence: hold.fence });
+  noteDone(draft, { action: "lockBroken", target: name, about: comment === undefined ? [] : [comment] });
+  return ok({ revision: endHold(draft, { name, hold, reason: "broken", comment }), fence: hold.fence });
 }
 
 /** Asks all who hold the lock to let go of it. They are told with the next renewal of their lease; refused when the lock is free. */
@@ -114,11 +191,13 @@ export function waitOn(draft: Draft, name: string, ticket: Ticket): void {
   else if (record.ownsLease) renewLease(draft, record.leaseId);
 }
 
-/** Ends the holds whose leases are due and hands the lock over, so that the command sees the present holders. */
+/** Ends the holds and the lock-delay that are due and hands the lock over, so that the command sees the present holders. */
 function settleHolders(draft: Draft, name: string): void {
   for (const hold of readLock(draft.tables, name).holders) {
     if (isDue(leaseOf(draft, hold.leaseId), draft.meta.clusterTimeMs)) endHold(draft, { name, hold, reason: "leaseEnded" });
   }
+  const { delay } = readLock(draft.tables, name);
+  if (delay !== undefined && isDue(delay, draft.meta.clusterTimeMs)) endDelay(draft, name);
 }
 
 /** Ends a wait of this lease for this lock if it is due, so that it does not prevent a new one. */
@@ -141,16 +220,18 @@ function checkNotHeldBy(draft: Draft, acquire: { readonly name: string; readonly
 }
 
 function checkPlace(draft: Draft, place: { readonly lock: LockRecord; readonly waitMs: number }): Refusal | undefined {
-  const { holders, queueLength } = place.lock;
-  const holder = holders[0];
+  const { holders, queueLength, delay } = place.lock;
+  const holder = delay?.hold ?? holders[0];
   if (holder === undefined) return undefined;
+  if (place.waitMs === 0 && delay !== undefined)
+    return { kind: "lockHeld", holder, remainingMs: delay.deadlineMs - draft.meta.clusterTimeMs, queueLength, delayed: true };
   if (place.waitMs === 0) return { kind: "lockHeld", holder, remainingMs: remainingOf(draft, holder.leaseId), queueLength };
   if (queueLength < queueLengthMax) return undefined;
   return { kind: "limitReached", limit: "queueLength", max: queueLengthMax };
 }
 
-function checkLeaseLimit(draft: Draft, lease: LeaseChoice): Refusal | undefined {
-  if (lease.kind === "existing") return checkHoldable(draft, lease.leaseId);
+function checkLeaseLimit(draft: Draft, lease: LeaseChoice, others = 0): Refusal | undefined {
+  if (lease.kind === "existing") return checkHoldable(draft, lease.leaseId, others);
   return checkLeaseCount(draft);
 }
 

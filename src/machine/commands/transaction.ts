@@ -2,9 +2,11 @@
  * This file runs transactions: conditions on keys and locks, and writes that happen together or not at all. A write under the condition that a
  * fence has its lock counts only while its author still holds that lock.
  */
+
 import { unreachable } from "../../base/assert.ts";
 import { err, ok } from "../../base/result.ts";
 import type { CommandBody, Condition, OutcomeOf, Refusal, Write } from "../command.ts";
+import { isSameBytes } from "../config/key-change.ts";
 import { policyRefusal } from "../config/policies.ts";
 import { liveLease } from "../leases/due.ts";
 import { readLock } from "../locks/locks.ts";
@@ -39,11 +41,19 @@ export function transact(
 /** What is due counts as ended, and stays where it is. */
 function isMet({ tables, meta }: Draft, condition: Condition): boolean {
   const lives = (leaseId: LeaseId) => liveLease(tables, leaseId, meta.clusterTimeMs) !== undefined;
+  const present = (key: string) => {
+    const record = tables.get("config", key);
+    const isThere = record !== undefined && (record.leaseId === null || lives(record.leaseId));
+    return isThere ? record : undefined;
+  };
   switch (condition.kind) {
-    case "key": {
-      const record = tables.get("config", condition.key);
-      const isThere = record !== undefined && (record.leaseId === null || lives(record.leaseId));
-      return holds(condition.precondition, isThere ? record : undefined);
+    case "key":
+      return holds(condition.precondition, present(condition.key));
+    case "version":
+      return (present(condition.key)?.version ?? 0) === condition.version;
+    case "value": {
+      const record = present(condition.key);
+      return record !== undefined && isSameBytes(record.value, condition.value);
     }
     case "fence":
       return readLock(tables, condition.name).holders.some(({ fence, leaseId }) => fence === condition.fence && lives(leaseId));

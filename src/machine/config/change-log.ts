@@ -2,6 +2,7 @@
  * This file reads the changes after a revision, as watchers received them when they happened. Only the places of values are
  * stored with a change; the values are found in config, or in history when they were superseded since.
  */
+
 import { assert, unreachable } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Change, ChangeBatch } from "../change.ts";
@@ -10,7 +11,7 @@ import { changesKey } from "../state/keys.ts";
 import { readMeta } from "../state/meta.ts";
 import type { ChangeRecord, StoredChange } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
-import { type ConfigRecord, type Revision, toRevision } from "../types.ts";
+import { type ConfigRecord, type Revision, toRevision, valueBytesOf } from "../types.ts";
 import { configAt } from "./reads.ts";
 
 /** How far to read at most; the batch that takes the bytes of values to `bytesMax` or past it is the last. */
@@ -33,7 +34,7 @@ export function readChanges(tables: TableReader, bounds: ChangeBounds): Result<r
   for (const { revision, wallTimeMs, changes: stored } of recordsAfter(tables, after, newest)) {
     if (batches.length >= batchesMax || bytes >= bytesMax) break;
     const changes = stored.filter(wants).map((change) => restore(tables, change, revision));
-    for (const change of changes) if (change.kind === "configPut") bytes += change.record.value.byteLength;
+    for (const change of changes) if (change.kind === "configPut") bytes += valueBytesOf(change.record);
     batches.push({ revision, wallTimeMs, changes });
   }
   return ok(batches);
@@ -74,11 +75,14 @@ function restore(tables: TableReader, stored: StoredChange, revision: Revision):
   switch (stored.kind) {
     case "configPut":
       return { kind: "configPut", key: stored.key, record: versionWrittenAt(tables, stored.key, revision) };
-    case "configDeleted":
-      return { kind: "configDeleted", key: stored.key, reason: stored.reason };
+    case "configDeleted": {
+      const { superseded: _, ...change } = stored;
+      return change;
+    }
     case "lockGranted":
     case "lockReleased":
     case "lockReleaseAsked":
+    case "lockUpdated":
     case "lockQueued":
     case "lockDequeued":
     case "leaseGranted":

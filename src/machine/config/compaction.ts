@@ -4,7 +4,13 @@
  * policies keep for longer go first when room is short.
  */
 import { assert } from "../../base/assert.ts";
-import { compactedBytesPerEntryMax, compactedPerEntryMax, historyBytesMax, revisionsKeptMax } from "../limits.ts";
+import {
+  compactedBytesPerEntryMax,
+  compactedPerEntryMax,
+  historyBytesMax,
+  revisionsKeptMax,
+  revisionsPinnedMax,
+} from "../limits.ts";
 import type { Draft, MetaDraft } from "../state/draft.ts";
 import { changesKey, historyKey } from "../state/keys.ts";
 import type { StoredChange } from "../state/records.ts";
@@ -17,13 +23,22 @@ export function compact(draft: Draft): void {
   const { meta } = draft;
   let [rows, bytes] = [0, 0];
   for (; rows < compactedPerEntryMax && bytes < compactedBytesPerEntryMax; rows++) {
-    const isWithinBounds = meta.revision - meta.compactRevision <= revisionsKeptMax && meta.historyBytes <= historyBytesMax;
+    const isWithinBounds = keepsOldest(meta) && meta.historyBytes <= historyBytesMax;
     if (isWithinBounds && !isShort(meta)) break;
     const freed = isWithinBounds ? dropOldest(draft) : passNextChange(draft);
     if (freed === undefined) break;
     bytes += freed;
   }
   reviewKept(draft, { rows, bytes });
+}
+
+/** Whether the oldest change stays: it is in the window, or a watcher needs it and the hard cap allows that (DECISIONS 118). */
+function keepsOldest({ revision, compactRevision, compactTo, pins, clusterTimeMs }: MetaDraft): boolean {
+  if (compactTo !== undefined && compactTo > compactRevision) return false;
+  const kept = revision - compactRevision;
+  if (kept <= revisionsKeptMax) return true;
+  const isPinned = pins?.some((pin) => pin.revision <= compactRevision && pin.deadlineMs > clusterTimeMs) === true;
+  return isPinned && kept <= revisionsPinnedMax;
 }
 
 /** Drops some of the past to make room, and returns the bytes of values in it; undefined when there is no past. */

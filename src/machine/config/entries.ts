@@ -1,16 +1,20 @@
 /**
  * This file changes config keys and keeps what they were: a version that is superseded or deleted goes to history.
  */
+
+import { expiryOf } from "../leases/due.ts";
 import { addDelete, addPut, type Draft, type Transaction, valueBytesPerRow } from "../state/draft.ts";
 import { historyKey } from "../state/keys.ts";
 import type { Superseded } from "../state/records.ts";
 import { rowBytes } from "../state/usage.ts";
 import type { ConfigRecord } from "../types.ts";
+import { valueBytesOf } from "../types.ts";
 import { notePolicies } from "./policies.ts";
+import { noteRollouts } from "./rollouts.ts";
 import { noteSchema } from "./schemas.ts";
 
 /** What a writer decides about a version. */
-export type ConfigVersion = Pick<ConfigRecord, "value" | "contentType" | "leaseId" | "author" | "comment">;
+export type ConfigVersion = Pick<ConfigRecord, "value" | "contentType" | "leaseId" | "author" | "comment" | "rollout">;
 
 /** Writes the next version of a key, which was `previous`, and returns it. */
 export function putKey(
@@ -19,7 +23,7 @@ export function putKey(
   put: { readonly key: string; readonly previous: ConfigRecord | undefined; readonly version: ConfigVersion },
 ): ConfigRecord {
   const { key, previous, version } = put;
-  const record: ConfigRecord = {
+  const plain: ConfigRecord = {
     value: version.value,
     contentType: version.contentType,
     version: previous === undefined ? 1 : previous.version + 1,
@@ -30,9 +34,11 @@ export function putKey(
     comment: version.comment,
     wallTimeMs: draft.wallTimeMs,
   };
+  const record = version.rollout === undefined ? plain : { ...plain, rollout: version.rollout };
   const superseded = previous === undefined ? null : supersede(draft, transaction, { key, previous });
   draft.tables.put("config", key, record);
   notePolicies(draft, put);
+  noteRollouts(draft, put);
   noteSchema(draft, key, transaction.revision);
   addPut(transaction, { key, record, superseded });
   return record;
@@ -48,8 +54,10 @@ export function deleteKey(
   const superseded = supersede(draft, transaction, { key, previous });
   draft.tables.delete("config", key);
   notePolicies(draft, { key, previous });
+  noteRollouts(draft, { key, previous });
   noteSchema(draft, key, transaction.revision);
-  addDelete(transaction, { key, reason, superseded });
+  const expiry = reason === "leaseEnded" && previous.leaseId !== null ? expiryOf(draft, previous.leaseId) : {};
+  addDelete(transaction, { key, reason, superseded, ...expiry });
 }
 
 /** Moves a version to history. A transaction ends one version of a key at most, so the row is a new one. */
@@ -62,7 +70,7 @@ function supersede(
   const key = historyKey(version.key, revision);
   const growth = rowBytes("history", key, record);
   draft.tables.replace("history", key, { record, growth });
-  draft.meta.historyBytes += record.value.byteLength;
-  draft.work += record.value.byteLength / valueBytesPerRow;
-  return { valueBytes: record.value.byteLength, rowBytes: growth };
+  draft.meta.historyBytes += valueBytesOf(record);
+  draft.work += valueBytesOf(record) / valueBytesPerRow;
+  return { valueBytes: valueBytesOf(record), rowBytes: growth };
 }

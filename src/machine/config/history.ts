@@ -1,10 +1,12 @@
 /**
  * This file walks the versions that a key had, as far back as they are kept.
  */
-import { historyEndedUpTo, keptEndedUpTo, parseHistoryEnd, spansAfter } from "../state/keys.ts";
+
+import { historyEndedUpTo, historyKey, keptEndedAfter, keptEndedUpTo, parseHistoryEnd, spansAfter } from "../state/keys.ts";
 import { readMeta } from "../state/meta.ts";
 import type { TableReader } from "../state/tables.ts";
 import type { ConfigRecord, Revision } from "../types.ts";
+import { configAt } from "./reads.ts";
 
 /** A version of a key, and the revision that replaced or deleted it; null for the present one. */
 export type PastVersion = { readonly record: ConfigRecord; readonly endRevision: Revision | null };
@@ -28,4 +30,16 @@ export function* endedVersions(tables: TableReader, key: string, before: Revisio
       }
     }
   }
+}
+
+/** The version of a key at a revision below the window, if it is still there: because it lasted into the window, or a policy keeps it. */
+export function survivingVersion(tables: TableReader, key: string, revision: Revision): ConfigRecord | undefined {
+  const [kept] = tables.range("history", { ...keptEndedAfter(key, revision), limit: 1 });
+  const record = kept?.[1] ?? configAt(tables, key, readMeta(tables).compactRevision);
+  return record !== undefined && record.modRevision <= revision ? record : undefined;
+}
+
+/** The version of a key that the change at `revision`, which is not compacted, ended; null when it created the key. */
+export function versionEndedAt(tables: TableReader, key: string, revision: Revision): ConfigRecord | null {
+  return tables.get("history", historyKey(key, revision)) ?? null;
 }

@@ -3,12 +3,14 @@
  * no read at a revision and no watch goes back behind the window for them. Each entry looks at a few, the newest of a key first, and drops
  * what no policy keeps any more. So a policy may change at any time, and for a while there is more than it says.
  */
+
 import { keptLookedAtBytesMin } from "../limits.ts";
 import { keepsVersion } from "../policies.ts";
 import { type Draft, valueBytesPerRow } from "../state/draft.ts";
 import { historyKey, keptKey, keptRows, parseHistoryName, parseKeptSince } from "../state/keys.ts";
 import { rowBytes } from "../state/usage.ts";
 import type { ConfigRecord, Revision } from "../types.ts";
+import { valueBytesOf } from "../types.ts";
 import { keptSinceVersion } from "../versions.ts";
 
 /** Keeps the version of a key that `endRevision` ended, if a policy wants that; its row in the window stays for the caller to drop. */
@@ -20,7 +22,7 @@ export function keepVersion(draft: Draft, key: string, endRevision: Revision): v
   if (record === undefined) return;
   const row = keptKey(key, { endRevision, sinceMs });
   tables.replace("history", row, { record, growth: rowBytes("history", row, record) });
-  draft.work += 1 + record.value.byteLength / valueBytesPerRow;
+  draft.work += 1 + valueBytesOf(record) / valueBytesPerRow;
   meta.kept ??= { row: null, found: 0 };
 }
 
@@ -29,7 +31,7 @@ export function dropKept(draft: Draft): number | undefined {
   if (!draft.meta.kept) return undefined;
   for (const [row, record] of draft.tables.range("history", { ...keptRows, limit: 1 })) {
     drop(draft, row, record);
-    return record.value.byteLength;
+    return valueBytesOf(record);
   }
   return undefined;
 }
@@ -49,8 +51,8 @@ function reviewNext(draft: Draft, place: NonNullable<Draft["meta"]["kept"]>): nu
     const version = { key, newer, ageMs: meta.clusterTimeMs - parseKeptSince(row) };
     if (!keepsVersion(meta.policies ?? [], version)) drop(draft, row, record);
     meta.kept = { row, found: newer + 1 };
-    draft.work += 1 + record.value.byteLength / valueBytesPerRow;
-    return record.value.byteLength;
+    draft.work += 1 + valueBytesOf(record) / valueBytesPerRow;
+    return valueBytesOf(record);
   }
   // The end of a round. One that found nothing was the last.
   meta.kept = place.row === null ? null : { row: null, found: 0 };

@@ -2,6 +2,7 @@
  * This file holds writes to the policies of their prefixes, and counts keys and bytes for those that limit them. What was there before a policy is
  * counted a portion with each entry, in the order of keys; until that is over, the policy limits what it has counted.
  */
+
 import type { Refusal } from "../command.ts";
 import { countedBytesPerEntryMax, countedPerEntryMax } from "../limits.ts";
 import { newPolicy, type PolicyRecord } from "../policies.ts";
@@ -9,23 +10,18 @@ import { isUnder, policyScope } from "../rule-keys.ts";
 import { type Draft, valueBytesPerRow } from "../state/draft.ts";
 import { scanSelected } from "../state/scan.ts";
 import { compareKeys } from "../state/tables.ts";
-import type { ConfigRecord } from "../types.ts";
+import { valueBytesOf } from "../types.ts";
 import { schemasSinceVersion } from "../versions.ts";
-
-/** A key that is about to change: to a version, or to nothing. */
-export type KeyChange = {
-  readonly key: string;
-  readonly previous: ConfigRecord | undefined;
-  readonly version?: Pick<ConfigRecord, "value" | "comment">;
-};
+import { approvalRefusal } from "./approvals.ts";
+import type { KeyChange } from "./key-change.ts";
 
 /** Why a policy refuses changes that are made together. `isConditional` says whether their author named what must hold for a key. */
 export function policyRefusal(
-  { meta }: Draft,
+  draft: Draft,
   changes: readonly KeyChange[],
   isConditional: (key: string) => boolean,
 ): Refusal | undefined {
-  for (const { prefix, policy, keys, bytes } of meta.policies ?? []) {
+  for (const { prefix, policy, keys, bytes } of draft.meta.policies ?? []) {
     const under = changes.filter(({ key }) => isUnder(key, prefix));
     if (policy.preconditionRequired === true && under.some(({ key }) => !isConditional(key)))
       return { kind: "preconditionRequired", prefix };
@@ -38,7 +34,7 @@ export function policyRefusal(
     if (more.bytes > 0 && bytes + more.bytes > bytesMax)
       return { kind: "prefixFull", prefix, unit: "bytes", used: bytes, limit: bytesMax };
   }
-  return undefined;
+  return approvalRefusal(draft, changes);
 }
 
 /** To be called with each change of a key, after it was made. */
@@ -68,9 +64,9 @@ export function countForPolicies(draft: Draft): void {
   let [rows, read] = [0, 0];
   const selection = { scopes: [{ prefix: next.prefix }], after: countedTo === "" ? null : countedTo };
   countedTo = null;
-  for (const [key, { value }] of scanSelected(tables, "config", selection)) {
-    if (isUnder(key, next.prefix)) [keys, bytes] = [keys + 1, bytes + value.byteLength];
-    [rows, read] = [rows + 1, read + value.byteLength];
+  for (const [key, record] of scanSelected(tables, "config", selection)) {
+    if (isUnder(key, next.prefix)) [keys, bytes] = [keys + 1, bytes + valueBytesOf(record)];
+    [rows, read] = [rows + 1, read + valueBytesOf(record)];
     if (rows < countedPerEntryMax && read < countedBytesPerEntryMax) continue;
     countedTo = key;
     break;
@@ -83,7 +79,10 @@ type Size = { readonly keys: number; readonly bytes: number };
 
 function growthOf({ previous, version }: KeyChange): Size {
   const keys = (version === undefined ? 0 : 1) - (previous === undefined ? 0 : 1);
-  return { keys, bytes: (version?.value.byteLength ?? 0) - (previous?.value.byteLength ?? 0) };
+  return {
+    keys,
+    bytes: (version === undefined ? 0 : valueBytesOf(version)) - (previous === undefined ? 0 : valueBytesOf(previous)),
+  };
 }
 
 function added(one: Size, other: Size): Size {

@@ -86,11 +86,11 @@ export function visibleTargets(rights: Rights, targets: readonly WatchTarget[]):
       visible.push(target);
       continue;
     }
-    const { kind } = target;
-    const scopes = readable(rights, { kind, prefix: target.prefix });
+    const { prefix, ...rest } = target;
+    const scopes = readable(rights, { kind: target.kind, prefix });
     if (!scopes.ok) return scopes;
     for (const scope of scopes.value)
-      visible.push("exact" in scope ? { kind, key: scope.exact } : { kind, prefix: scope.prefix });
+      visible.push("exact" in scope ? { ...rest, key: scope.exact } : { ...rest, prefix: scope.prefix });
   }
   return ok(visible);
 }

@@ -9,7 +9,7 @@
 import { unreachable } from "../../base/assert.ts";
 import type { ResourceKind, Touch, Verb } from "../caller.ts";
 import type { WatchTarget } from "../change.ts";
-import type { CommandBody, Condition, Write } from "../command.ts";
+import type { CommandBody, Condition, Guard, Write } from "../command.ts";
 import type { Query } from "../query.ts";
 import { schemaScope } from "../rule-keys.ts";
 
@@ -19,9 +19,16 @@ const nothing: readonly Touch[] = [];
 export function commandTouches(body: CommandBody): readonly Touch[] {
   switch (body.kind) {
     case "configPut":
-      return putTouches(body.key);
+      return guarded(putTouches(body.key), body.guard);
     case "configDelete":
-      return one("config", "delete", body.key);
+      return guarded(one("config", "delete", body.key), body.guard);
+    // The fate of a rollout tells what its health key says.
+    case "rolloutStart": {
+      const { healthKey } = body.plan;
+      return [...one("config", "write", body.key), ...(healthKey === null ? nothing : one("config", "read", healthKey))];
+    }
+    case "rolloutEnd":
+      return one("config", "write", body.key);
     // The sum tells what was there.
     case "configAdd":
       return [...one("config", "read", body.key), ...putTouches(body.key)];
@@ -33,13 +40,18 @@ export function commandTouches(body: CommandBody): readonly Touch[] {
     case "leaseRevoke":
     case "leaseRenew":
       return nothing;
+    case "lockAcquireAll":
+      return body.names.flatMap((name) => one("lock", "acquire", name));
     case "lockAcquire":
+    case "lockProclaim":
     case "lockRelease":
     case "lockCancel":
       return one("lock", "acquire", body.name);
     case "lockBreak":
     case "lockAsk":
       return one("lock", "break", body.name);
+    case "historyCompact":
+    case "historyPin":
     case "memberHello":
     case "membershipAsk":
       return all("cluster", "manage");
@@ -62,6 +74,7 @@ export function commandTouches(body: CommandBody): readonly Touch[] {
 export function queryTouches(query: Query): readonly Touch[] {
   switch (query.kind) {
     case "config":
+    case "configVersion":
     case "configHistory":
       return one("config", "read", query.key);
     case "lock":
@@ -120,9 +133,13 @@ export function clusterTouches(operation: "look" | "change"): readonly Touch[] {
 
 /** Whether a condition holds is told, and so is a version to whoever tries enough of them. */
 function conditionTouch(condition: Condition): Touch {
-  return condition.kind === "key"
+  return condition.kind !== "fence"
     ? { kind: "config", verb: "read", exact: condition.key }
     : { kind: "lock", verb: "read", exact: condition.name };
+}
+
+function guarded(touches: readonly Touch[], guard: Guard | undefined): readonly Touch[] {
+  return guard === undefined ? touches : [...touches, ...one("lock", "read", guard.name)];
 }
 
 function writeTouches({ kind, key }: Write): readonly Touch[] {

@@ -2,12 +2,16 @@
  * This file decides what counts as ended at a cluster time (DECISIONS 33). Ends are carried out a few at a time, so a lease or wait
  * that is due may still have its rows. Every command and every query asks here, so none treats it as alive.
  */
+
 import type { ClusterTimeMs } from "../../raft/types.ts";
+import type { Expiry } from "../change.ts";
 import { mayUseLease } from "../identity/authorize.ts";
 import type { Draft } from "../state/draft.ts";
 import { leaseKey } from "../state/keys.ts";
+import type { MetaRecord } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
 import type { LeaseId, LeaseRecord, WaiterRecord } from "../types.ts";
+import { expirySinceVersion } from "../versions.ts";
 
 /** Whether something with this deadline has ended at `now`. */
 export function isDue(record: { readonly deadlineMs: ClusterTimeMs }, now: ClusterTimeMs): boolean {
@@ -35,4 +39,16 @@ export function waits(tables: TableReader, waiter: WaiterRecord, now: ClusterTim
 export function putDeadline(draft: Draft, key: string): void {
   draft.tables.put("deadlines", key, true);
   if (key < draft.meta.dueFrom) draft.meta.dueFrom = key;
+}
+
+/** Whether `deadlines` has any row. A wait has a lease, too. */
+export function hasDeadlines({ leaseCount, delayCount = 0 }: MetaRecord): boolean {
+  return leaseCount + delayCount > 0;
+}
+
+/** What a change says of the lease with which something ends now. */
+export function expiryOf({ tables, meta }: Draft, leaseId: LeaseId): Expiry {
+  if (meta.clusterVersion < expirySinceVersion) return {};
+  const lease = tables.get("leases", leaseKey(leaseId));
+  return lease?.ending === null && isDue(lease, meta.clusterTimeMs) ? { expired: true } : {};
 }

@@ -1,17 +1,30 @@
 /**
- * This file keeps the holds of locks. A lock that is neither held nor waited for has no record, and a lock without a holder has
+ * This file keeps the holds of locks. A free lock has no record, and a lock without a holder and a lock-delay has
  * no waiter that is not due: whatever frees a lock hands it over in the same apply.
  */
+
 import { assert } from "../../base/assert.ts";
+import { toClusterTimeMs } from "../../raft/types.ts";
 import type { Change } from "../change.ts";
 import type { LockAcquired } from "../command.ts";
+import { expiryOf, liveLease, putDeadline } from "../leases/due.ts";
 import { addHolding } from "../leases/holdings.ts";
 import { startLease } from "../leases/leases.ts";
 import { holdersMax } from "../limits.ts";
-import { addChange, type Draft, type Transaction } from "../state/draft.ts";
-import { leaseKey, lockHoldingKey } from "../state/keys.ts";
+import { addChange, begin, commit, type Draft, type Transaction } from "../state/draft.ts";
+import { delayDeadlineKey, leaseKey, lockHoldingKey } from "../state/keys.ts";
 import type { TableReader } from "../state/tables.ts";
-import { type LeaseChoice, type LeaseId, type LockHold, type LockRecord, type Ticket, toFence } from "../types.ts";
+import {
+  type HoldTerms,
+  type LeaseChoice,
+  type LeaseId,
+  type LockDelay,
+  type LockHold,
+  type LockRecord,
+  type Revision,
+  type Ticket,
+  toFence,
+} from "../types.ts";
 
 /** Why a hold ended. */
 export type HoldEndReason = Extract<Change, { readonly kind: "lockReleased" }>["reason"];
@@ -25,14 +38,15 @@ export function readLock(tables: TableReader, name: string): LockRecord {
   return tables.get("locks", name) ?? freeLock;
 }
 
-/** Writes the record, or removes it when there is neither a holder nor a queue. */
+/** Writes the record, or removes it when there is no holder, no queue and no delay. */
 export function writeLock(draft: Draft, name: string, lock: LockRecord): void {
-  if (lock.holders.length === 0 && lock.queueLength === 0) draft.tables.delete("locks", name);
+  if (lock.holders.length === 0 && lock.queueLength === 0 && lock.delay === undefined) draft.tables.delete("locks", name);
   else draft.tables.put("locks", name, lock);
 }
 
 /** Whether a lock may have one more holder, who allows `limit`: all that it has must allow it as well. */
-export function admits({ holders }: LockRecord, limit = holdersMax): boolean {
+export function admits({ holders, delay }: LockRecord, limit = holdersMax): boolean {
+  if (delay !== undefined) return false;
   return holders.length < holders.reduce((least, holder) => Math.min(least, holder.limit ?? 1), limit);
 }
 
@@ -46,6 +60,7 @@ export function grant(
     readonly ticket: Ticket | null;
     readonly owner: string | null;
     readonly limit: number;
+    readonly terms: Pick<LockHold, keyof HoldTerms | "together">;
   },
 ): Granted {
   const { name, ticket, owner, limit } = to;
@@ -53,7 +68,7 @@ export function grant(
   assert(admits(lock, limit), `lock ${JSON.stringify(name)} is granted while fence ${lock.holders[0]?.fence} holds it`);
   const fence = toFence(transaction.revision);
   const { leaseId, ttlMs } = leaseFor(draft, transaction, to);
-  const hold: LockHold = { fence, leaseId, ticket, owner, grantedAtWallMs: draft.wallTimeMs, ...sharing(limit) };
+  const hold: LockHold = { fence, leaseId, ticket, owner, grantedAtWallMs: draft.wallTimeMs, ...sharing(limit), ...to.terms };
   writeLock(draft, name, { ...lock, holders: [...lock.holders, hold] });
   addChange(transaction, { kind: "lockGranted", name, fence, leaseId, ttlMs, ticket, owner });
   return { kind: "granted", fence, leaseId, ttlMs, ticket };
@@ -65,19 +80,66 @@ export function sharing(limit: number): { readonly limit?: number } {
 }
 const alone = {};
 
+/** The holders whose leases are not due, in the order of their grants. */
+export function liveHolders({ tables, meta }: Draft, name: string): readonly LockHold[] {
+  return readLock(tables, name).holders.filter(({ leaseId }) => liveLease(tables, leaseId, meta.clusterTimeMs) !== undefined);
+}
+
+/** Replaces the hold that has the same fence, in a revision of its own, and returns that. */
+export function updateHold(draft: Draft, name: string, hold: LockHold): Revision {
+  const { fence, leaseId, owner, count = 1 } = hold;
+  const lock = readLock(draft.tables, name);
+  const transaction = begin(draft);
+  writeLock(draft, name, { ...lock, holders: lock.holders.map((holder) => (holder.fence === fence ? hold : holder)) });
+  addChange(transaction, { kind: "lockUpdated", name, fence, leaseId, owner, count });
+  commit(draft, transaction);
+  return transaction.revision;
+}
+
 /** Ends a hold and returns it. The caller hands the lock over, and ends the lease or its row in `holdings`. */
 export function dropHold(
   draft: Draft,
   transaction: Transaction,
-  end: { readonly name: string; readonly leaseId: LeaseId; readonly reason: HoldEndReason },
+  end: {
+    readonly name: string;
+    readonly leaseId: LeaseId;
+    readonly reason: HoldEndReason;
+    readonly comment?: string | undefined;
+  },
 ): LockHold {
-  const { name, leaseId, reason } = end;
+  const { name, leaseId, reason, comment } = end;
   const lock = readLock(draft.tables, name);
   const hold = lock.holders.find((holder) => holder.leaseId === leaseId);
   assert(hold !== undefined, `lease ${leaseId} does not hold lock ${JSON.stringify(name)}`);
   writeLock(draft, name, { ...lock, holders: lock.holders.filter((holder) => holder !== hold) });
-  addChange(transaction, { kind: "lockReleased", name, fence: hold.fence, leaseId, reason });
+  const expiry = reason === "leaseEnded" ? expiryOf(draft, leaseId) : {};
+  if (reason === "broken" || expiry.expired === true) delayAfter(draft, name, hold);
+  const why = comment === undefined ? expiry : { comment };
+  addChange(transaction, { kind: "lockReleased", name, fence: hold.fence, leaseId, reason, ...why });
   return hold;
+}
+
+/** Closes a lock for as long as a lost hold asked for, unless it is closed for longer already (DECISIONS 115). */
+function delayAfter(draft: Draft, name: string, hold: LockHold): void {
+  if (hold.lockDelayMs === undefined) return;
+  const { tables, meta } = draft;
+  const deadlineMs = toClusterTimeMs(meta.clusterTimeMs + hold.lockDelayMs);
+  if (deadlineMs <= (readLock(tables, name).delay?.deadlineMs ?? 0)) return;
+  dropDelay(draft, name);
+  writeLock(draft, name, { ...readLock(tables, name), delay: { deadlineMs, hold } });
+  putDeadline(draft, delayDeadlineKey(deadlineMs, name));
+  meta.delayCount = (meta.delayCount ?? 0) + 1;
+}
+
+/** Removes the lock-delay, if there is one, and returns it. The caller hands the lock over. */
+export function dropDelay(draft: Draft, name: string): LockDelay | undefined {
+  const { delay, ...lock } = readLock(draft.tables, name);
+  if (delay === undefined) return undefined;
+  writeLock(draft, name, lock);
+  draft.tables.delete("deadlines", delayDeadlineKey(delay.deadlineMs, name));
+  draft.meta.delayCount = (draft.meta.delayCount ?? 0) - 1;
+  draft.work += 2;
+  return delay;
 }
 
 function leaseFor(

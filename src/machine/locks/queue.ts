@@ -2,6 +2,7 @@
  * This file keeps the queues of locks: first in, first out, in the order of tickets. Finding the head costs one ordered read,
  * however long the queue is; waiters that are due are skipped once.
  */
+
 import { assert } from "../../base/assert.ts";
 import { ok } from "../../base/result.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
@@ -12,7 +13,16 @@ import { renewLease, startLease } from "../leases/leases.ts";
 import { addChange, begin, commit, type Draft, type Transaction } from "../state/draft.ts";
 import { keyAfter, leaseKey, lockHoldingKey, waiterDeadlineKey, waiterKey, waitersOf } from "../state/keys.ts";
 import { amendRequest } from "../state/requests.ts";
-import { type LeaseChoice, type LeaseId, type LockHold, type Ticket, toTicket, type WaiterRecord } from "../types.ts";
+import {
+  type HoldTerms,
+  type LeaseChoice,
+  type LeaseId,
+  type LockHold,
+  type Ticket,
+  termsOf,
+  toTicket,
+  type WaiterRecord,
+} from "../types.ts";
 import { admits, grant, readLock, sharing, writeLock } from "./locks.ts";
 
 /** Why a wait ended without a grant. */
@@ -31,6 +41,7 @@ export function enqueue(
     readonly owner: string | null;
     readonly requestId: string | null;
     readonly limit: number;
+    readonly terms: HoldTerms;
   },
 ): { readonly ticket: Ticket; readonly position: number; readonly leaseId: LeaseId; readonly ttlMs: number } {
   const { name, lease, owner, requestId, limit } = waiter;
@@ -41,7 +52,7 @@ export function enqueue(
   writeLock(draft, name, { ...lock, queueLength: position });
   const ownsLease = lease.kind === "own";
   const leaseId = ownsLease ? startLease(draft, transaction, { ttlMs: lease.ttlMs, owner, ownedByLock: name }) : lease.leaseId;
-  const record = { ticket, leaseId, ownsLease, deadlineMs, owner, requestId, ...sharing(limit) };
+  const record = { ticket, leaseId, ownsLease, deadlineMs, owner, requestId, ...sharing(limit), ...waiter.terms };
   draft.tables.put("waiters", waiterKey(name, ticket), record);
   putDeadline(draft, waiterDeadlineKey(deadlineMs, { name, ticket }));
   if (!ownsLease) addHolding(draft, leaseId, { key: lockHoldingKey(leaseId, name), record: { kind: "waiter", ticket } });
@@ -73,7 +84,7 @@ export function closeRanks(draft: Draft, name: string, ended: Ticket): void {
   for (let after = ended; ; ) {
     const lock = readLock(draft.tables, name);
     const newest = lock.holders.at(-1);
-    // Without a holder nobody waits who is not due.
+    // Without a holder, whoever waits is due or waits for the end of a lock-delay.
     if (newest === undefined || !admits(lock)) return;
     const [first] = draft.tables.range("waiters", { ...waitersOf(name, placeOf(newest)), limit: 1 });
     const record = first?.[1];
@@ -97,7 +108,14 @@ function grantNext(draft: Draft, { name, record }: Waiter): boolean {
   leaveQueue(draft, { name, record });
   // The lease that the wait owned now belongs to the hold, with its whole TTL.
   if (record.ownsLease) renewLease(draft, leaseId);
-  const granted = grant(draft, transaction, { name, lease: { kind: "existing", leaseId }, ticket, owner, limit });
+  const granted = grant(draft, transaction, {
+    name,
+    lease: { kind: "existing", leaseId },
+    ticket,
+    owner,
+    limit,
+    terms: termsOf(record),
+  });
   commit(draft, transaction);
   amendRequest(draft, { requestId, ticket, outcome: ok(granted) });
   return true;

@@ -5,7 +5,7 @@ import { unreachable } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import type { Caller, Rights } from "../caller.ts";
-import { endedVersions, type PastVersion } from "../config/history.ts";
+import { endedVersions, type PastVersion, survivingVersion } from "../config/history.ts";
 import { configAt, configKeysAt } from "../config/reads.ts";
 import { authorize, covers, maySeeLease, readable } from "../identity/authorize.ts";
 import { queryTouches } from "../identity/touches.ts";
@@ -60,6 +60,8 @@ function answerAny(
   switch (query.kind) {
     case "config":
       return answerConfig(tables, query, applied);
+    case "configVersion":
+      return answerVersion(tables, query, applied);
     case "configList":
       return answerConfigList(tables, query, { rights, meta: applied });
     case "configHistory":
@@ -122,6 +124,16 @@ function answerConfig(tables: TableReader, query: QueryOf<"config">, meta: MetaR
   const record = configAt(tables, query.key, revision);
   if (record === undefined || (query.revision === null && hangsOnDue(tables, record, meta))) return ok(null);
   return ok({ key: query.key, record });
+}
+
+function answerVersion(
+  tables: TableReader,
+  query: QueryOf<"configVersion">,
+  meta: MetaRecord,
+): Result<ConfigEntry | null, QueryRefusal> {
+  const { key, revision } = query;
+  const record = revision < meta.compactRevision ? survivingVersion(tables, key, revision) : undefined;
+  return record === undefined ? answerConfig(tables, { kind: "config", key, revision }, meta) : ok({ key, record });
 }
 
 function answerConfigList(
@@ -191,7 +203,8 @@ function* leaseViews(
   const from = query.after === null ? "" : keyAfter(leaseKey(query.after));
   for (const [key, record] of scan(tables, "leases", from)) {
     const leaseId = parseLeaseKey(key);
-    const isShown = !isDue(record, moment.appliedMs) && maySeeLease(rights, record);
+    const isShown =
+      !isDue(record, moment.appliedMs) && maySeeLease(rights, record) && (query.owner ?? record.owner) === record.owner;
     const read = () => (isShown ? viewLease(tables, { leaseId, record, rights }, moment) : null);
     // Besides what is attached to it: its own hold or wait, and the beginning of the rest.
     yield { place: leaseId, rowsAhead: 2 + record.holdingCount, read };

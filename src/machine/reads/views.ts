@@ -70,8 +70,12 @@ export function viewLock(
       if (queue.length >= wanted) break;
     }
   }
+  const view = { name, holders, queueLength: record.queueLength, queue: queue.slice(0, queueLimit) };
+  const { delay } = record;
+  if (delay !== undefined && !isDue(delay, moment.appliedMs))
+    return { ...view, delayMs: Math.max(0, delay.deadlineMs - moment.shownMs) };
   if (holders.length === 0 && queue.length === 0 && record.queueLength <= waitersLookedAtMax) return null;
-  return { name, holders, queueLength: record.queueLength, queue: queue.slice(0, queueLimit) };
+  return view;
 }
 
 /** Whether a fence has its lock: a hold whose lease is due has it no more, also when no entry has ended it yet. */

@@ -3,6 +3,7 @@
  * writes, clients read what was written last, and a node without work looks at its counters and members in each tick. Bounded by what the
  * records weigh; what is not read for long is forgotten.
  */
+import { valueBytesOf } from "../types.ts";
 import type { KeyRange, TableName, TableReader, Tables } from "./tables.ts";
 
 /** Bytes, roughly, of the records that are remembered in each of two generations. */
@@ -71,7 +72,7 @@ export class CachedTables implements TableReader {
       this.#youngBytes = 0;
     }
     (this.#young[table] as Map<string, Kept>).set(key, record);
-    this.#youngBytes += recordBytes + (record !== null && "value" in record ? record.value.byteLength : 0);
+    this.#youngBytes += recordBytes + (record !== null && "value" in record ? valueBytesOf(record) : 0);
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { assert } from "../../base/assert.ts";
 import { allRights, type Rights } from "../caller.ts";
-import type { Change, ChangeBatch } from "../change.ts";
+import type { Change, ChangeBatch, Expiry } from "../change.ts";
 import type { Command } from "../command.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../types.ts";
 import { changesKey } from "./keys.ts";
@@ -73,9 +73,10 @@ export function addPut(
 /** Adds a deletion to the transaction; `reason` distinguishes a client's delete from the end of the key's lease. */
 export function addDelete(
   transaction: Transaction,
-  deletion: { readonly key: string; readonly reason: "deleted" | "leaseEnded"; readonly superseded: Superseded },
+  deletion: { readonly key: string; readonly reason: "deleted" | "leaseEnded"; readonly superseded: Superseded } & Expiry,
 ): void {
-  transaction.changes.push({ kind: "configDeleted", key: deletion.key, reason: deletion.reason });
+  const { superseded: _, ...shown } = deletion;
+  transaction.changes.push({ kind: "configDeleted", ...shown });
   transaction.stored.push({ kind: "configDeleted", ...deletion });
 }
 

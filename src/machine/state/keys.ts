@@ -83,6 +83,11 @@ export function keptEndedUpTo(key: string, revision: Revision): KeyRange {
   const own = `${kept}${separator}${key}${separator}`;
   return { from: own, below: own + fixed(revision + 1) };
 }
+/** Those of one key that ended after `revision`. */
+export function keptEndedAfter(key: string, revision: Revision): KeyRange {
+  const own = `${kept}${separator}${key}`;
+  return { from: own + separator + fixed(revision + 1), below: own + afterSeparator };
+}
 
 /** `changes`: the row that has the changes of `revision`, with those of its neighbours. */
 export function changesKey(revision: Revision): string {
@@ -124,8 +129,9 @@ export function waitersOf(name: string, after: Ticket | null = null): KeyRange {
   return { from: after === null ? name + separator : waiterKey(name, toTicket(after + 1)), below: name + afterSeparator };
 }
 
-/** What a deadline ends: a lease or a wait. */
+/** What a deadline ends: a lock-delay, a lease or a wait. */
 export type DeadlineOwner =
+  | { readonly kind: "delay"; readonly name: string }
   | { readonly kind: "lease"; readonly leaseId: LeaseId }
   | { readonly kind: "waiter"; readonly name: string; readonly ticket: Ticket };
 
@@ -137,12 +143,17 @@ export function leaseDeadlineKey(deadlineMs: ClusterTimeMs, leaseId: LeaseId): s
 export function waiterDeadlineKey(deadlineMs: ClusterTimeMs, waiter: { readonly name: string; readonly ticket: Ticket }): string {
   return `${fixed(deadlineMs)}${separator}w${fixed(waiter.ticket)}${separator}${waiter.name}`;
 }
-/** The inverse of `leaseDeadlineKey` and `waiterDeadlineKey`. */
+/** `deadlines`, of a lock-delay. At one time they come first. */
+export function delayDeadlineKey(deadlineMs: ClusterTimeMs, name: string): string {
+  return `${fixed(deadlineMs)}${separator}d${name}`;
+}
+/** The inverse of the three keys of `deadlines`. */
 export function parseDeadlineKey(row: string): { readonly deadlineMs: ClusterTimeMs; readonly owner: DeadlineOwner } {
   const { before, after } = parted(row);
   const deadlineMs = toClusterTimeMs(Number(before));
   const id = after.slice(1);
   if (after.startsWith("l")) return { deadlineMs, owner: { kind: "lease", leaseId: parseLeaseKey(id) } };
+  if (after.startsWith("d")) return { deadlineMs, owner: { kind: "delay", name: id } };
   const waiter = parted(id);
   return { deadlineMs, owner: { kind: "waiter", name: waiter.after, ticket: toTicket(Number(waiter.before)) } };
 }

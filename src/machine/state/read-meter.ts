@@ -2,6 +2,7 @@
  * This file counts what a query reads (DECISIONS 53): every row that is read for it, and the bytes of keys and values in them. Pages end
  * by these counts, and a node divides its time by them.
  */
+import { type ConfigRecord, valueBytesOf } from "../types.ts";
 import type { KeyRange, TableName, TableReader, Tables } from "./tables.ts";
 
 /** What a read took: rows looked at (an empty look is one, too), and bytes of their keys and values. */
@@ -35,6 +36,6 @@ export class ReadMeter implements TableReader {
     this.rows += 1;
     this.bytes += key.length;
     if (typeof record !== "object" || record === null || !("value" in record)) return;
-    if (record.value instanceof Uint8Array) this.bytes += record.value.byteLength;
+    if (record.value instanceof Uint8Array) this.bytes += valueBytesOf(record as ConfigRecord);
   }
 }

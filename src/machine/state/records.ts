@@ -1,7 +1,7 @@
 /**
  * This file holds the records that serve the machine itself: its counters, its change log, its memory of requests.
  */
-import type { ClusterTimeMs, LogIndex, Term } from "../../raft/types.ts";
+import type { ClusterTimeMs, LogIndex, NodeId, Term } from "../../raft/types.ts";
 import type { Change } from "../change.ts";
 import type { Outcome, RecoveryApproval } from "../command.ts";
 import type { PolicyRecord } from "../policies.ts";
@@ -48,7 +48,26 @@ export type MetaRecord = {
   readonly kept?: KeptPlace | null;
   /** Of tokens that too few voters have approved: the last one of each member. Absent while there never was one. */
   readonly recoveryApprovals?: readonly RecoveryApproval[];
+  /** Locks that are delayed; absent while there never was one. */
+  readonly delayCount?: number;
+  /** One for each key whose present version has a rollout; absent while there never was one. */
+  readonly rollouts?: readonly RunningRollout[];
+  /** The last one of each member; absent while there never was one. */
+  readonly pins?: readonly HistoryPin[];
+  /** Up to where somebody asked for compaction; absent while nobody has. */
+  readonly compactTo?: Revision;
 };
+
+/** When a rollout has to be looked at: null while it waits for a decision. One that `failed` is due, and is aborted. */
+export type RunningRollout = {
+  readonly key: string;
+  readonly healthKey: string | null;
+  readonly deadlineMs: ClusterTimeMs | null;
+  readonly failed: boolean;
+};
+
+/** Until `deadlineMs`, the changes after `revision` are needed by a watcher of `member`. */
+export type HistoryPin = { readonly member: NodeId; readonly revision: Revision; readonly deadlineMs: ClusterTimeMs };
 
 /** The row that was looked at last, null before the first one, and how many versions of its key were found, the newest first. */
 export type KeptPlace = { readonly row: string | null; readonly found: number };
@@ -69,6 +88,7 @@ export type StoredChange =
       readonly key: string;
       readonly superseded: Superseded;
       readonly reason: "deleted" | "leaseEnded";
+      readonly expired?: true;
     }
   | Exclude<Change, { readonly kind: "configPut" | "configDeleted" }>;
 

@@ -3,7 +3,9 @@
  * one accumulates, the other is being written to disk. A read looks at the accumulating one first, then at the other, then at what is
  * remembered of the base, then at the base.
  */
+
 import { assert } from "../../base/assert.ts";
+import { valueBytesOf } from "../types.ts";
 import { CachedTables } from "./cached-tables.ts";
 import { OrderedMap } from "./ordered-map.ts";
 import { PastRows, type PastView } from "./past-rows.ts";
@@ -219,7 +221,7 @@ function before(a: string, b: string, range: KeyRange): boolean {
 
 /** Other records have no part that could be large. */
 function valueBytes(record: Tables[TableName]): number {
-  return typeof record === "object" && "value" in record ? record.value.byteLength : 0;
+  return typeof record === "object" && "value" in record ? valueBytesOf(record) : 0;
 }
 
 function emptyLayer(): Layer {

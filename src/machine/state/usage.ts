@@ -5,7 +5,7 @@
  */
 import { unreachable } from "../../base/assert.ts";
 import { nameOfScope } from "../caller.ts";
-import type { ConfigRecord, LockHold, ReleaseAsked } from "../types.ts";
+import type { ConfigRecord, LockHold, ReleaseAsked, Rollout } from "../types.ts";
 import type { MetaDraft } from "./draft.ts";
 import type { ChangeRecord, StoredChange } from "./records.ts";
 import type { RequestIds } from "./request-ids.ts";
@@ -34,6 +34,9 @@ const share = {
   audit: 192,
   /** That a holder was asked to let go. */
   asked: 96,
+  /** With room for the comment of the version that ends it. */
+  rollout: 192,
+  step: 32,
 } as const;
 
 /** Bytes of the lease id in the key of a `holdings` row. */
@@ -57,8 +60,13 @@ const weights: Weights = {
     textBytes(lease.ownedByLock) +
     (lease.releaseAsked === undefined ? 0 : askedBytes(lease.releaseAsked)),
   holdings: (key) => share.holding + textBytes(key),
-  locks: (name, { holders }) => share.lock + textBytes(name) + holders.reduce((bytes, hold) => bytes + holdBytes(hold), 0),
-  waiters: (key, { owner, requestId }) => share.waiter + 2 * textBytes(key) + textBytes(owner) + textBytes(requestId),
+  locks: (name, { holders, delay }) =>
+    share.lock +
+    textBytes(name) +
+    (delay === undefined ? 0 : holdBytes(delay.hold)) +
+    holders.reduce((bytes, hold) => bytes + holdBytes(hold), 0),
+  waiters: (key, { owner, requestId, reentryKey = "" }) =>
+    share.waiter + textBytes(reentryKey) + 2 * textBytes(key) + textBytes(owner) + textBytes(requestId),
   deadlines: null,
   requests: (_, records) => records.length * requestShareBytes,
   requestOrder: null,
@@ -154,7 +162,7 @@ export class CountedTables implements TableWriter {
   }
 }
 
-type Version = Pick<ConfigRecord, "value" | "contentType" | "author" | "comment">;
+type Version = Pick<ConfigRecord, "value" | "contentType" | "author" | "comment" | "rollout">;
 
 /** Bytes that a key counts for with this version, including its row on a lease. */
 export function presentBytes(key: string, version: Version & Pick<ConfigRecord, "leaseId">): number {
@@ -192,13 +200,18 @@ function askedBytes({ name, by, reason }: Asked): number {
 }
 
 function versionBytes(key: string, version: Version): number {
-  const { value, contentType, author, comment } = version;
+  const { value, contentType, author, comment, rollout } = version;
   const texts = textBytes(key) + textBytes(contentType) + textBytes(author) + textBytes(comment);
-  return inPages(share.version + texts + value.byteLength);
+  return inPages(share.version + texts + value.byteLength + (rollout === undefined ? 0 : rolloutBytes(rollout)));
 }
 
-function holdBytes({ owner }: LockHold): number {
-  return share.hold + textBytes(owner);
+function rolloutBytes({ value, steps, labels, healthKey }: Rollout): number {
+  const texts = labels.flat().reduce((bytes, text) => bytes + textBytes(text), textBytes(healthKey));
+  return share.rollout + steps.length * share.step + texts + value.byteLength;
+}
+
+function holdBytes({ owner, reentryKey = "" }: LockHold): number {
+  return share.hold + textBytes(owner) + textBytes(reentryKey);
 }
 
 /** What one revision adds to its row in `changes`. */
@@ -216,11 +229,13 @@ function changeBytes(change: StoredChange): number {
     case "leaseEnded":
       return share.change;
     case "lockGranted":
+    case "lockUpdated":
     case "lockQueued":
       return share.change + textBytes(change.name) + textBytes(change.owner);
     case "lockReleaseAsked":
       return share.change + askedBytes(change);
     case "lockReleased":
+      return share.change + textBytes(change.name) + textBytes(change.comment ?? null);
     case "lockDequeued":
       return share.change + textBytes(change.name);
     case "memberAdded":

@@ -213,6 +213,7 @@ function reasonToDrop(read: ReadyRead, nowMs: number): NotMade | null {
 export function readKindOf({ kind }: Query): ReadyRead["kind"] {
   switch (kind) {
     case "config":
+    case "configVersion":
     case "lease":
     case "lock":
     case "fence":

@@ -2,8 +2,10 @@
  * This file keeps entries of config as they were last read, until they change: a key that many clients read costs no look into the state,
  * and the same entry is the same object, so that whoever makes text of it can keep that, too.
  */
+
 import type { ChangeBatch } from "../../machine/change.ts";
 import type { ConfigEntry } from "../../machine/query.ts";
+import { valueBytesOf } from "../../machine/types.ts";
 
 /** Bytes of all kept entries, with the text that is made of each. */
 const bytesMax = 16 * 1024 * 1024;
@@ -68,5 +70,5 @@ export class HotEntries {
 
 /** The value, twice as much for its text, and the rest. */
 function bytesOf({ record }: ConfigEntry): number {
-  return overheadBytes + 3 * record.value.byteLength;
+  return overheadBytes + 3 * valueBytesOf(record);
 }

@@ -17,6 +17,8 @@ export type SharedRead = ReadLimits & {
 /** The changes that some targets select, and the last read of them. */
 export type Selection = {
   readonly wants: (change: Change | StoredChange) => boolean;
+  /** Which of them come with the version that they ended; null when none does. */
+  readonly wantsPrevious: ((change: Change) => boolean) | null;
   /** Holds until the next change is published; then it is null again. */
   lastRead: SharedRead | null;
 };
@@ -30,7 +32,9 @@ export class Selections {
   of(targets: readonly WatchTarget[]): Selection {
     const known = this.#byTargets.get(targets);
     if (known !== undefined) return known;
-    const selection: Selection = { wants: selectorOf(targets), lastRead: null };
+    const asking = targets.filter(({ previous }) => previous === true);
+    const wantsPrevious = asking.length === 0 ? null : selectorOf(asking);
+    const selection: Selection = { wants: selectorOf(targets), wantsPrevious, lastRead: null };
     this.#byTargets.set(targets, selection);
     return selection;
   }

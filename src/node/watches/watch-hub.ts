@@ -26,6 +26,8 @@ export type Wanted = { readonly wants: (change: Change | StoredChange) => boolea
 export type ChangeLog = {
   readonly revision: () => Revision;
   readonly read: (after: Revision, limits: ReadLimits & Wanted) => Result<readonly ChangeBatch[], QueryRefusal>;
+  /** The batch, in which the changes that `wants` selects have the version that they ended. */
+  readonly withPrevious: (batch: ChangeBatch, wants: (change: Change) => boolean) => Result<ChangeBatch, QueryRefusal>;
 };
 
 /** What a hub reads from, and how much it keeps in memory. */
@@ -69,6 +71,18 @@ export class WatchHub {
 
   get published(): Revision {
     return this.#published;
+  }
+
+  /** The lowest revision that a watch has read up to; the newest one when all keep up. */
+  slowest(): Revision {
+    let slowest = this.#published;
+    for (const { revision } of this.#watches) if (revision < slowest) slowest = revision;
+    return slowest;
+  }
+
+  /** A batch as the watches of a selection get it. */
+  completed(batch: ChangeBatch, { wantsPrevious }: Selection): Result<ChangeBatch, QueryRefusal> {
+    return wantsPrevious === null ? ok(batch) : this.#options.changeLog.withPrevious(batch, wantsPrevious);
   }
 
   /** Takes the batches of an applied entry, in revision order. */
@@ -124,7 +138,7 @@ export class WatchHub {
 
   /** Keeps what a watch read to the end for the others that select the same, as long as all of it is in memory anyway. */
   share(selection: Selection, read: ReadLimits & { readonly after: Revision; readonly batches: readonly ChangeBatch[] }): void {
-    if (read.batches.length === 0 || !this.#recent.reachBackTo(read.after)) return;
+    if (read.batches.length === 0 || selection.wantsPrevious !== null || !this.#recent.reachBackTo(read.after)) return;
     this.#selections.keep(selection, { ...read, upTo: this.#published });
   }
 
@@ -245,8 +259,10 @@ class HubWatch implements Watch {
         this.#read = batch.revision;
         const matching = this.#select(batch);
         if (matching === undefined) continue;
-        found.push(matching);
-        bytes += batchBytes(matching);
+        const whole = this.#hub.completed(matching, this.#selection);
+        if (!whole.ok) return whole;
+        found.push(whole.value);
+        bytes += batchBytes(whole.value);
       }
       if (read.value.length === 0) break;
     }

@@ -3,6 +3,7 @@
  * apply goes on. Config is read from its history, locks and leases from a view of the past; nothing is copied ahead. A
  * snapshot that is read too slowly ends as `compacted`; its client opens another one.
  */
+
 import { assert, unreachable } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Rights } from "../../machine/caller.ts";
@@ -16,7 +17,7 @@ import { readMeta } from "../../machine/state/meta.ts";
 import type { PastView } from "../../machine/state/past-rows.ts";
 import { scanSelected } from "../../machine/state/scan.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
-import { parseLeaseId, type Revision } from "../../machine/types.ts";
+import { parseLeaseId, type Revision, valueBytesOf } from "../../machine/types.ts";
 import type { SnapshotPage, WatchSnapshot } from "../service.ts";
 import { type SnapshotSection, sectionsOf } from "./snapshot-sections.ts";
 
@@ -220,7 +221,7 @@ class Page {
 
   addConfig(entry: ConfigEntry): void {
     this.config.push(entry);
-    this.#bytes += itemBytes + entry.key.length + entry.record.value.byteLength + (entry.record.comment?.length ?? 0);
+    this.#bytes += itemBytes + entry.key.length + valueBytesOf(entry.record) + (entry.record.comment?.length ?? 0);
   }
 
   addLock(view: LockView): void {

@@ -16,6 +16,7 @@ export function subjectOf(change: Change | StoredChange): Subject {
     case "lockGranted":
     case "lockReleased":
     case "lockReleaseAsked":
+    case "lockUpdated":
     case "lockQueued":
     case "lockDequeued":
       return { kind: "lock", name: change.name };
@@ -31,12 +32,14 @@ export function subjectOf(change: Change | StoredChange): Subject {
 
 /** Returns a function that says whether `targets` select a change; it looks keys up in a set instead of comparing them one by one. */
 export function selectorOf(targets: readonly WatchTarget[]): (change: Change | StoredChange) => boolean {
-  const keys = new Set(targets.flatMap((target) => ("key" in target ? [`${target.kind} ${target.key}`] : [])));
-  const others = targets.filter((target) => !("key" in target));
+  const keys = new Set(
+    targets.flatMap((target) => ("key" in target && target.events === undefined ? [`${target.kind} ${target.key}`] : [])),
+  );
+  const others = targets.filter((target) => !("key" in target) || target.events !== undefined);
   return (change) => {
     const subject = subjectOf(change);
     if (keys.size > 0 && keys.has(`${subject.kind} ${subject.name}`)) return true;
-    return others.some((target) => covers(target, subject));
+    return others.some((target) => covers(target, subject) && (target.events?.includes(change.kind) ?? true));
   };
 }
 

@@ -75,7 +75,7 @@ export class Commands {
   /** Only a member says on which data folder it runs, and what whoever has its disk wants. */
   #checkSpeaker({ body }: Command, from: NodeId): void {
     if (body.kind === "memberHello" && body.id !== from) throw new MalformedCommand("body.id", "the sender's own id");
-    if (body.kind === "identityRecover" && body.member !== from) throw new MalformedCommand("body.member", "the sender's own id");
+    if ("member" in body && body.member !== from) throw new MalformedCommand("body.member", "the sender's own id");
   }
 
   #checkEntry({ payload }: Entry): void {

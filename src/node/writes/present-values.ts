@@ -2,6 +2,7 @@
  * This file holds the values that are there against a schema that is about to be set: page by page, then those that were written meanwhile, until there
  * is nothing new.
  */
+
 import type { CommandBody, SchemaViolation } from "../../machine/command.ts";
 import { keysChangedSince } from "../../machine/config/change-log.ts";
 import { isUnder } from "../../machine/rule-keys.ts";
@@ -9,6 +10,7 @@ import { readMeta } from "../../machine/state/meta.ts";
 import { scanSelected } from "../../machine/state/scan.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
 import type { Revision } from "../../machine/types.ts";
+import { type ConfigRecord, valueBytesOf } from "../../machine/types.ts";
 import type { SchemaChecks } from "../ports.ts";
 import { type Schema, type Value, violationsOf } from "./schema-violations.ts";
 
@@ -81,9 +83,9 @@ export class PresentValues {
   #pageAfter(last: string | null, prefix: string): readonly Value[] {
     const page: Value[] = [];
     let bytes = 0;
-    for (const [key, { value }] of scanSelected(this.#tables, "config", { scopes: [{ prefix }], after: last })) {
-      page.push({ key, value });
-      bytes += value.byteLength;
+    for (const [key, record] of scanSelected(this.#tables, "config", { scopes: [{ prefix }], after: last })) {
+      page.push(...valuesIn(key, record));
+      bytes += valueBytesOf(record);
       if (page.length >= pageLengthMax || bytes >= pageBytesMax) break;
     }
     return page;
@@ -91,8 +93,13 @@ export class PresentValues {
 
   #valueOf(key: string): readonly Value[] {
     const record = this.#tables.get("config", key);
-    return record === undefined ? [] : [{ key, value: record.value }];
+    return record === undefined ? [] : valuesIn(key, record);
   }
+}
+
+/** Clients use the value of a rollout as well, and it becomes that of the key without another check. */
+function valuesIn(key: string, { value, rollout }: ConfigRecord): readonly Value[] {
+  return [{ key, value }, ...(rollout === undefined ? [] : [{ key, value: rollout.value }])];
 }
 
 function isFor({ prefix }: Schema, { replaced }: Pick<Asked, "replaced">): (value: Value) => boolean {

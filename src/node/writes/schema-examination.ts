@@ -52,7 +52,8 @@ export class SchemaExamination {
 
   /** Whether a command must be examined: it writes values, and there are schemas, or will be. */
   concerns(body: CommandBody): boolean {
-    if (body.kind !== "configPut" && body.kind !== "configAdd" && body.kind !== "transaction") return false;
+    if (body.kind !== "configPut" && body.kind !== "configAdd" && body.kind !== "transaction" && body.kind !== "rolloutStart")
+      return false;
     return readMeta(this.#tables).schemasRevision !== undefined || changesRules(body);
   }
 

@@ -3,7 +3,6 @@
  * all can (a member publishes what it supports with `memberHello`, DECISIONS 18).
  */
 import type { CommandBody, NewCommand } from "../../machine/command.ts";
-import { changesRules } from "../../machine/rule-keys.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
 import {
@@ -11,8 +10,7 @@ import {
   callerSinceVersion,
   clusterVersionSupported,
   commandSinceVersion,
-  schemasSinceVersion,
-  sharedSinceVersion,
+  contentSinceVersion,
 } from "../../machine/versions.ts";
 import { membersOf, type RaftStatus } from "../../raft/index.ts";
 import type { Entry, NodeId, Term } from "../../raft/types.ts";
@@ -58,8 +56,7 @@ export class VersionGate {
     const needs = Math.max(
       this.#software.commandSince[body.kind],
       caller === null ? 1 : callerSinceVersion,
-      body.kind === "lockAcquire" && body.limit > 1 ? sharedSinceVersion : 1,
-      changesRules(body) ? schemasSinceVersion : 1,
+      contentSinceVersion(body),
     );
     const { clusterVersion } = readMeta(tables);
     if (needs <= clusterVersion) return undefined;

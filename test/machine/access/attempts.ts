@@ -9,7 +9,7 @@ import type { CommandBody, Condition, Write } from "../../../src/machine/command
 import type { Query } from "../../../src/machine/query.ts";
 import { type LeaseChoice, type LeaseId, type Revision, toFence, toTicket } from "../../../src/machine/types.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
-import { bytes } from "../machine-fixture.ts";
+import { bytes, make } from "../machine-fixture.ts";
 
 /** Names of keys and of locks. */
 export const names = ["a", "a/", "a/b", "a/b/c", "a/bc", "ab", "b", "b/a", "_schemas/a/", "ä", "\u{10ffff}"];
@@ -83,6 +83,12 @@ export class Draws {
       () => ({ kind: "lockAcquire", name: this.#name(), lease, waitMs: this.#one([0, 1_000]), owner: null, limit: 1 }),
       () => ({ kind: "lockRelease", name, leaseId: hold.leaseId, fence: toFence(hold.fence) }),
       () => ({ kind: "lockCancel", name: wait.name, ticket: toTicket(wait.ticket) }),
+      () => ({ kind: "lockAcquireAll", names: [...new Set([this.#name(), this.#name()])], lease, owner: null }),
+      () => ({ kind: "lockProclaim", name, leaseId: hold.leaseId, fence: toFence(hold.fence), owner: "new" }),
+      () => ({ kind: "configDelete", key: this.#name(), precondition, guard: { name, fence: toFence(hold.fence) } }),
+      () => make.rollout(this.#name(), "1", { healthKey: this.#one([null, this.#name()]) }),
+      () => make.endRollout(this.#name(), "promoted"),
+      () => ({ kind: "historyCompact", revision: this.#held.oldRevision }),
       () => ({ kind: "lockBreak", name: this.#name() }),
       () => ({ kind: "lockAsk", name: this.#name(), by: "me?", reason: null }),
       () => ({ kind: "rolePut", name: "tried", grants: [] }),
@@ -101,6 +107,7 @@ export class Draws {
     };
     const unique = (writes: readonly Write[]) => writes.filter(({ key }, i) => writes.findIndex((one) => one.key === key) === i);
     const conditions = this.#some(2, (): Condition => {
+      if (this.#random() < 0.2) return { kind: "value", key: this.#name(), value: bytes("guess") };
       if (this.#random() < 0.5)
         return { kind: "key", key: this.#name(), precondition: { kind: this.#one(["absent", "exists"]) } };
       const { name, fence } = this.#one(this.#held.holds);

@@ -148,10 +148,12 @@ class Judge {
           ? why.endsLease
           : this.#may("acquire", "lock", name) && this.#isMine(this.#leaseOf(leaseId));
       }
+      case "lockUpdated":
+        return this.#may("acquire", "lock", change.name) && this.#isMine(this.#leaseOf(change.leaseId));
       case "lockReleaseAsked":
         return this.#may("break", "lock", change.name) && change.by === "me";
       case "leaseGranted":
-        return this.#may("write", "lease", "") || why.body.kind === "lockAcquire";
+        return this.#may("write", "lease", "") || why.body.kind.startsWith("lockAcquire");
       case "leaseEnded":
         return true;
       default:

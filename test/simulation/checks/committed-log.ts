@@ -19,6 +19,7 @@ import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { CommittedWrite } from "../clients/history.ts";
 import { hashValue, StateHash } from "../world/state-hash.ts";
 import type { Finding } from "./finding.ts";
+import { MeaningAudit } from "./meaning-checks.ts";
 import { QuotaAudit } from "./quota-checks.ts";
 import { checkSnapshots, type SnapshotRecord } from "./snapshot-checks.ts";
 
@@ -55,6 +56,7 @@ export type Replay = {
   readonly answersAfterWait: ReadonlyMap<string, string>;
   readonly stateHash: number;
   readonly quota: Pick<QuotaAudit, "findings" | "counts">;
+  readonly meaning: Pick<MeaningAudit, "findings" | "counts">;
   readonly snapshotFindings: readonly Finding[];
 };
 
@@ -80,6 +82,7 @@ export function replay(
   writeInitialState(tables, start);
   const waited = new Set<string>();
   const quota = new QuotaAudit(tables, membersOf(start.membership));
+  const meaning = new MeaningAudit();
   const snapshotsAt = new Map<number, SnapshotRecord[]>();
   for (const snapshot of start.snapshots) {
     const others = snapshotsAt.get(snapshot.appliedIndex);
@@ -105,7 +108,10 @@ export function replay(
     const { outcome } = applied;
     const opened = snapshotsAt.get(entry.index);
     if (opened !== undefined) snapshotFindings.push(...checkSnapshots(tables, opened));
-    quota.applied(entry, { command, outcome, executed: id === undefined || (executed && !isPassedOver(outcome)) });
+    const isNew = id === undefined || (executed && !isPassedOver(outcome));
+    quota.applied(entry, { command, outcome, executed: isNew });
+    const changes = applied.batches.flatMap((batch) => batch.changes);
+    meaning.applied({ nowMs: entry.clusterTimeMs, body: isNew ? (command?.body ?? null) : null, outcome, changes });
     if (id !== undefined && outcome?.ok === true && "kind" in outcome.value && outcome.value.kind === "queued") waited.add(id);
     return {
       index: entry.index,
@@ -121,7 +127,7 @@ export function replay(
               since: command?.request?.since?.storeId ?? null,
               outcome: outcomeText(outcome),
             },
-      renewed: outcome === undefined ? [] : renewedBy(outcome),
+      renewed: outcome === undefined ? [] : renewedBy(outcome, isNew),
       rowsWritten: tables.written - rowsBefore,
     };
   });
@@ -131,7 +137,7 @@ export function replay(
     if (record !== undefined) answersAfterWait.set(id, outcomeText(record.outcome));
   }
   quota.finish();
-  return { facts, answersAfterWait, stateHash: tables.hash(), quota, snapshotFindings };
+  return { facts, answersAfterWait, stateHash: tables.hash(), quota, meaning, snapshotFindings };
 }
 
 /** Neither carried out nor remembered: the request may come again, and be carried out then. */
@@ -182,13 +188,15 @@ export function ownLeaseOf(ticket: number): string {
   return `l${ticket}`;
 }
 
-function renewedBy(outcome: Outcome): CommittedFact["renewed"] {
+function renewedBy(outcome: Outcome, isNew: boolean): CommittedFact["renewed"] {
   if (!outcome.ok) return [];
   if ("kind" in outcome.value && outcome.value.kind === "queued") {
     // Whoever asks again renews the lease that began with its wait; at the first time it begins.
     const { leaseId, ticket, ttlMs } = outcome.value;
     return leaseId === ownLeaseOf(ticket) ? [{ leaseId, ttlMs }] : [];
   }
+  // So does whoever enters a hold once more.
+  if (isNew && "kind" in outcome.value && outcome.value.count !== undefined) return [outcome.value];
   if (!("renewals" in outcome.value)) return [];
   return outcome.value.renewals.flatMap(({ leaseId, ttlMs }) => (ttlMs === null ? [] : [{ leaseId, ttlMs }]));
 }

@@ -41,6 +41,9 @@ export const checkNames = [
   "no two believers",
   "waits end with their lease",
   "watches",
+  "terms of holds",
+  "guards and conditions",
+  "rollouts",
   // What the SDK told its callers.
   "signal before the lock is free",
   "what the SDK says of a mutation",

@@ -131,6 +131,7 @@ class LockLog {
           case "configPut":
           case "configDeleted":
           case "lockReleaseAsked":
+          case "lockUpdated":
           case "memberAdded":
           case "memberPromoted":
           case "memberRemoved":

@@ -18,7 +18,17 @@ import type { SimNode } from "../world/sim-node.ts";
 import type { Finding } from "./finding.ts";
 
 /** What these add may be refused; everything else gives room, or keeps a promise. */
-const growing: readonly CommandBody["kind"][] = ["configPut", "configAdd", "transaction", "leaseGrant", "lockAcquire", "lockAsk"];
+const growing: readonly CommandBody["kind"][] = [
+  "configPut",
+  "configAdd",
+  "transaction",
+  "leaseGrant",
+  "lockAcquire",
+  "lockAsk",
+  "lockAcquireAll",
+  "lockProclaim",
+  "rolloutStart",
+];
 /** More than anything weighs beside its value. */
 const besideValueBytes = 10_000;
 

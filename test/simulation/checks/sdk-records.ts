@@ -1,7 +1,9 @@
 /**
  * This file is what programs write down about what the SDK told them. Times are virtual ms, which is the real time of every promise.
  */
-import type { AnyValues, WatchItem, WatchTarget } from "../../../openapi/client/index.ts";
+
+import type { AnyValues, WatchItem } from "../../../openapi/client/index.ts";
+import type { WatchTarget } from "../../../src/machine/change.ts";
 
 /** A time in which the process could not run; `suspended`: its monotonic clock stood still as well. */
 export type SdkStall = { readonly fromMs: number; readonly untilMs: number; readonly suspended: boolean };

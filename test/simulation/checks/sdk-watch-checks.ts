@@ -104,6 +104,7 @@ function textOfChange(change: Change): string {
     case "lockGranted":
     case "lockReleased":
     case "lockReleaseAsked":
+    case "lockUpdated":
     case "lockQueued":
     case "lockDequeued":
     case "leaseGranted":
@@ -126,6 +127,7 @@ function textOfEvent(event: WatchEvent): string {
     case "lockGranted":
     case "lockReleased":
     case "lockReleaseAsked":
+    case "lockUpdated":
     case "lockQueued":
     case "lockDequeued":
     case "leaseGranted":

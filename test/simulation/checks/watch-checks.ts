@@ -95,6 +95,7 @@ function subjectOf(change: Change): { readonly kind: WatchTarget["kind"]; readon
     case "lockGranted":
     case "lockReleased":
     case "lockReleaseAsked":
+    case "lockUpdated":
     case "lockQueued":
     case "lockDequeued":
       return { kind: "lock", key: change.name };

@@ -22,6 +22,7 @@ export function wireChange(change: Change): WireItem {
     case "lockGranted":
     case "lockReleased":
     case "lockReleaseAsked":
+    case "lockUpdated":
     case "lockQueued":
     case "lockDequeued":
     case "leaseGranted":

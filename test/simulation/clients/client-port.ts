@@ -125,14 +125,14 @@ export class ClientPort {
   /** A command; `done` is called once, at the latest a little after `timeoutMs`. */
   execute<Kind extends CommandBody["kind"]>(
     body: BodyOf<Kind>,
-    options: CallOptions,
+    options: CallOptions & { readonly skipsApi?: true },
     done: (answer: ClientAnswer<Answers[Kind]>) => void,
   ): void {
     const { requestId, timeoutMs } = options;
     const since = this.#begin(requestId);
-    if (requestId !== null && since !== null) this.#keep({ body, requestId });
+    if (requestId !== null && since !== null && !options.skipsApi) this.#keep({ body, requestId });
     this.#call(options, done, (node, reply) => {
-      if (this.#rest !== null)
+      if (this.#rest !== null && !options.skipsApi)
         return this.#rest.execute(node, body, { requestId, since, holdMs: timeoutMs, signal: null }, reply);
       node.call(
         { what: body.kind, withinMs: timeoutMs },
@@ -361,6 +361,9 @@ function answerOf<Value>(result: Result<Value, ServiceError>): ClientAnswer<Valu
     case "preconditionRequired":
     case "commentRequired":
     case "prefixFull":
+    case "approvalRequired":
+    case "rolloutNotFound":
+    case "rolloutUnhealthy":
     case "leaseNotFound":
     case "lockHeld":
     case "alreadyHeld":

@@ -2,7 +2,9 @@
  * This file is programs that watch through the SDK: from a snapshot or from now, at their own pace, closing and going on later from the
  * revision that they kept, also in another process.
  */
-import type { WatchItem, WatchTarget } from "../../../openapi/client/index.ts";
+
+import type { WatchItem } from "../../../openapi/client/index.ts";
+import type { WatchTarget } from "../../../src/machine/change.ts";
 import type { SdkWatch } from "../checks/sdk-records.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { SdkRig } from "./sdk-rig.ts";

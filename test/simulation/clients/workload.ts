@@ -14,6 +14,7 @@ import type { Report } from "../checks/finding.ts";
 import type { RunOptions } from "../faults/plan.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { ClientAnswer, ClientPort } from "./client-port.ts";
+import { coordinate } from "./coordinator.ts";
 import type { Expectation, KeyInput, KeyOutput } from "./history.ts";
 import { isFull } from "./hoarders.ts";
 import { LockClient } from "./lock-client.ts";
@@ -80,12 +81,13 @@ export class Client {
   operate(salt: number): void {
     if (this.#busy) return;
     const random = streamOf(salt);
-    const { options } = this.#workload;
+    const { options, port } = this.#workload;
     // Some keys are hot.
     const place = Math.floor(options.keys * random.fraction() ** 2);
     const key = place === schemaPlace ? schemaKey : `k${place}`;
     const draw = random.fraction();
     if (place === counterPlace) this.#count(random);
+    else if (draw < 0.03) this.#during(random, (done) => coordinate({ client: this, port }, random, done));
     else if (draw < 0.3) this.#get(key, random, false);
     else if (draw < 0.35) this.#get(key, random, true);
     else if (draw < 0.5) this.#put(key, random, { kind: "none" });

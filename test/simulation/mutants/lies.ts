@@ -33,7 +33,7 @@ const clocksAndFolders: readonly Mutant[] = [
   {
     name: "hold-counts-from-last-attempt",
     why: "the first attempt, whose answer was lost, may have been the one that was granted",
-    edits: [edit("openapi/client/locks", "notGrantedAt ??= reply.value.firstSentAt;", "notGrantedAt ??= reply.value.sentAt;")],
+    edits: [edit("openapi/client/acquire", "notGrantedAt ??= reply.value.firstSentAt;", "notGrantedAt ??= reply.value.sentAt;")],
     suite: fixed("client/locks"),
   },
   {

@@ -49,7 +49,11 @@ export const meaningMutants: readonly Mutant[] = [
     name: "readers-pass-a-writer",
     why: "while there are readers no writer would ever get the lock",
     edits: [
-      edit("src/machine/commands/lock-commands", "admits(lock, limit) && !isAwaited(draft, name, newest)", "admits(lock, limit)"),
+      edit(
+        "src/machine/commands/lock-commands",
+        "admits(lock, limit) && (newest === undefined || !isAwaited(draft, name, newest))",
+        "admits(lock, limit)",
+      ),
     ],
     suite,
   },

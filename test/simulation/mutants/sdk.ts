@@ -7,7 +7,7 @@ const holds: readonly Mutant[] = [
   {
     name: "hold-counts-from-the-last-attempt",
     why: "the grant may be as old as the first attempt, whose answer was lost",
-    edits: [edit("openapi/client/locks", "notGrantedAt ??= reply.value.firstSentAt;", "notGrantedAt ??= reply.value.sentAt;")],
+    edits: [edit("openapi/client/acquire", "notGrantedAt ??= reply.value.firstSentAt;", "notGrantedAt ??= reply.value.sentAt;")],
   },
   {
     name: "hold-trusts-the-monotonic-clock",
@@ -38,7 +38,7 @@ const holds: readonly Mutant[] = [
     why: "the caller has given up, and the lock is held until its TTL ends",
     edits: [
       edit(
-        "openapi/client/locks",
+        "openapi/client/acquire",
         "{ timeoutMs, attemptTimeoutMs, storeId, ...present({ signal }) }",
         "{ timeoutMs, attemptTimeoutMs, storeId }",
       ),
@@ -50,7 +50,7 @@ const holds: readonly Mutant[] = [
     why: "a node that is silent uses up the time in which another one could renew",
     edits: [
       edit(
-        "openapi/client/locks",
+        "openapi/client/acquire",
         "{ timeoutMs, attemptTimeoutMs, storeId, ...present({ signal }) }",
         "{ timeoutMs, attemptTimeoutMs: ttlMs / 3, storeId, ...present({ signal }) }",
       ),
@@ -174,7 +174,7 @@ const calls: readonly Mutant[] = [
     why: "the read has used up some of its time",
     edits: [
       edit(
-        "openapi/client/config",
+        "openapi/client/update",
         "timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });\n    for (",
         "timeoutMs: options.timeoutMs ?? 10_000 });\n    for (",
       ),

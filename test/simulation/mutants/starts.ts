@@ -165,13 +165,7 @@ export const startMutants: readonly Mutant[] = [
   {
     name: "command-of-any-layout",
     why: "bytes of another layout are taken for a command of this one",
-    edits: [
-      edit(
-        "src/codec/command-codec",
-        "if (layout < commandLayout || layout > callerLayout + checkedLayouts)",
-        "if (layout === 0)",
-      ),
-    ],
+    edits: [edit("src/codec/command-codec", "if (number < commandLayout || number > layoutMax)", "if (number === 0)")],
     suite: fixed("codec/command-codec"),
   },
 ];

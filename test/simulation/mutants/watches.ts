@@ -163,7 +163,7 @@ const ofRoom: readonly Mutant[] = [
     edits: [
       edit(
         "src/machine/commands/config-commands",
-        'policyRefusal(draft, [{ key, previous }], () => command.precondition.kind !== "none")',
+        "policyRefusal(draft, [{ key, previous }], () => hasCondition(command))",
         "checkQuota(draft, putGrowth(key, previous))",
       ),
     ],

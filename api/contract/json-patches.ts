@@ -1,0 +1,42 @@
+/**
+ * This file merges a patch into JSON, and finds the patch between two values. Numbers keep all of their digits, which is why no library does it.
+ */
+
+import { ExactNumber, exactJson } from "../../src/base/exact-json.ts";
+import { own } from "../../src/base/own.ts";
+import type { Schemas } from "./contract.ts";
+
+/** Operations of a patch, and characters of a path in it; beyond them a patch would be far larger than the two values. */
+const changesMax = 1_000;
+const pathLengthMax = 1_024;
+
+/** The JSON Patch (RFC 6902) that makes `after` of `before`; undefined is no value at all. */
+export function patchBetween(before: unknown, after: unknown): readonly Schemas["ValueChange"][] {
+  const changes: Schemas["ValueChange"][] = [];
+  const compare = (path: string, old: unknown, value: unknown): void => {
+    if (old === value || changes.length > changesMax) return;
+    if (isObject(old) && isObject(value) && path.length < pathLengthMax) {
+      for (const name of new Set([...Object.keys(old), ...Object.keys(value)]))
+        compare(`${path}/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`, own(old, name), own(value, name));
+    } else if (old === undefined) changes.push({ op: "add", path, value });
+    else if (value === undefined) changes.push({ op: "remove", path, before: old });
+    else if (exactJson.stringify(old) !== exactJson.stringify(value)) changes.push({ op: "replace", path, before: old, value });
+  };
+  compare("", before, after);
+  return changes.length > changesMax ? [{ op: "replace", path: "", before, value: after }] : changes;
+}
+
+/** RFC 7396: objects are merged member by member, null takes one away, and everything else takes the place of what was there. */
+export function mergePatch(target: unknown, patch: unknown): unknown {
+  if (!isObject(patch)) return patch;
+  const merged = new Map(isObject(target) ? Object.entries(target) : []);
+  for (const [name, value] of Object.entries(patch)) {
+    if (value === null) merged.delete(name);
+    else merged.set(name, mergePatch(merged.get(name), value));
+  }
+  return Object.fromEntries(merged);
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof ExactNumber);
+}

@@ -1,0 +1,112 @@
+/**
+ * This file answers what a socket asks of locks, with what the routes of REST call. A wait takes no connection of its own here, and is answered
+ * once, when it is over.
+ */
+import { err, type Result } from "../../src/base/result.ts";
+import type { Caller, WriteOptions } from "../../src/node/service.ts";
+import type { ApiContext } from "../context.ts";
+import type { Contract, ContractFault, Schemas } from "../contract/contract.ts";
+import { keyOf } from "../contract/labels.ts";
+import { invalidByContract, problemShape } from "../contract/problem.ts";
+import { rateLimited, storeChanged, tooManyOpen } from "../contract/refused-request.ts";
+import { proclaim } from "../rest/election-routes.ts";
+import { readPosition, refuse } from "../rest/exchange-options.ts";
+import { acquire, release } from "../rest/lock-routes.ts";
+import type { Answer } from "../rest/routing.ts";
+
+type Named = Pick<Schemas["LockReleaseMessage"], "name" | "idempotencyKey" | "requestSince" | "storeId">;
+
+/** Compiles the checks of these messages, once for all sockets. */
+export function compileLockChecks(contract: Contract) {
+  return {
+    acquire: contract.schema("LockAcquireMessage"),
+    release: contract.schema("LockReleaseMessage"),
+    proclaim: contract.schema("LockProclaimMessage"),
+  };
+}
+
+/** The checks of these messages. */
+export type LockChecks = ReturnType<typeof compileLockChecks>;
+
+/** The messages about locks of one socket; each method settles with the acknowledgement. */
+export class LockMessages {
+  readonly #caller: Caller;
+  readonly #checks: LockChecks;
+  readonly #context: ApiContext;
+  readonly #waits = new Set<AbortController>();
+
+  constructor(caller: Caller, checks: LockChecks, context: ApiContext) {
+    this.#caller = caller;
+    this.#checks = checks;
+    this.#context = context;
+  }
+
+  acquire(message: unknown): Promise<object> {
+    return this.#answer(this.#checks.acquire(message), (asked, options) => this.#wait(asked, options));
+  }
+
+  release(message: unknown): Promise<object> {
+    return this.#answer(this.#checks.release(message), release, { isAlwaysServed: true });
+  }
+
+  proclaim(message: unknown): Promise<object> {
+    return this.#answer(this.#checks.proclaim(message), proclaim);
+  }
+
+  /** The client is gone: its leases are not renewed any more, and its places in queues end with them. */
+  close(): void {
+    for (const wait of this.#waits) wait.abort();
+  }
+
+  async #answer<Asked extends Named>(
+    checked: Result<Asked, ContractFault>,
+    carryOut: (asked: Asked, options: WriteOptions, context: ApiContext) => Promise<Answer>,
+    urgency = { isAlwaysServed: false },
+  ): Promise<object> {
+    const answer = checked.ok
+      ? (this.#refusal(checked.value, urgency) ?? (await carryOut(checked.value, this.#optionsOf(checked.value), this.#context)))
+      : err(invalidByContract(checked.error));
+    return answer.ok
+      ? { ok: true, value: JSON.parse(String(answer.value.body)) }
+      : { ok: false, error: problemShape(answer.error) };
+  }
+
+  #refusal({ name, storeId }: Named, urgency: { readonly isAlwaysServed: boolean }): Answer | undefined {
+    const { service, budgets, shedding } = this.#context;
+    const usedUp = budgets.take(this.#caller, urgency);
+    if (usedUp !== undefined) return err(rateLimited(usedUp));
+    if (!urgency.isAlwaysServed && shedding.isFull()) return err(shedding.refuse());
+    const present = service.position().storeId;
+    if (storeId !== undefined && storeId !== present) return err(storeChanged(storeId, present));
+    const named = keyOf(name, "body/name");
+    return named.ok ? undefined : named;
+  }
+
+  #optionsOf({ idempotencyKey, requestSince }: Named): WriteOptions {
+    const since = requestSince === undefined ? null : readPosition(requestSince);
+    return { caller: this.#caller, requestId: idempotencyKey ?? null, since, timeoutMs: this.#context.limits.requestTimeoutMs };
+  }
+
+  /** Repeats the request after each `holdMs`, as a client of REST does: so a right that is gone ends the wait. */
+  async #wait(body: Schemas["LockAcquireMessage"], write: WriteOptions): Promise<Answer> {
+    const context = this.#context;
+    const place = context.waiters.enter(this.#caller);
+    if (!place.ok) return err(tooManyOpen(place.error));
+    const wait = new AbortController();
+    const requestId = write.requestId ?? context.ports.newId();
+    const options = { ...write, requestId, holdMs: context.limits.acquireHoldMsMax, signal: wait.signal };
+    this.#waits.add(wait);
+    try {
+      for (let isQueued = false; ; isQueued = true) {
+        const answer = await acquire({ name: body.name, body }, options, context);
+        const isUnavailable = !answer.ok && problemShape(answer.error)["status"] === 503;
+        if (answer.ok ? answer.value.status !== 202 : !(isQueued && isUnavailable)) return answer;
+        // It has a place in the queue, and may still be granted the lock.
+        if (isUnavailable || wait.signal.aborted || context.closing()) return refuse({ kind: "outcomeUnknown" }, context);
+      }
+    } finally {
+      this.#waits.delete(wait);
+      place.value();
+    }
+  }
+}

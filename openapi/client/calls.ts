@@ -1,0 +1,24 @@
+/**
+ * This file has what plain calls share: those that are one request, and return its answer as it is.
+ */
+import type { operations } from "../generated/types.ts";
+import type { ClientError, ProblemOf } from "./errors.ts";
+import type { WriteOptions } from "./options.ts";
+import { ok, type Result } from "./result.ts";
+import type { AnswerOf, Call, Transport } from "./transport.ts";
+
+/** What a plain call returns: the answer of its operation, or one of its problems. */
+export type Answered<Operation extends keyof operations> = Promise<
+  Result<AnswerOf<Operation>, ProblemOf<Operation> | ClientError>
+>;
+
+/** Carries out a mutation under a name of its own, so that no repeat does it twice. */
+export async function mutate<Operation extends keyof operations>(
+  transport: Transport,
+  options: WriteOptions,
+  call: Pick<Call<Operation>, "operation" | "send" | "storeId">,
+): Answered<Operation> {
+  const { timeoutMs, signal } = options;
+  const reply = await transport.call({ ...call, mutates: true, name: transport.nameRequest(options), timeoutMs, signal });
+  return reply.ok ? ok(reply.value.data) : reply;
+}

@@ -1,0 +1,69 @@
+/**
+ * This file compares config with its past, and brings the past back as new versions.
+ */
+import { type Answered, mutate } from "./calls.ts";
+import { present, type ReadOptions, type WriteOptions } from "./options.ts";
+import { ok } from "./result.ts";
+import { type Expectation, sentExpectation } from "./transactions.ts";
+import type { Transport } from "./transport.ts";
+
+/** Options of `config.rollback` and `config.rollbackPrefix`. */
+export type RollbackOptions = WriteOptions & {
+  readonly toRevision: number;
+  /** A comment for the history; by default it names the revision. */
+  readonly comment?: string;
+};
+
+/** As `config.diff` is called. */
+export type Diff = (
+  key: string,
+  options: ReadOptions & { readonly from: number; readonly to?: number },
+) => Answered<"diffConfig">;
+/** As `config.rollback` is called. */
+export type Rollback = (key: string, options: RollbackOptions & { readonly expect?: Expectation }) => Answered<"rollbackConfig">;
+/** As `config.rollbackPrefix` is called. With the `fromRevision` of a dry run, exactly that plan is carried out, or nothing. */
+export type RollbackPrefix = (
+  prefix: string,
+  options: RollbackOptions & { readonly dryRun?: boolean; readonly fromRevision?: number },
+) => Answered<"rollbackPrefix">;
+
+/** Makes these three parts of config. */
+export function createPast(transport: Transport): { diff: Diff; rollback: Rollback; rollbackPrefix: RollbackPrefix } {
+  const { rest } = transport;
+  return {
+    diff: async (key, { timeoutMs, signal, ...query }) => {
+      const reply = await transport.call({
+        operation: "diffConfig",
+        send: (target) => rest.GET("/v1/diff/{key}", { ...target, params: { path: { key }, query } }),
+        mutates: false,
+        timeoutMs,
+        signal,
+      });
+      return reply.ok ? ok(reply.value.data) : reply;
+    },
+    rollback: (key, { toRevision, comment, expect, ...options }) => {
+      const body = { toRevision, ...present({ comment, expect: sentExpectation(expect) }) };
+      return mutate(transport, options, {
+        operation: "rollbackConfig",
+        send: (target) => rest.POST("/v1/rollback/{key}", { ...target, params: { path: { key } }, body }),
+      });
+    },
+    rollbackPrefix: async (prefix, { toRevision, fromRevision, comment, dryRun = false, ...options }) => {
+      const asked = { prefix, toRevision, ...present({ comment, fromRevision }) };
+      const plan = await transport.call({
+        ...options,
+        operation: "rollbackPrefix",
+        send: (target) => rest.POST("/v1/rollback", { ...target, body: { ...asked, dryRun: true } }),
+        mutates: false,
+      });
+      if (!plan.ok) return plan;
+      if (dryRun) return ok(plan.value.data);
+      // Between two fixed revisions, each repeat is the same transaction.
+      const body = { ...asked, fromRevision: plan.value.data.fromRevision };
+      return mutate(transport, options, {
+        operation: "rollbackPrefix",
+        send: (target) => rest.POST("/v1/rollback", { ...target, body }),
+      });
+    },
+  };
+}

@@ -1,0 +1,121 @@
+/**
+ * This file starts and ends rollouts, and decides which of the two values of a key is that of a client.
+ */
+import type * as wire from "../generated/types.ts";
+import { type Answered, mutate } from "./calls.ts";
+import { present, type WriteOptions } from "./options.ts";
+import type { Transport } from "./transport.ts";
+import type { ConfigEntry } from "./value.ts";
+
+/** Who reads config, as far as rollouts care. */
+export type RolloutSubject = {
+  /** The same at each start, such as the name of a host or a customer: it decides the bucket. */
+  readonly id: string;
+  readonly labels?: Readonly<Record<string, string>>;
+};
+
+/** Options of `config.rollouts.promote` and `abort`; `expect` is the modRevision that the key must have. */
+export type RolloutEndOptions = WriteOptions & { readonly expect?: { readonly revision: number } };
+
+/** Options of `config.rollouts.start`. */
+export type RolloutOptions = RolloutEndOptions & {
+  /** 1 to 16. After a last step with `forMs` the value is promoted; one without lasts until somebody decides. */
+  readonly steps: readonly wire.RolloutStep[];
+  /** Subjects that have all of these get the value in every step. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** The rollout is aborted as soon as this key is anything but `true`, or gone. */
+  readonly healthKey?: string;
+  readonly comment?: string;
+};
+
+/** New values that reach some clients first. The cluster keeps the schedule, so nobody has to stay. */
+export type RolloutClient = {
+  /**
+   * Starts to roll out a JSON value of at most 64 KiB on a key that exists, in place of a rollout that is under way. Any other write to the key
+   * ends it. `rollout_unhealthy` when the health key is not `true`.
+   *
+   * @example
+   * ```ts
+   * const steps = [{ percent: 5, forMs: 600_000 }, { percent: 50, forMs: 600_000 }];
+   * await client.config.rollouts.start("flags/checkout", "new", { steps, healthKey: "health/checkout" });
+   * ```
+   */
+  readonly start: (key: string, value: unknown, options: RolloutOptions) => Answered<"startRollout">;
+  /**
+   * Gives the new value to all now. `rollout_not_found` when the rollout has ended already.
+   *
+   * @example
+   * ```ts
+   * await client.config.rollouts.promote("flags/checkout");
+   * ```
+   */
+  readonly promote: (key: string, options?: RolloutEndOptions) => Answered<"promoteRollout">;
+  /**
+   * Takes the new value from all who have it.
+   *
+   * @example
+   * ```ts
+   * await client.config.rollouts.abort("flags/checkout");
+   * ```
+   */
+  readonly abort: (key: string, options?: RolloutEndOptions) => Answered<"abortRollout">;
+};
+
+/** Makes `config.rollouts`. */
+export function createRollouts(transport: Transport): RolloutClient {
+  const { rest, settings } = transport;
+  const ending = (key: string, { expect }: RolloutEndOptions) => ({
+    params: { path: { key } },
+    body: present({ expect: expect?.revision }),
+  });
+  return {
+    start: async (key, value, { steps, labels, healthKey, comment, expect, ...options }) => {
+      const body = { value, steps, ...present({ labels, healthKey, comment, expect: expect?.revision }) };
+      // Written once: the caller may change its objects while the request is repeated.
+      const text = settings.json.stringify(body);
+      return mutate(transport, options, {
+        operation: "startRollout",
+        send: (target) =>
+          rest.POST("/v1/rollouts/{key}/start", { ...target, params: { path: { key } }, body, bodySerializer: () => text }),
+      });
+    },
+    promote: (key, options = {}) =>
+      mutate(transport, options, {
+        operation: "promoteRollout",
+        send: (target) => rest.POST("/v1/rollouts/{key}/promote", { ...target, ...ending(key, options) }),
+      }),
+    abort: (key, options = {}) =>
+      mutate(transport, options, {
+        operation: "abortRollout",
+        send: (target) => rest.POST("/v1/rollouts/{key}/abort", { ...target, ...ending(key, options) }),
+      }),
+  };
+}
+
+/**
+ * The value of an entry for one subject: that of its rollout if that has reached the subject, else its own. Without a subject, its own.
+ *
+ * @example
+ * ```ts
+ * const flag = await client.config.get("flags/checkout");
+ * if (flag.ok) console.log(valueFor(flag.value, { id: "customer-17", labels: { country: "nl" } }));
+ * ```
+ */
+export function valueFor(
+  { key, value, rollout }: Pick<ConfigEntry, "key" | "value" | "rollout">,
+  subject: RolloutSubject | undefined,
+): unknown {
+  if (rollout === undefined || subject === undefined) return value;
+  const labels = Object.entries(rollout.labels);
+  const isSelected = labels.length > 0 && labels.every(([name, wanted]) => subject.labels?.[name] === wanted);
+  return isSelected || bucketOf(`${key}\n${subject.id}`) < rollout.percent ? rollout.value : value;
+}
+
+/** From 0 to below 100: FNV-1a, and the finalizer of MurmurHash3, without which ids that differ in their last digit would be neighbours. */
+function bucketOf(text: string): number {
+  let hash = 0x811c9dc5;
+  for (const byte of new TextEncoder().encode(text)) hash = Math.imul(hash ^ byte, 0x01000193);
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
+  return (((hash ^ (hash >>> 16)) >>> 0) * 100) / 2 ** 32;
+}

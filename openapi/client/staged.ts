@@ -1,0 +1,94 @@
+/**
+ * This file stages changes that need a second principal, lists them, and approves or rejects them.
+ */
+import { type Answered, mutate } from "./calls.ts";
+import type { ConfigClient, ConfigPage, ListOptions, PutOptions } from "./config.ts";
+import type { ClientError, ProblemOf } from "./errors.ts";
+import type { WriteOptions } from "./options.ts";
+import { ok, type Result } from "./result.ts";
+import type { Transport } from "./transport.ts";
+import type { ConfigItem } from "./value.ts";
+
+const root = "_staged/";
+const deletionType = "application/vnd.keyhold.deletion+json";
+
+/** Options of staging a change; its comment becomes that of the version. */
+export type StageOptions = Omit<PutOptions, "force" | "leaseId">;
+
+/** One page of staged changes: `key` is the one that is to change, and `modRevision` what an approval names. */
+export type StagedPage = Omit<ConfigPage, "items"> & { readonly items: readonly (ConfigItem & { readonly deletes: boolean })[] };
+
+/** Changes under a policy with `approvalRequired`: one principal stages them, another one approves. */
+export type StagedClient = {
+  /**
+   * Stages a value, in place of what is staged for the key. It takes the right to write `_staged/{key}`.
+   *
+   * @example
+   * ```ts
+   * const staged = await client.config.staged.put("prod/pool", { size: 24 }, { comment: "more load" });
+   * if (staged.ok) console.log("please approve revision", staged.value.modRevision);
+   * ```
+   */
+  readonly put: (key: string, value: unknown, options?: StageOptions) => ReturnType<ConfigClient["put"]>;
+  /**
+   * Stages the deletion of a key.
+   *
+   * @example
+   * ```ts
+   * await client.config.staged.delete("prod/pool", { comment: "not used any more" });
+   * ```
+   */
+  readonly delete: (key: string, options?: StageOptions) => ReturnType<ConfigClient["put"]>;
+  /**
+   * One page of the changes that wait, for keys that begin with `prefix`.
+   *
+   * @example
+   * ```ts
+   * const page = await client.config.staged.list({ prefix: "prod/" });
+   * if (page.ok) for (const { key, value, author, modRevision } of page.value.items) console.log(key, value, author, modRevision);
+   * ```
+   */
+  readonly list: (options?: ListOptions) => Promise<Result<StagedPage, ProblemOf<"listConfig"> | ClientError>>;
+  /**
+   * Makes the change that was staged at `revision`. `revision_mismatch` when another one was staged since, `approval_required` for its own author.
+   *
+   * @example
+   * ```ts
+   * await client.config.staged.approve("prod/pool", { revision: 51 });
+   * ```
+   */
+  readonly approve: (key: string, options: WriteOptions & { readonly revision: number }) => Answered<"approveChange">;
+  /**
+   * Drops what is staged for a key.
+   *
+   * @example
+   * ```ts
+   * await client.config.staged.reject("prod/pool");
+   * ```
+   */
+  readonly reject: ConfigClient["delete"];
+};
+
+/** Makes `config.staged` of what config can do. */
+export function createStaged(transport: Transport, config: Pick<ConfigClient, "put" | "delete" | "list">): StagedClient {
+  return {
+    put: (key, value, options) => config.put(root + key, value, options),
+    delete: (key, options) => config.put(root + key, null, { ...options, contentType: deletionType }),
+    list: async (options = {}) => {
+      const page = await config.list({ ...options, prefix: root + (options.prefix ?? "") });
+      if (!page.ok) return page;
+      const items = page.value.items.map((item) => ({
+        ...item,
+        key: item.key.slice(root.length),
+        deletes: item.contentType === deletionType,
+      }));
+      return ok({ ...page.value, items });
+    },
+    approve: (key, { revision, ...options }) =>
+      mutate(transport, options, {
+        operation: "approveChange",
+        send: (target) => transport.rest.POST("/v1/approve/{key}", { ...target, params: { path: { key } }, body: { revision } }),
+      }),
+    reject: (key, options) => config.delete(root + key, options),
+  };
+}

@@ -1,0 +1,76 @@
+/**
+ * This file is `keyhold elect`: a program that runs only while it leads, and who leads.
+ */
+import type { Command } from "commander";
+import type { Leader } from "../../../openapi/client/index.ts";
+import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { duration, given, timeOption } from "../terminal/flag-values.ts";
+import { examples, fail, failWith } from "../terminal/messages.ts";
+import type { Report } from "../terminal/output.ts";
+import { runUnderLock } from "./lock-run.ts";
+
+type RunFlags = { readonly ttl: number; readonly value?: string };
+
+/** Describes the verbs. */
+export function define(command: Command): void {
+  withClusterFlags(command.command("run"))
+    .description("stand for election, and run a program once this one leads; it is ended before another one can lead")
+    .argument("<name>", "the election")
+    .argument("<program...>", "after --, with its arguments")
+    .addOption(timeOption("--ttl <time>", "how long nobody leads after this machine died", "15s"))
+    .option("--value <text>", "what others are told of the leader; by default this machine and process")
+    .addHelpText("after", examples("keyhold elect run scheduler --value http://10.0.0.5:8080 -- node scheduler.js"))
+    .action(
+      onCluster<RunFlags, [string, readonly string[]]>(async (session, name, program) => {
+        const { ttl, value: owner } = session.flags;
+        const flags = { ttl, wait: duration("24h"), ...given({ owner }) };
+        // A queue keeps nobody for more than a day, and a leader may last for longer.
+        for (;;) {
+          const end = await runUnderLock({ ...session, flags }, name, program);
+          if (end !== "conflict") return end;
+        }
+      }),
+    );
+  withClusterFlags(command.command("proclaim"), "table")
+    .description("from a program under elect run: change what others are told of the leader")
+    .argument("<value>")
+    .addHelpText("after", examples("keyhold elect proclaim http://10.0.0.5:8080"))
+    .action(onCluster<object, [string]>(proclaim));
+  withClusterFlags(command.command("leader"), "table")
+    .description("show who leads")
+    .argument("<name>")
+    .option("--follow", "and go on with each change")
+    .addHelpText("after", examples("keyhold elect leader scheduler", "keyhold elect leader scheduler --follow -o jsonl"))
+    .action(
+      onCluster<{ readonly follow?: true }, [string]>(async ({ client, flags, print }, name) => {
+        if (flags.follow === undefined) {
+          const leader = await client.elections.leader(name);
+          if (!leader.ok) return failWith(name, leader.error);
+          await print(reportOf(name, leader.value));
+          return leader.value === null ? "notFound" : "ok";
+        }
+        for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, client.close);
+        for await (const item of client.elections.observe(name)) {
+          if (item.kind === "failed") return failWith(name, item.error);
+          await print(reportOf(name, item.leader));
+        }
+        return "ok";
+      }),
+    );
+}
+
+async function proclaim({ client, print }: Session<object>, value: string): Promise<Exit> {
+  const { KEYHOLD_LOCK: name, KEYHOLD_LEASE: leaseId, KEYHOLD_FENCE: fence, KEYHOLD_STORE: storeId } = process.env;
+  if (!name || !leaseId || !fence || !storeId) return fail("usage", "only a program under keyhold elect run can proclaim");
+  const told = await client.elections.proclaim({ name, leaseId, storeId, fence: Number(fence) }, value);
+  if (!told.ok) return failWith(name, told.error);
+  await print({ data: told.value, raw: value, people: `${value} leads ${name}` });
+  return "ok";
+}
+
+function reportOf(name: string, leader: Leader | null): Report {
+  const people =
+    leader === null ? `nobody leads ${name}` : `${leader.candidate ?? "somebody"} leads ${name} under fence ${leader.fence}`;
+  return { data: { name, leader }, raw: leader?.candidate ?? "", people };
+}

@@ -1,0 +1,108 @@
+/**
+ * This file is `keyhold rollout`: a new value that reaches some clients first.
+ */
+import { type Command, InvalidArgumentError } from "commander";
+import type { RolloutStep } from "../../../openapi/client/index.ts";
+import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
+import { typedArgument } from "../documents/values.ts";
+import { given, integer, lifetime } from "../terminal/flag-values.ts";
+import { examples, fail, failWith } from "../terminal/messages.ts";
+import { shownValue } from "../terminal/output.ts";
+import { timeText } from "../terminal/text.ts";
+
+type Labels = Readonly<Record<string, string>>;
+type StartFlags = {
+  readonly steps: readonly RolloutStep[];
+  readonly label?: Labels;
+  readonly health?: string;
+  readonly comment?: string;
+};
+
+const ends = { promote: "give the new value to all clients now", abort: "take the new value from all clients" } as const;
+
+/** Describes the verbs. */
+export function define(command: Command): void {
+  defineStart(command);
+  withClusterFlags(command.command("show"), "table")
+    .description("show the steps of the rollout of a key")
+    .argument("<key>")
+    .addHelpText("after", examples("keyhold rollout show flags/checkout"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, key) => {
+        const read = await client.config.get(key);
+        if (!read.ok) return failWith(key, read.error);
+        const { rollout, updatedAt } = read.value;
+        if (rollout === undefined)
+          return fail("notFound", `${key} has no rollout; keyhold history ${key} says how the last one ended`);
+        const rows = rollout.steps.map(({ percent, forMs }, step) => [
+          ...[shownValue(rollout.value), percent],
+          forMs === undefined ? "until it is decided" : timeText(forMs),
+          step === rollout.step ? updatedAt : null,
+        ]);
+        await print({
+          data: rollout,
+          raw: String(rollout.percent),
+          people: { heads: ["VALUE", "PERCENT", "FOR", "RUNNING SINCE"], rows },
+        });
+        return "ok";
+      }),
+    );
+  for (const end of ["promote", "abort"] as const) {
+    withClusterFlags(command.command(end), "table")
+      .description(ends[end])
+      .argument("<key>")
+      .addHelpText("after", examples(`keyhold rollout ${end} flags/checkout`))
+      .action(
+        onCluster<object, [string]>(async ({ client, print }, key) => {
+          const ended = await client.config.rollouts[end](key);
+          if (!ended.ok) return failWith(key, ended.error);
+          const people = `all clients get the ${end === "promote" ? "new" : "old"} value of ${key}`;
+          await print({ data: ended.value, raw: String(ended.value.modRevision), people });
+          return "ok";
+        }),
+      );
+  }
+}
+
+function defineStart(command: Command): void {
+  withClusterFlags(command.command("start"), "table")
+    .description("start a rollout, in place of one that is under way")
+    .argument("<key>")
+    .argument("<value>", "JSON, or else a string")
+    .requiredOption("--steps <list>", "percentages and their times; a last one without a time waits for promote or abort", steps)
+    .option("--label <name=value>", "clients with all of these labels get it in every step", label)
+    .option("--health <key>", "abort as soon as this key is anything but true")
+    .option("-m, --comment <text>", "why, for the people who look later")
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold rollout start flags/checkout new --steps 5:10m,50:1h --health health/checkout",
+        "keyhold rollout start flags/checkout new --steps 0 --label ring=canary",
+      ),
+    )
+    .action(
+      onCluster<StartFlags, [string, string]>(async ({ client, flags, print }, key, text) => {
+        const typed = typedArgument(text);
+        if (!typed.ok) return fail("usage", typed.error);
+        const options = given({ labels: flags.label, healthKey: flags.health, comment: flags.comment });
+        const started = await client.config.rollouts.start(key, typed.value.value, { steps: flags.steps, ...options });
+        if (!started.ok) return failWith(key, started.error);
+        const people = `the rollout of ${key} is at ${flags.steps[0]?.percent} %`;
+        await print({ data: started.value, raw: String(started.value.modRevision), people });
+        return "ok";
+      }),
+    );
+}
+
+function steps(text: string): readonly RolloutStep[] {
+  return text.split(",").map((step) => {
+    const [percent = "", ...time] = step.split(":");
+    return { percent: integer(0, 100)(percent), ...(time.length === 0 ? {} : { forMs: lifetime(time.join(":")) }) };
+  });
+}
+
+function label(text: string, others: Labels = {}): Labels {
+  const [, name, value] = /^([^=]+)=(.*)$/.exec(text) ?? [];
+  if (name === undefined || value === undefined) throw new InvalidArgumentError(`${text} is no label such as ring=canary.`);
+  return { ...others, [name]: value };
+}

@@ -1,0 +1,92 @@
+/**
+ * This file is `keyhold staged`: changes that one principal proposes, and another one approves.
+ */
+import type { Command } from "commander";
+import { allItems } from "../cluster/listed.ts";
+import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
+import { typedArgument } from "../documents/values.ts";
+import { given, revision } from "../terminal/flag-values.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { shownValue } from "../terminal/output.ts";
+
+/** Describes the verbs. */
+export function define(command: Command): void {
+  definePut(command);
+  withClusterFlags(command.command("ls"), "table")
+    .description("list the changes that wait for an approval")
+    .argument("[prefix]", "only keys that begin with it", "")
+    .addHelpText("after", examples("keyhold staged ls prod/"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, prefix) => {
+        const read = await allItems((next) => client.config.staged.list({ prefix, ...next }));
+        if (!read.ok) return failWith("the staged changes", read.error);
+        const { items } = read.value;
+        if (items.length === 0) say("Nothing waits for an approval.");
+        const rows = items.map((one) => [
+          one.key,
+          one.modRevision,
+          one.author,
+          one.comment,
+          one.deletes ? "(deleted)" : shownValue(one.value),
+        ]);
+        const people = { heads: ["KEY", "REVISION", "BY", "COMMENT", "VALUE"], rows };
+        await print({ data: items, items, raw: items.map(({ key }) => key).join("\n"), people });
+        return "ok";
+      }),
+    );
+  withClusterFlags(command.command("approve"), "table")
+    .description("make a change that somebody else has staged")
+    .argument("<key>")
+    .argument("<revision>", "of the staged change that you have reviewed", revision)
+    .addHelpText("after", examples("keyhold staged approve prod/pool 51"))
+    .action(
+      onCluster<object, [string, number]>(async ({ client, print }, key, reviewed) => {
+        const done = await client.config.staged.approve(key, { revision: reviewed });
+        if (!done.ok) return failWith(`_staged/${key}`, done.error);
+        const at = done.value.revision;
+        await print({ data: done.value, raw: String(at), people: `${key} changed at revision ${at}` });
+        return "ok";
+      }),
+    );
+  withClusterFlags(command.command("reject"), "table")
+    .description("drop a staged change")
+    .argument("<key>")
+    .addHelpText("after", examples("keyhold staged reject prod/pool"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, key) => {
+        const done = await client.config.staged.reject(key);
+        if (!done.ok) return failWith(key, done.error);
+        await print({ data: done.value, raw: String(done.value.revision), people: `${key} stays as it is` });
+        return "ok";
+      }),
+    );
+}
+
+function definePut(command: Command): void {
+  withClusterFlags(command.command("put"), "table")
+    .description("stage a value, or the deletion of a key")
+    .argument("<key>")
+    .argument("[value]", "JSON, or else a string")
+    .option("--delete", "instead of a value")
+    .option("-m, --comment <text>", "why, for whoever approves and for the history")
+    .addHelpText("after", examples("keyhold staged put prod/pool 24 -m 'more load'", "keyhold staged put prod/pool --delete"))
+    .action(
+      onCluster<{ readonly delete?: true; readonly comment?: string }, [string, string | undefined]>(
+        async ({ client, flags, print }, key, text) => {
+          if ((text === undefined) === (flags.delete === undefined)) return fail("usage", "give a value, or --delete");
+          const typed = text === undefined ? undefined : typedArgument(text);
+          if (typed?.ok === false) return fail("usage", typed.error);
+          const [{ staged }, options] = [client.config, given({ comment: flags.comment })];
+          const done = await (typed === undefined ? staged.delete(key, options) : staged.put(key, typed.value.value, options));
+          if (!done.ok) return failWith(key, done.error);
+          const at = done.value.modRevision;
+          await print({
+            data: done.value,
+            raw: String(at),
+            people: `staged; somebody else runs: keyhold staged approve ${key} ${at}`,
+          });
+          return "ok";
+        },
+      ),
+    );
+}

@@ -1,0 +1,30 @@
+/**
+ * This file holds changes to the rule of two principals. Where a policy asks for it, a key changes only in a transaction that also deletes the
+ * very same change under `_staged/`, written there by somebody else (DECISIONS 117).
+ */
+import type { Refusal } from "../command.ts";
+import { deletionType, isReserved, stagedRoot } from "../rule-keys.ts";
+import type { Draft } from "../state/draft.ts";
+import { approvalsSinceVersion } from "../versions.ts";
+import { isSameBytes, type KeyChange } from "./key-change.ts";
+
+/** Why changes that are made together lack an approval, or undefined. */
+export function approvalRefusal(draft: Draft, changes: readonly KeyChange[]): Refusal | undefined {
+  const { policies, clusterVersion } = draft.meta;
+  if (policies === undefined || clusterVersion < approvalsSinceVersion) return undefined;
+  for (const change of changes) {
+    const asking = policies.find(({ prefix, policy }) => policy.approvalRequired === true && change.key.startsWith(prefix));
+    if (asking === undefined || isReserved(change.key) || isApproved(draft, change, changes)) continue;
+    return { kind: "approvalRequired", prefix: asking.prefix };
+  }
+  return undefined;
+}
+
+function isApproved({ rights }: Draft, { key, version }: KeyChange, together: readonly KeyChange[]): boolean {
+  const staged = together.find((other) => other.key === stagedRoot + key && other.version === undefined)?.previous;
+  if (staged === undefined || staged.author === null || rights.principal === null) return false;
+  if (staged.author === rights.principal) return false;
+  if (staged.contentType === deletionType) return version === undefined;
+  // On a lease, the key could be deleted by one principal alone.
+  return version?.leaseId === null && version.contentType === staged.contentType && isSameBytes(version.value, staged.value);
+}

@@ -1,0 +1,18 @@
+/**
+ * This file names a change of a key as rules look at it: what the key has, and what it is to have.
+ */
+import type { ConfigRecord } from "../types.ts";
+
+/** A key that is about to change: to a version, or to nothing. */
+export type KeyChange = {
+  readonly key: string;
+  readonly previous: ConfigRecord | undefined;
+  readonly version?: Pick<ConfigRecord, "value" | "contentType" | "leaseId" | "comment" | "rollout">;
+};
+
+/** Whether two values are equal, byte for byte. */
+export function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
+  if (one.byteLength !== other.byteLength) return false;
+  for (let i = 0; i < one.byteLength; i++) if (one[i] !== other[i]) return false;
+  return true;
+}

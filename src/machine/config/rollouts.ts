@@ -1,0 +1,34 @@
+/**
+ * This file keeps the list of rollouts that are under way: when each has its next step, and whether its health key has spoken against it. A
+ * rollout itself is part of the present version of its key (DECISIONS 116).
+ */
+import { at } from "../../base/at.ts";
+import { toClusterTimeMs } from "../../raft/types.ts";
+import type { Draft } from "../state/draft.ts";
+import type { ConfigRecord } from "../types.ts";
+import type { KeyChange } from "./key-change.ts";
+
+/** Bytes of `true` with some white space around it. */
+const healthyBytesMax = 16;
+
+/** Whether a health key with this version lets a rollout go on. One that is gone does not: whoever kept it may have died. */
+export function isHealthy(version: Pick<ConfigRecord, "value"> | undefined): boolean {
+  if (version === undefined || version.value.byteLength > healthyBytesMax) return false;
+  return /^[ \t\r\n]*true[ \t\r\n]*$/.test(String.fromCharCode(...version.value));
+}
+
+/** To be called with each change of a key. */
+export function noteRollouts({ meta }: Draft, { key, previous, version }: KeyChange): void {
+  const { clusterTimeMs } = meta;
+  if (previous?.rollout !== undefined) meta.rollouts = (meta.rollouts ?? []).filter((running) => running.key !== key);
+  if (version?.rollout !== undefined) {
+    const { steps, step, healthKey } = version.rollout;
+    const { forMs } = at(steps, step);
+    const deadlineMs = forMs === null ? null : toClusterTimeMs(clusterTimeMs + forMs);
+    meta.rollouts = [...(meta.rollouts ?? []), { key, healthKey, deadlineMs, failed: false }];
+  }
+  if (meta.rollouts?.some(({ healthKey }) => healthKey === key) !== true || isHealthy(version)) return;
+  meta.rollouts = meta.rollouts.map((running) =>
+    running.healthKey === key ? { ...running, deadlineMs: clusterTimeMs, failed: true } : running,
+  );
+}

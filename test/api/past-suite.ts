@@ -1,0 +1,143 @@
+/**
+ * This file tests what is done with revisions: diffs, rollbacks, dumps, long polls, reads in a transaction, and compaction.
+ */
+import { expect, onTestFinished, test } from "vitest";
+import { callsOf, outcomeOf } from "./calls.ts";
+import { sendRaw, startApi, type TestApi, until } from "./harness.ts";
+
+/** Tests that need a running API. */
+export function describePast(api: () => TestApi): void {
+  const { get, post, put, remove, written } = callsOf(api);
+
+  test("a diff is a JSON Patch with what was there before", async () => {
+    const from = await written("diffed", { a: { "x/y": 1, same: [1] }, gone: null });
+    const to = await written("diffed", { a: { "x/y": 2, same: [1] }, constructor: 3 });
+    expect((await get(`diff/diffed?from=${from}`)).body).toEqual({
+      key: "diffed",
+      from,
+      to,
+      changes: [
+        { op: "replace", path: "/a/x~1y", before: 1, value: 2 },
+        { op: "remove", path: "/gone", before: null },
+        { op: "add", path: "/constructor", value: 3 },
+      ],
+    });
+    expect((await get(`diff/diffed?from=${from - 1}&to=${from}`)).body).toMatchObject({
+      from: null,
+      changes: [{ op: "add", path: "" }],
+    });
+    expect((await get(`diff/diffe?from=${from}`)).body).toMatchObject({ code: "key_not_found" });
+    await put("diffed", Object.fromEntries(Array.from({ length: 2_000 }, (_, i) => [i, i])));
+    expect((await get(`diff/diffed?from=${to}`)).body["changes"]).toMatchObject([{ op: "replace", path: "" }]);
+  });
+
+  test("a rollback of a key is a new version, under the rules of any put", async () => {
+    const toRevision = await written("back", "old");
+    await put("back", "new");
+    expect(await outcomeOf(post("rollback/back", { toRevision, expect: toRevision }))).toBe("revision_mismatch");
+    expect(await outcomeOf(post("rollback/back", { toRevision: toRevision - 1 }))).toBe("key_not_found");
+    await post("rollback/back", { toRevision });
+    expect((await get("config/back")).body).toMatchObject({
+      value: "old",
+      version: 3,
+      comment: `rollback to revision ${toRevision}`,
+    });
+    await remove("config/back");
+    expect(await outcomeOf(post("rollback/back", { toRevision }))).toBe(201);
+    await put("_policies/back", { preconditionRequired: true });
+    expect(await outcomeOf(post("rollback/back", { toRevision }))).toBe("precondition_required");
+  });
+
+  test("a rollback of a prefix is one revision, or nothing", async () => {
+    for (const key of ["changed", "deleted"]) await put(`undo/${key}`, 1);
+    const asked = { prefix: "undo/", toRevision: await written("undo/same", 1) };
+    const { leaseId } = (await post("leases", { ttlMs: 60_000 })).body;
+    for (const key of ["changed", "new", `alive?lease=${leaseId}`]) await put(`undo/${key}`, 2);
+    await put("undo/same", 1);
+    await remove("config/undo/deleted");
+    const { fromRevision, ...plan } = (await post("rollback", { ...asked, dryRun: true })).body;
+    expect(plan).toEqual({ revision: null, restored: ["undo/changed", "undo/deleted"], deleted: ["undo/new"] });
+    await put("undo/new", 3);
+    expect(await outcomeOf(post("rollback", { ...asked, fromRevision }))).toBe("revision_mismatch");
+    expect(await outcomeOf(post("rollback", asked, { "idempotency-key": "undo" }))).toBe("invalid_request");
+    const { revision: modRevision } = (await post("rollback", asked)).body;
+    const restored = { value: 1, modRevision };
+    expect((await get("config?prefix=undo/")).body["items"]).toMatchObject([
+      { key: "undo/alive" },
+      restored,
+      restored,
+      { key: "undo/same" },
+    ]);
+    expect((await get(`config?prefix=undo/n&revision=${fromRevision}`)).body["items"]).toMatchObject([{ value: 2 }]);
+    const operations = Array.from({ length: 65 }, (_, i) => ({ operation: "putConfig", key: `undo/${i}`, value: i }));
+    await post("batch", { operations });
+    expect(await outcomeOf(post("rollback", asked))).toBe("too_large");
+  });
+
+  test("a dump has one entry on each line, and ends with their count", async () => {
+    await sendRaw(api(), "PUT", "/v1/config/dumped/a", { body: "[\n1\r\n]", headers: { "content-type": "application/json" } });
+    await put("dumped/b", "x".repeat(300_000));
+    await put("dumped/c", "a\nb");
+    const { text } = await sendRaw(api(), "GET", "/v1/dump?prefix=dumped/");
+    const lines = text
+      .trimEnd()
+      .split("\n")
+      .map((line) => JSON.parse(line));
+    expect(lines).toMatchObject([{ value: [1] }, { key: "dumped/b" }, { value: "a\nb" }, { count: 3 }]);
+  });
+
+  test("a long poll is answered by a change of its own key, and else with 304", async () => {
+    const polled = async (headers: object, change: () => Promise<unknown>) => {
+      const answer = get("config/polled?waitMs=60000", headers);
+      await until(() => api().service.status().watches === 1);
+      await put("polled/other", 0);
+      await change();
+      return answer;
+    };
+    const created = await polled({}, () => put("polled", 1));
+    const changed = await polled({ "if-none-match": created.headers["etag"] }, () => put("polled", 2));
+    expect([created.body["value"], changed.body["value"]]).toEqual([1, 2]);
+    const known = { "if-none-match": changed.headers["etag"] };
+    expect((await get("config/polled?waitMs=20", known)).status).toBe(304);
+    expect((await polled(known, () => remove("config/polled"))).status).toBe(404);
+    expect(api().service.status().watches).toBe(0);
+  });
+
+  test("a transaction compares versions and values, and reads at its own revision", async () => {
+    await put("compared", { a: 1 });
+    const conditions = [
+      { key: "compared", value: { a: 1 } },
+      { key: "compared", version: 1 },
+      { key: "compared/not", version: 0 },
+    ];
+    const asked = { conditions, writes: [{ key: "compared", value: null }], reads: ["compared", "compared/not"] };
+    const first = await post("txn", asked, { "idempotency-key": "compared" });
+    expect(first.body).toMatchObject({ succeeded: true, reads: [{ status: 200, body: { value: null } }, { status: 404 }] });
+    expect((await post("txn", { conditions: [{ key: "compared", value: null }, ...conditions] })).body["unmet"]).toBe(1);
+    await put("compared", 3);
+    expect((await post("txn", asked, { "idempotency-key": "compared" })).body).toEqual(first.body);
+    expect(await outcomeOf(post("txn", { conditions: [{ key: "compared", version: 1, value: 1 }] }))).toBe("invalid_request");
+  });
+
+  test("compaction goes on by itself up to its revision, and only what is below that is gone", async () => {
+    const own = await startApi({ watch: { watchesMax: 0 } });
+    onTestFinished(() => own.stop());
+    const calls = callsOf(() => own);
+    await calls.put("_policies/kept", { keptVersionsMax: 1 });
+    const toRevision = await calls.written("kept", "old");
+    await calls.put("kept", "new");
+    await calls.post("batch", {
+      inOrder: false,
+      operations: Array.from({ length: 400 }, () => ({ operation: "addConfig", key: "n" })),
+    });
+    expect(await outcomeOf(calls.post("compact", { revision: 404 }))).toBe("future_revision");
+    await calls.post("compact", { revision: 400 });
+    await until(() => own.service.status().compactRevision === 400);
+    expect(await outcomeOf(calls.get("config/n?revision=399"))).toBe("compacted");
+    expect(await outcomeOf(calls.get("config/n?revision=400"))).toBe(200);
+    expect(await outcomeOf(calls.post("rollback/n", { toRevision: 399 }))).toBe("compacted");
+    await calls.post("rollback/kept", { toRevision });
+    expect((await calls.get("config/kept")).body["value"]).toBe("old");
+    expect(await outcomeOf(calls.get("config/none?waitMs=9"))).toBe("limit_reached");
+  });
+}

@@ -1,0 +1,75 @@
+/**
+ * This file tests what a socket may ask for beyond plain changes: filters, previous versions, fragments, and locks.
+ */
+import { expect, test } from "vitest";
+import { callsOf, holdIn } from "./calls.ts";
+import { useWatchApi } from "./watch-fixture.ts";
+
+const fixture = useWatchApi();
+const { get, post, put, remove, written } = callsOf(() => fixture.api);
+
+async function opened(target: object, more: object = {}) {
+  const client = await fixture.client();
+  await client.ask("watch:open", { watchId: "w", targets: [{ kind: "config", ...target }], from: "now", ...more });
+  const events = () => client.batches("w").flatMap((batch) => batch.events);
+  return { client, first: (count: number) => client.until(() => events().length >= count).then(events) };
+}
+
+test("each watcher of one key gets what it asked for, live and from history", async () => {
+  const [plain, previous, deletions] = [
+    await opened({ key: "p" }),
+    await opened({ key: "p", previous: true }),
+    await opened({ key: "p", events: ["configDeleted"] }),
+  ];
+  const revision = await written("p", 1);
+  await put("p", 2);
+  await remove("config/p");
+  const expected = [
+    { value: 1, previous: null },
+    { value: 2, previous: { value: 1 } },
+    { kind: "configDeleted", previous: { value: 2 } },
+  ];
+  expect(await previous.first(3)).toMatchObject(expected);
+  expect(await (await opened({ prefix: "p", previous: true }, { from: { revision } })).first(3)).toMatchObject(expected);
+  expect((await plain.first(3)).filter((event) => "previous" in event)).toEqual([]);
+  expect(await deletions.first(1)).toEqual([{ kind: "configDeleted", key: "p", reason: "deleted" }]);
+});
+
+test("a large revision comes in fragments for whoever asks, with as many previous versions as have room", async () => {
+  const keys = ["large/a", "large/b", "large/c"];
+  for (const key of keys) await put(key, "x".repeat(600_000));
+  const target = { prefix: "large/", previous: true };
+  const [whole, cut] = [await opened(target), await opened(target, { fragments: true })];
+  await post("txn", { writes: keys.map((key) => ({ key, delete: true })) });
+  expect(await cut.first(3)).toEqual(await whole.first(3));
+  expect((await whole.first(3)).map((event) => event["previous"] === "omitted")).toEqual([false, false, true]);
+  expect(whole.client.batches("w").map((batch) => "more" in batch)).toEqual([false]);
+  expect(cut.client.batches("w").map((batch) => "more" in batch)).toEqual([true, true, false]);
+});
+
+test("a key says whether its lease expired, or was ended", async () => {
+  const { first } = await opened({ prefix: "leased/", events: ["configDeleted"] });
+  const { leaseId } = (await post("leases", { ttlMs: 60_000 })).body;
+  await put(`leased/revoked?lease=${leaseId}`, 1);
+  await remove(`leases/${leaseId}`);
+  await put(`leased/expired?lease=${(await post("leases", { ttlMs: 1_500 })).body["leaseId"]}`, 1);
+  expect((await first(2)).map((event) => event["expired"])).toEqual([undefined, true]);
+});
+
+test("a wait over a socket keeps its place on another socket, and leaves the queue when nobody is behind it", async () => {
+  const queueLength = async () => (await get("locks/s")).body["queueLength"];
+  const hold = holdIn(await post("locks/s/acquire", { ttlMs: 60_000 }));
+  const [lost, next] = [await fixture.client(), await fixture.client()];
+  const kept = { name: "s", ttlMs: 60_000, waitMs: 60_000, idempotencyKey: "kept" };
+  lost.socket.emit("lock:acquire", { name: "s", ttlMs: 1_000, waitMs: 60_000 });
+  lost.socket.emit("lock:acquire", kept);
+  await expect.poll(queueLength).toBe(2);
+  lost.close();
+  const granted = next.ask("lock:acquire", kept);
+  await expect.poll(queueLength, { timeout: 5_000 }).toBe(1);
+  expect(await next.ask("lock:release", { name: "s", ...hold, storeId: "other" })).toMatchObject({
+    error: { code: "store_changed" },
+  });
+  await next.ask("lock:release", { name: "s", ...hold });
+  expect(await granted).toMatchObject({ ok: true, value: { name: "s", ticket: Number(hold.fence) + 2 } });
+});

@@ -1,0 +1,160 @@
+/**
+ * This file judges, entry by entry while the log is applied anew, what is promised beyond plain locks and values: reentry, lock-delays, locks that
+ * were acquired together, guards, comparisons and rollouts. It knows only the commands, their outcomes, and the changes that watchers get.
+ */
+import type { Change } from "../../../src/machine/change.ts";
+import type { CommandBody, Condition, Outcome } from "../../../src/machine/command.ts";
+import type { ConfigRecord } from "../../../src/machine/types.ts";
+import type { CheckName, Finding } from "./finding.ts";
+
+/** One entry; `body` is null unless it carried out a command. */
+export type JudgedEntry = {
+  readonly nowMs: number;
+  readonly body: CommandBody | null;
+  readonly outcome: Outcome | undefined;
+  readonly changes: readonly Change[];
+};
+
+type Hold = { readonly fence: number; readonly leaseId: string; readonly by: CommandBody | null; count: number };
+type Version = ConfigRecord & { readonly sinceMs: number };
+
+/** Follows holds and keys through the log. */
+export class MeaningAudit {
+  readonly findings: Finding[] = [];
+  readonly counts = { reentries: 0, lockDelays: 0, locksTogether: 0, guardsRefused: 0, rolloutSteps: 0, rolloutsFailed: 0 };
+  readonly #holds = new Map<string, Hold>();
+  /** What each waiter asked for, by its ticket. */
+  readonly #asked = new Map<number, CommandBody | null>();
+  readonly #closedUntilMs = new Map<string, number>();
+  readonly #keys = new Map<string, Version>();
+  readonly #rolling = new Set<string>();
+
+  applied(entry: JudgedEntry): void {
+    const { body, outcome, changes, nowMs } = entry;
+    // What is compared here is on no lease, so it is as the last entry left it.
+    if (body?.kind === "transaction" && outcome?.ok === true && "unmet" in outcome.value)
+      this.#compared(body.conditions, outcome.value.unmet);
+    for (const change of changes) this.#take(change, entry);
+    if (body !== null && outcome !== undefined) this.#answered(body, outcome);
+    for (const [name, { by, leaseId }] of this.#holds) {
+      if (by?.kind !== "lockAcquireAll" || changes.length >= 60) continue;
+      this.#check(
+        "terms of holds",
+        by.names.every((other) => this.#holds.get(other)?.leaseId === leaseId),
+        `${name} is held without all of ${by.names}`,
+      );
+    }
+    for (const key of this.#rolling) {
+      const version = this.#keys.get(key);
+      if (version?.rollout === undefined) this.#rolling.delete(key);
+      else
+        this.#check(
+          "rollouts",
+          this.#isHealthy(version) && nowMs < stepEndMs(version),
+          `the rollout of ${key} is overdue or unhealthy at ${nowMs}`,
+        );
+    }
+  }
+
+  #take(change: Change, entry: JudgedEntry): void {
+    const { body, nowMs } = entry;
+    if (change.kind === "lockQueued") this.#asked.set(change.ticket, body);
+    if (change.kind === "lockReleased") this.#released(change, entry);
+    if (change.kind === "lockUpdated") this.#updated(change, body);
+    if (change.kind === "configDeleted") this.#keys.delete(change.key);
+    if (change.kind === "configPut") this.#put(change, entry);
+    if (change.kind !== "lockGranted") return;
+    const { name, fence, leaseId, ticket } = change;
+    this.#check(
+      "terms of holds",
+      nowMs >= (this.#closedUntilMs.get(name) ?? 0),
+      `${name} was granted as ${fence} in its lock-delay`,
+    );
+    this.#holds.set(name, { fence, leaseId, count: 1, by: ticket === null ? body : (this.#asked.get(ticket) ?? null) });
+  }
+
+  #released({ name, reason, expired, comment }: Extract<Change, { kind: "lockReleased" }>, { body, nowMs }: JudgedEntry): void {
+    const { by = null, count = 1 } = this.#holds.get(name) ?? {};
+    this.#holds.delete(name);
+    this.#check("terms of holds", reason !== "released" || count === 1, `${name} was freed with ${count - 1} releases missing`);
+    if (reason === "broken" && body?.kind === "lockBreak")
+      this.#check("terms of holds", comment === body.reason, `the break of ${name} lost its reason`);
+    if (by?.kind !== "lockAcquire" || by.lockDelayMs === undefined || reason === "released") return;
+    // Nobody revokes the leases of these holds.
+    this.#check("terms of holds", reason === "broken" || expired === true, `${name} expired and does not say so`);
+    this.#closedUntilMs.set(name, nowMs + by.lockDelayMs);
+    this.counts.lockDelays++;
+  }
+
+  #updated({ name, fence, count, owner }: Extract<Change, { kind: "lockUpdated" }>, body: CommandBody | null): void {
+    const hold = this.#holds.get(name);
+    const isItsOwn =
+      body?.kind === "lockAcquire"
+        ? hold?.by?.kind === "lockAcquire" && body.reentryKey !== undefined && hold.by.reentryKey === body.reentryKey
+        : body !== null && "fence" in body && body.fence === fence && (body.kind !== "lockProclaim" || body.owner === owner);
+    if (hold !== undefined) hold.count += body?.kind === "lockAcquire" ? 1 : body?.kind === "lockRelease" ? -1 : 0;
+    if (body?.kind === "lockAcquire") this.counts.reentries++;
+    this.#check(
+      "terms of holds",
+      isItsOwn && hold?.fence === fence && hold.count === count,
+      `${body?.kind} changed the hold ${fence} of ${name}`,
+    );
+  }
+
+  #put({ key, record }: Extract<Change, { kind: "configPut" }>, { body, nowMs }: JudgedEntry): void {
+    const before = this.#keys.get(key);
+    this.#keys.set(key, { ...record, sinceMs: nowMs });
+    if (record.rollout !== undefined) this.#rolling.add(key);
+    if (before?.rollout === undefined || body?.kind === "transaction" || record.rollout?.step === 0) return;
+    const { value, step, steps } = before.rollout;
+    const asked = body?.kind === "rolloutEnd" && body.key === key ? body.outcome : undefined;
+    const hasFailed = record.comment?.includes("health") === true;
+    const end = !this.#isHealthy(before) || hasFailed ? "aborted" : (asked ?? (step + 1 < steps.length ? undefined : "promoted"));
+    const isRight =
+      textOf(record.value) === textOf(end === "promoted" ? value : before.value) &&
+      record.rollout?.step === (end ? undefined : step + 1);
+    const isDue = hasFailed || asked !== undefined || nowMs >= stepEndMs(before);
+    this.#check(
+      "rollouts",
+      isRight && isDue,
+      `revision ${record.modRevision} is not what follows step ${step} of ${key} at ${nowMs}`,
+    );
+    this.counts[hasFailed ? "rolloutsFailed" : "rolloutSteps"]++;
+  }
+
+  #answered(body: CommandBody, outcome: Outcome): void {
+    if (body.kind === "lockAcquireAll" && outcome.ok) this.counts.locksTogether++;
+    if (!("guard" in body)) return;
+    const { name, fence } = body.guard;
+    if (!outcome.ok && outcome.error.kind === "notHolder") this.counts.guardsRefused++;
+    this.#check(
+      "guards and conditions",
+      !outcome.ok || this.#holds.get(name)?.fence === fence,
+      `${body.kind} counted under ${fence}, which has lost ${name}`,
+    );
+  }
+
+  #compared([first]: readonly Condition[], unmet: number | null): void {
+    if (first?.kind !== "version" && first?.kind !== "value") return;
+    const record = this.#keys.get(first.key);
+    const holds =
+      first.kind === "version" ? (record?.version ?? 0) === first.version : textOf(record?.value) === textOf(first.value);
+    this.#check("guards and conditions", holds === (unmet !== 0), `the ${first.kind} of ${first.key} was compared wrongly`);
+  }
+
+  #isHealthy({ rollout }: Version): boolean {
+    return typeof rollout?.healthKey !== "string" || textOf(this.#keys.get(rollout.healthKey)?.value) === "true";
+  }
+
+  #check(check: CheckName, isRight: boolean, detail: string): void {
+    if (!isRight) this.findings.push({ check, detail });
+  }
+}
+
+function stepEndMs({ rollout, sinceMs }: Version): number {
+  return sinceMs + (rollout?.steps[rollout.step]?.forMs ?? Number.POSITIVE_INFINITY);
+}
+
+function textOf(value: Uint8Array | undefined): string | undefined {
+  return value && Buffer.from(value).toString();
+}

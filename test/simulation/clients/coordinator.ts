@@ -1,0 +1,93 @@
+/**
+ * This file is a client that uses what locks and config can do beyond the plain: several locks at once, reentry, lock-delays, proclamations,
+ * guards, comparisons, rollouts and compaction. It has names of its own, speaks to the service of a node, and often leaves without a release.
+ * `checks/meaning-checks.ts` judges what comes of it.
+ */
+import type { Answers, CommandBody, Guard } from "../../../src/machine/command.ts";
+import { type LeaseId, toFence, toRevision } from "../../../src/machine/types.ts";
+import { bytes, make } from "../../machine/machine-fixture.ts";
+import type { RandomStream } from "../world/random.ts";
+import type { ClientPort } from "./client-port.ts";
+import type { Client } from "./workload.ts";
+
+const names = ["m0", "m1", "m2"];
+const keys = ["rolled0", "rolled1"];
+const healthKey = "healthy";
+
+type Held = Guard & { readonly leaseId: LeaseId };
+type Answer = Answers[keyof Answers] | undefined;
+/** Yields commands, and is given the answer to each; undefined when there was none, or a refusal. */
+type Story = Generator<CommandBody, void, Answer>;
+
+/** Plays one short story; `done` when it is over. */
+export function coordinate(
+  { client, port }: { readonly client: Client; readonly port: ClientPort },
+  random: RandomStream,
+  done: () => void,
+): void {
+  const story = random.chance(0.55) ? withLocks(random) : withConfig(random, port.newestRevision);
+  const next = (answer: Answer): void => {
+    const step = story.next(answer);
+    if (step.done === true) {
+      done();
+      return;
+    }
+    const requestId = client.nextRequestId();
+    client.send<Answer>(
+      (options, reply) => port.execute(step.value, { ...options, skipsApi: true }, reply),
+      { random, requestId, timeoutMs: random.magnitude(100, 1000) },
+      (end) => {
+        client.noteAnswer(requestId, end);
+        if (end.kind === "ok" || end.kind === "refused") next(end.kind === "ok" ? end.value : undefined);
+        else done();
+      },
+    );
+  };
+  next(undefined);
+}
+
+function* withLocks(random: RandomStream): Story {
+  const [name, ttlMs] = [random.pick(names), random.integer(500, 1200)];
+  const terms = { reentryKey: random.pick(["one", "other"]), lockDelayMs: random.integer(1, 1000) };
+  const alone = { ...make.acquire(name, { ttlMs, waitMs: random.pick([0, 2000]) }), ...terms };
+  const held = heldBy(name, yield random.chance(0.35) ? make.acquireAll([...new Set([random.pick(names), name])], ttlMs) : alone);
+  if (held === undefined) return;
+  const guard = { name, fence: held.fence };
+  for (let left = random.integer(0, 4); left > 0; left--) {
+    yield random.pick<CommandBody>([
+      { ...alone, waitMs: 0 },
+      { kind: "lockRelease", ...held },
+      { kind: "lockRelease", ...held },
+      { kind: "lockProclaim", ...held, owner: `owner ${left}` },
+      { kind: "lockBreak", name, reason: "to see" },
+      { ...make.put("guarded", `${held.fence}`), guard },
+      { ...make.remove("guarded"), guard },
+    ]);
+  }
+}
+
+/** The hold of `name`, which is the last of several. */
+function heldBy(name: string, answer: Answer): Held | undefined {
+  if (answer === undefined || !("leaseId" in answer)) return undefined;
+  if ("fences" in answer) return { name, leaseId: answer.leaseId, fence: toFence(Math.max(...answer.fences)) };
+  return "fence" in answer ? { name, leaseId: answer.leaseId, fence: answer.fence } : undefined;
+}
+
+function* withConfig(random: RandomStream, newestRevision: number): Story {
+  const key = random.pick(keys);
+  const value = () => `${random.integer(0, 2)}`;
+  const step = (percent: number) => ({ percent, forMs: random.integer(1, 800) });
+  const lease = random.chance(0.3) ? yield make.lease(500) : undefined;
+  yield make.put(healthKey, "true", lease !== undefined && "leaseId" in lease ? { lease: lease.leaseId } : {});
+  const byVersion = { kind: "version", key, version: random.pick([0, 0, 2]) } as const;
+  yield make.transaction([random.chance(0.6) ? byVersion : { kind: "value", key, value: bytes(value()) }], { [key]: value() });
+  yield make.rollout(key, value(), { steps: [step(10), step(50)], healthKey: random.chance(0.7) ? healthKey : null });
+  if (random.chance(0.02)) yield { kind: "historyCompact", revision: toRevision(Math.max(0, newestRevision - 50)) };
+  if (random.chance(0.5)) return;
+  yield random.pick<CommandBody>([
+    make.put(healthKey, "false"),
+    make.endRollout(key, "promoted"),
+    make.endRollout(key, "aborted"),
+    make.remove(key),
+  ]);
+}
