@@ -18,6 +18,7 @@ import { nodeMutants } from "./node.ts";
 import { playedMutants } from "./played.ts";
 import { sdkMutants } from "./sdk.ts";
 import { suiteMutants } from "./suites.ts";
+import { termMutants } from "./terms.ts";
 import { watchMutants } from "./watches.ts";
 
 const elections: readonly Mutant[] = [
@@ -366,6 +367,7 @@ export const mutants: readonly Mutant[] = [
   ...apiMutants,
   ...machineMutants,
   ...meaningMutants,
+  ...termMutants,
   ...suiteMutants,
   ...memberMutants,
   ...boundMutants,
