@@ -5,7 +5,13 @@
 /** What a process is told to do. */
 export type DeliveryOrder =
   /** Opens as many watches of `prefix`, spread over the nodes at `ports`. */
-  | { readonly kind: "watch"; readonly ports: readonly number[]; readonly watchers: number; readonly prefix: string }
+  | {
+      readonly kind: "watch";
+      readonly ports: readonly number[];
+      readonly watchers: number;
+      readonly each?: number;
+      readonly prefix: string;
+    }
   /** Listens, and writes one message to all sockets `rate` times a second once there are as many as `sockets`. */
   | { readonly kind: "write"; readonly port: number; readonly sockets: number; readonly rate: number; readonly seconds: number }
   /** Answers once so many changes have arrived, over all watchers. */

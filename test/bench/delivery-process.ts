@@ -35,11 +35,11 @@ function digitAt(text: Buffer, index: number): number {
 }
 
 async function watch(order: Extract<DeliveryOrder, { readonly kind: "watch" }>): Promise<void> {
-  const { ports, prefix } = order;
+  const { ports, prefix, each = 1 } = order;
   const open = { targets: [{ kind: "config", prefix }], from: "now" };
   watchers = Array.from(
     { length: order.watchers },
-    (_, index) => new RawWatcher({ port: at(ports, index % ports.length), open, onEvents: note }),
+    (_, index) => new RawWatcher({ port: at(ports, index % ports.length), open, each, onEvents: note }),
   );
   const endMs = performance.now() + openMsMax;
   while (watchers.some((watcher) => !watcher.synced)) {

@@ -6,6 +6,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { runCompare } from "./compare/compare.ts";
 import { systemNames } from "./compare/systems.ts";
+import { runHandoffs, runRenewals, runSizes } from "./crowds.ts";
 import { runDoors } from "./doors.ts";
 import { runFailover } from "./failover.ts";
 import { runFirstLock } from "./first-lock.ts";
@@ -131,7 +132,8 @@ bench
 bench
   .command("watch-delivery")
   .description("how long after a put began its change reaches each of many watchers")
-  .option("--watchers <count>", "sockets with one watch each, spread over the nodes", count, 1000)
+  .option("--watchers <count>", "sockets, spread over the nodes", count, 1000)
+  .option("--each <count>", "watches on each socket", count, 1)
   .option("--rate <count>", "changes a second", count, 20)
   .option("--seconds <count>", "how long", count, 5)
   .option("--nodes <count>", "size of the cluster that is started", count, 3)
@@ -160,6 +162,27 @@ bench
   .option("--ttl <seconds>", "long enough to renew all of them in a third of it", count, 30)
   .option("--json", "print one JSON object")
   .action(runLeaseEnds);
+
+bench
+  .command("handoffs")
+  .description("contenders for one lock, over Socket.IO: each lets go at once, and queues again")
+  .option("--contenders <count>", "how many", count, 64)
+  .option("--handoffs <count>", "that are measured", count, 3000)
+  .action(runHandoffs);
+
+bench
+  .command("renewals")
+  .description("leases are renewed every five seconds: processor time of the leader")
+  .option("--leases <count>", "how many", count, 10_000)
+  .option("--batch <count>", "in one message", count, 100)
+  .option("--seconds <count>", "how long", count, 20)
+  .action(runRenewals);
+
+bench
+  .command("sizes")
+  .description("bytes that a node keeps for a key, a version, a lease, a waiter and an idle watch")
+  .option("--count <count>", "of each", count, 10_000)
+  .action(runSizes);
 
 bench
   .command("state")

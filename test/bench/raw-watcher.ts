@@ -10,6 +10,8 @@ export type RawWatcherOptions = {
   readonly port: number;
   /** The message of `watch:open`, without its id. */
   readonly open: object;
+  /** How many such watches; default one. */
+  readonly each?: number;
   /** Stops reading once the watch is asked for. */
   readonly silent?: boolean;
   /** Called with the text of every message of events that came in one piece, before it is acknowledged. It is valid during the call. */
@@ -32,6 +34,7 @@ export class RawWatcher {
   ended: string | null = null;
   readonly #options: RawWatcherOptions;
   readonly #socket: Socket;
+  #unsynced: number;
   #upgraded = false;
   #buffered: Buffer = Buffer.alloc(0);
   /** Of the present frame: bytes still to come, and its beginning. */
@@ -42,6 +45,7 @@ export class RawWatcher {
 
   constructor(options: RawWatcherOptions) {
     this.#options = options;
+    this.#unsynced = options.each ?? 1;
     const onread = {
       buffer: readBuffer,
       callback: (bytes: number) => {
@@ -116,13 +120,15 @@ export class RawWatcher {
     if (head.startsWith("0")) this.#send("40/watch,");
     else if (head === "2") this.#send("3");
     else if (head.startsWith("40/watch,")) {
-      this.emit("watch:open", { watchId: "w", ...this.#options.open });
+      for (let index = 0; index < this.#unsynced; index++)
+        this.emit("watch:open", { watchId: `w${index || ""}`, ...this.#options.open });
       if (this.#options.silent === true) this.#socket.pause();
-    } else if (head.startsWith('42/watch,["watch:synced"')) this.synced = true;
+    } else if (head.startsWith('42/watch,["watch:synced"')) this.synced = --this.#unsynced <= 0;
     else if (head.startsWith('42/watch,["watch:error"')) this.ended = head;
     else if (head.startsWith(eventsHead) || head.startsWith('42/watch,["watch:snapshot"')) {
       this.parts += 1;
-      if (head.includes('"watchId":"w","ack":true')) this.emit("watch:ack", { watchId: "w" });
+      const watchId = /"watchId":"(w\d*)","ack":true/.exec(head)?.[1];
+      if (watchId !== undefined) this.emit("watch:ack", { watchId });
     }
   }
 

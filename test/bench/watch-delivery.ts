@@ -16,6 +16,8 @@ import { anonymousMib } from "./process-memory.ts";
 /** How many watchers hear how many changes a second, and of whom. */
 export type WatchDeliveryOptions = {
   readonly watchers: number;
+  /** Watches of each watcher. */
+  readonly each: number;
   readonly rate: number;
   readonly seconds: number;
   readonly nodes: number;
@@ -34,7 +36,7 @@ const afterMs = 1_000;
 
 /** Prints the delays, and the processor time of each process. */
 export async function runWatchDelivery(options: WatchDeliveryOptions): Promise<void> {
-  const { watchers, rate, seconds } = options;
+  const { watchers, each, rate, seconds } = options;
   const { heard, cpuSeconds, memory } = options.bare === true ? await bare(options) : await served(options);
   const nodesCpu = Object.values(cpuSeconds).reduce((sum, one) => sum + one, 0);
   const result = {
@@ -42,7 +44,8 @@ export async function runWatchDelivery(options: WatchDeliveryOptions): Promise<v
     bare: options.bare === true,
     watchers,
     rate,
-    expected: watchers * rate * seconds,
+    each,
+    expected: watchers * each * rate * seconds,
     arrived: heard.arrived,
     messages: heard.messages,
     p50Ms: heard.p50Ms,
@@ -64,10 +67,13 @@ type Measured = {
 };
 
 async function served(options: WatchDeliveryOptions): Promise<Measured> {
-  const { watchers, rate, seconds, target } = options;
+  const { watchers, each, rate, seconds, target } = options;
   const started =
     target === undefined
-      ? await TestCluster.start({ nodes: options.nodes, environment: { KEYHOLD_LOG_LEVEL: "warn" } })
+      ? await TestCluster.start({
+          nodes: options.nodes,
+          environment: { KEYHOLD_LOG_LEVEL: "warn", KEYHOLD_WATCHES_MAX: String(watchers * each) },
+        })
       : undefined;
   const nodes = started?.nodes ?? [];
   const urls = started?.urls ?? target ?? [];
@@ -83,13 +89,13 @@ async function served(options: WatchDeliveryOptions): Promise<Measured> {
     for (let index = 0; index < 100; index++) await put(index);
     const mibBefore = mibOf();
     const ports = urls.map((url) => Number(new URL(url).port));
-    await ask(reader, { kind: "watch", ports, watchers, prefix: "bench/watch/" });
-    const kibPerWatch = Math.round(((mibOf() - mibBefore) * 1024 * 10) / watchers) / 10;
+    await ask(reader, { kind: "watch", ports, watchers, each, prefix: "bench/watch/" });
+    const kibPerWatch = Math.round(((mibOf() - mibBefore) * 1024 * 10) / (watchers * each)) / 10;
     const cpuBefore = nodes.map((node) => node.cpuSeconds());
     if (options.lockstep === true) {
       for (let index = 0; index < rate * seconds; index++) {
         await put(index);
-        await ask(reader, { kind: "await", arrived: (index + 1) * watchers });
+        await ask(reader, { kind: "await", arrived: (index + 1) * watchers * each });
       }
     } else {
       await atRate(put, rate, seconds);

@@ -120,7 +120,8 @@ export async function keepAlive(
   return { renewed, refused };
 }
 
-function connected(url: string): Promise<Socket> {
+/** A socket of the watch namespace. */
+export function connected(url: string): Promise<Socket> {
   const socket = io(`${url}/watch`, { path: "/v1/socket.io", transports: ["websocket"], reconnection: false, forceNew: true });
   return new Promise((resolve, reject) => {
     socket.once("connect", () => resolve(socket));

@@ -1,0 +1,61 @@
+/**
+ * This file measures what many of a kind cost: contenders for one lock, leases that are renewed, and things that only are there.
+ */
+import { Crowd, handOff, hourMs, inWaves, metricOf, type RenewalPlan, renewSteadily } from "../cluster/crowd.ts";
+import { freePorts } from "../cluster/ports.ts";
+import { TestCluster } from "../cluster/test-cluster.ts";
+import { HttpClient } from "./http-client.ts";
+import { keptBytes, tellingKeptBytes } from "./kept-bytes.ts";
+
+const environment = { KEYHOLD_LOG_LEVEL: "warn" };
+const print = (report: object) => process.stdout.write(`${JSON.stringify(report)}\n`);
+
+/** Prints handoffs a second; each contender queues again when it has let go. */
+export async function runHandoffs(options: { readonly contenders: number; readonly handoffs: number }): Promise<void> {
+  await using cluster = await TestCluster.start({ environment });
+  const { perSecond, entriesEach } = await handOff(cluster, { ...options, again: true });
+  print({ command: "handoffs", ...options, perSecond: Math.round(perSecond), entriesEach });
+}
+
+/** Prints the percent of a core that renewals take of the leader. */
+export async function runRenewals(plan: RenewalPlan): Promise<void> {
+  await using cluster = await TestCluster.start({ environment });
+  const leaderPercent = Math.round((await renewSteadily(cluster, plan)) * 1000) / 10;
+  print({ command: "renewals", ...plan, leaderPercent });
+}
+
+/** Prints, for one of each kind of thing, the bytes in the memory of a node, and in its state as the quota counts them. */
+export async function runSizes({ count }: { readonly count: number }): Promise<void> {
+  const [port = 0] = await freePorts(1);
+  const NODE_OPTIONS = tellingKeptBytes(port);
+  await using cluster = await TestCluster.start({ nodes: 1, environment: { ...environment, NODE_OPTIONS } });
+  const { apiUrl } = await cluster.leader();
+  using crowd = await Crowd.connect([apiUrl], Math.ceil(count / 100));
+  const http = new HttpClient(apiUrl);
+  const send = async (method: string, path: string, json: unknown) => {
+    const { status, body } = await http.send({ method, path, body: JSON.stringify(json) });
+    if (status >= 300) throw new Error(body);
+  };
+  const puts = () => inWaves(count, (index) => send("PUT", `/v1/config/sized/${index}`, "x".repeat(98)));
+  const watch = (index: number) => ({
+    watchId: `w${index}`,
+    from: "now",
+    targets: [{ kind: "config", prefix: `idle/${index}/` }],
+  });
+  const things = {
+    "key of 100 bytes": puts,
+    "version of 100 bytes": puts,
+    lease: () => inWaves(count, () => send("POST", "/v1/leases", { ttlMs: hourMs })),
+    "waiter with its lease": () => crowd.acquire(0, "sized").then(() => crowd.queue("sized", count, () => undefined)),
+    "idle watch": () => inWaves(count, (index) => crowd.ask(index, "watch:open", watch(index))),
+  };
+  const sizes = async () => ({ memory: await keptBytes(port), state: await metricOf(apiUrl, "keyhold_state_bytes") });
+  for (const [thing, make] of Object.entries(things)) {
+    const before = await sizes();
+    await make();
+    const after = await sizes();
+    const each = (where: keyof typeof after) => Math.round((after[where] - before[where]) / count);
+    print({ command: "sizes", thing, count, memoryBytes: each("memory"), stateBytes: each("state") });
+  }
+  http.close();
+}
