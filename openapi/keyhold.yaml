@@ -1607,7 +1607,7 @@ paths:
         waits until all are done. All parties name the same number. Who has arrived counts for good, also when it dies; deleting the key resets the barrier, and
         answers those who still wait with 404.
 
-        The answer is held back for up to `holdMs`. After a 202, repeat the very same request with its `idempotencyKey`; a request without one is another arrival.
+        The answer is held back for up to `holdMs`. After a 202, ask again with its `ticket`, which only waits; a request without one is another arrival.
       parameters:
         - $ref: "#/components/parameters/HoldMs"
         - $ref: "#/components/parameters/IdempotencyKey"
@@ -1629,14 +1629,14 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/BarrierArrival" }
-              example: { key: payments/start, passed: true, round: 1, position: 2, idempotencyKey: 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 }
+              example: { key: payments/start, passed: true, round: 1, position: 2, ticket: "40.41.2" }
         "202":
           description: Some are missing.
           headers: *writeHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/BarrierArrival" }
-              example: { key: payments/start, passed: false, round: 1, position: 2, idempotencyKey: 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 }
+              example: { key: payments/start, passed: false, round: 1, position: 2, ticket: "40.41.2" }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -1885,6 +1885,7 @@ paths:
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
         "422": { $ref: "#/components/responses/RequestMismatch" }
+        "428": { $ref: "#/components/responses/PreconditionRequired" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
@@ -3945,7 +3946,7 @@ components:
       type: integer
       minimum: 1
       maximum: 60000
-      description: When this hold expires or is broken, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences.
+      description: When this hold ends without a release, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences.
     HoldCount: { type: integer, minimum: 1, description: How often the hold is acquired and not released. Absent unless it was entered again. }
     Expired: { const: true, description: "Present when it ended with a lease whose time was up, and not with one that somebody ended." }
     LocksRequest:
@@ -4063,15 +4064,21 @@ components:
       required: [parties]
       properties:
         parties: { type: integer, minimum: 1, maximum: 1000 }
+        ticket: { $ref: "#/components/schemas/BarrierTicket" }
+    BarrierTicket:
+      type: string
+      pattern: "^[1-9][0-9]{0,15}([.][1-9][0-9]{0,15}){2}$"
+      maxLength: 50
+      description: Names an arrival, for as long as it waits.
     BarrierArrival:
       type: object
-      required: [key, passed, round, position, idempotencyKey]
+      required: [key, passed, round, position, ticket]
       properties:
         key: { $ref: "#/components/schemas/Key" }
         passed: { type: boolean }
         round: { type: integer, minimum: 1 }
         position: { type: integer, minimum: 1, description: "From 1 to `parties`, in the order of arrival." }
-        idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
+        ticket: { $ref: "#/components/schemas/BarrierTicket" }
     ValueChange:
       type: object
       required: [op, path]

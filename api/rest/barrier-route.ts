@@ -1,12 +1,18 @@
 /**
  * This file lets a party arrive at a barrier, which is a counter, and holds the request until its round is full.
  */
-import type { Answers, Change, ConfigRecord } from "../../src/node/service.ts";
+import { at } from "../../src/base/at.ts";
+import { ok, type Result } from "../../src/base/result.ts";
+import type { Change, ConfigRecord } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
+import type { Problem } from "../contract/problem.ts";
 import { readEntry } from "./config-routes.ts";
 import { defaulted, json, readOptionsOf, refuse, writeOptionsOf } from "./exchange-options.ts";
 import { awaitChange } from "./key-wait.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
+
+/** What an arrival made of the counter. The client keeps it as its ticket, so the cluster need not remember who waits. */
+type Place = { readonly createRevision: number; readonly modRevision: number; readonly value: number };
 
 const arrival = {
   ...({ kind: "configAdd", by: 1, min: 1, max: Number.MAX_SAFE_INTEGER } as const),
@@ -19,43 +25,54 @@ export function bindBarrierRoute(router: Router, context: ApiContext): void {
 }
 
 async function arrive(exchange: Exchange<"arriveAtBarrier">, context: ApiContext): Promise<Answer> {
-  const [{ key }, { parties }] = [exchange.path, exchange.body];
-  const write = writeOptionsOf(exchange);
-  // After a 202 the client continues to wait by repeating the request, so it needs an id.
-  const requestId = write.requestId ?? context.ports.newId();
-  const added = await context.service.execute<"configAdd">({ ...arrival, key }, { ...write, requestId });
-  if (!added.ok) return refuse(added.error, context);
-  const round = Math.ceil(added.value.value / parties);
-  const position = added.value.value - (round - 1) * parties;
-  const end = position === parties ? "passed" : await awaitCount({ ...added.value, goal: round * parties }, exchange, context);
-  if (end === "reset") return refuse({ kind: "keyNotFound" }, context);
-  const passed = end === "passed";
-  return json({ key, passed, round, position, idempotencyKey: requestId }, { status: passed ? 200 : 202 });
+  const [{ key }, { parties, ticket }] = [exchange.path, exchange.body];
+  const arrived =
+    ticket === undefined
+      ? await context.service.execute<"configAdd">({ ...arrival, key }, writeOptionsOf(exchange))
+      : ok(placeOf(ticket));
+  if (!arrived.ok) return refuse(arrived.error, context);
+  const { createRevision, modRevision, value } = arrived.value;
+  const round = Math.ceil(value / parties);
+  const position = value - (round - 1) * parties;
+  const isLast = ticket === undefined && position === parties;
+  const end = isLast ? ok(true) : await awaitCount({ ...arrived.value, goal: round * parties }, exchange, context);
+  // An arrival that is written must not be answered as refused: the client is told to ask again.
+  if (!end.ok && (ticket !== undefined || end.error.code === "key_not_found")) return end;
+  const passed = end.ok && end.value;
+  return json(
+    { key, passed, round, position, ticket: `${createRevision}.${modRevision}.${value}` },
+    { status: passed ? 200 : 202 },
+  );
 }
 
-/** The arrival is written, so nothing that goes wrong here may be answered as a refusal: the client is told to ask again. */
+function placeOf(ticket: string): Place {
+  const numbers = ticket.split(".").map((text) => Math.min(Number(text), Number.MAX_SAFE_INTEGER - 1));
+  return { createRevision: at(numbers, 0), modRevision: at(numbers, 1), value: at(numbers, 2) };
+}
+
+/** Whether the counter has reached the goal in time; `key_not_found` when it was deleted before that. */
 async function awaitCount(
-  { goal, createRevision, modRevision }: Answers["configAdd"] & { readonly goal: number },
+  { goal, createRevision, modRevision }: Place & { readonly goal: number },
   exchange: Exchange<"arriveAtBarrier">,
   context: ApiContext,
-): Promise<"passed" | "waiting" | "reset"> {
+): Promise<Result<boolean, Problem>> {
   const { key } = exchange.path;
   const isReached = ({ value }: ConfigRecord) => Number(Buffer.from(value).toString()) >= goal;
+  const reset = () => refuse({ kind: "keyNotFound" }, context);
   const present = context.service.position().revision;
-  const found = await readEntry(
-    { key, revision: undefined },
-    readOptionsOf({ ...exchange, query: { consistency: "stale" } }),
-    context,
-  );
-  if (!found.ok && found.error.code !== "key_not_found") return "waiting";
+  const found = await readEntry({ key, revision: undefined }, readOptionsOf({ ...exchange, query: {} }), context);
+  if (!found.ok && found.error.code !== "key_not_found") return found;
+  if (modRevision > context.service.position().revision) return reset();
   const isSame = found.ok && found.value.record.createRevision === createRevision;
-  if (isSame && isReached(found.value.record)) return "passed";
+  if (isSame && isReached(found.value.record)) return ok(true);
   const isAwaited = (change: Change) => change.kind !== "configPut" || isReached(change.record);
   const holdMs = Math.min(defaulted(exchange.query.holdMs), context.limits.acquireHoldMsMax);
   // Of a counter that was deleted since, history tells whether the round was complete before.
-  const wait = isSame ? { after: present, waitMs: holdMs } : { after: modRevision, waitMs: exchange.timeoutMs };
+  const wait = isSame
+    ? { after: Math.max(present, modRevision), waitMs: holdMs }
+    : { after: modRevision - 1, waitMs: exchange.timeoutMs };
   const changed = await awaitChange({ key, isAwaited, ...wait }, exchange, context);
-  if (!changed.ok) return !isSame && changed.error.code === "compacted" ? "reset" : "waiting";
-  if (changed.value === null) return "waiting";
-  return changed.value.kind === "configPut" ? "passed" : "reset";
+  if (!changed.ok) return !isSame && changed.error.code === "compacted" ? reset() : ok(false);
+  if (changed.value === null) return ok(false);
+  return changed.value.kind === "configPut" ? ok(true) : reset();
 }

@@ -77,9 +77,10 @@ async function patchConfig(exchange: Exchange<"patchConfig">, leftMs: () => numb
     const merged = mergedInto(record, patch.value);
     if (!merged.ok) return merged;
     // What says nothing new is not written, and has no version of its own.
-    if (merged.value === null && write.requestId !== null && wanted !== null)
+    const isUnchanged = merged.value === null && record.rollout === undefined;
+    if (isUnchanged && write.requestId !== null && wanted !== null)
       return confirmUnchanged({ key: path.key, record, wanted }, { ...write, timeoutMs: leftMs() }, context);
-    if (merged.value === null && isAskedFor) return writtenJson(path.key, { ...record, created: false });
+    if (isUnchanged && isAskedFor) return writtenJson(path.key, { ...record, created: false });
     const size = valueSize(context);
     if (merged.value !== null && merged.value.length > size.bytesMax) return err(tooLarge(size));
     const { contentType, leaseId, modRevision } = record;

@@ -9,6 +9,7 @@ import {
   type ConfigEntry,
   type ConfigRecord,
   compareKeys,
+  isReserved,
   type ReadOptions,
   stagedRoot,
   toRevision,
@@ -57,7 +58,7 @@ async function rollback(exchange: Exchange<"rollbackPrefix">, context: ApiContex
   if (!newest.ok) return refuse(newest.error, context);
   const fromRevision = body.fromRevision ?? newest.value.revision;
   const walkAt = (revision: number) => walk({ prefix, revision, reads, timeoutMs: exchange.timeoutMs }, context);
-  const found = await differences({ past: walkAt(body.toRevision), now: walkAt(fromRevision) });
+  const found = await differences(prefix, { past: walkAt(body.toRevision), now: walkAt(fromRevision) });
   if (!found.ok) return found;
   const writes = found.value.map((difference) => undoing(difference, comment.value));
   const keysOf = (kind: Write["kind"]) => writes.filter((one) => one.kind === kind).map(({ key }) => key);
@@ -83,8 +84,11 @@ function undoing({ key, old }: Difference, comment: string | null): Write {
     : { kind: "put", key, value: old.value, contentType: old.contentType, leaseId: null, comment };
 }
 
-/** Merges two walks by key. */
-async function differences(walks: { readonly past: Walk; readonly now: Walk }): Promise<Result<readonly Difference[], Problem>> {
+/** Merges two walks by key. Rules are rolled back only under a prefix of their own, staged changes never. */
+async function differences(
+  prefix: string,
+  walks: { readonly past: Walk; readonly now: Walk },
+): Promise<Result<readonly Difference[], Problem>> {
   const found: Difference[] = [];
   let bytes = 0;
   for (let [past, now] = [await walks.past(), await walks.now()]; ; ) {
@@ -93,7 +97,7 @@ async function differences(walks: { readonly past: Walk; readonly now: Walk }): 
     const [key] = [past.value?.key ?? [], now.value?.key ?? []].flat().sort(compareKeys);
     if (key === undefined) return ok(found);
     const [old, present] = [past.value, now.value].map((entry) => (entry?.key === key ? entry.record : undefined));
-    if (!key.startsWith(stagedRoot) && isUndone(old, present)) {
+    if (!key.startsWith(stagedRoot) && isReserved(key) === isReserved(prefix) && isUndone(old, present)) {
       found.push({ key, old, modRevision: present?.modRevision });
       bytes += (old?.value.byteLength ?? 0) + fieldBytes;
     }

@@ -37,7 +37,7 @@ export type AcquireOptions = {
    * the same principal. The lock is free when all of these holds are released.
    */
   readonly reentryKey?: string;
-  /** Milliseconds, up to 60,000, in which nobody gets the lock after this hold expired or was broken; for resources that cannot compare fences. */
+  /** Milliseconds, up to 60,000, in which nobody gets the lock after this hold ended without a release; for resources that cannot compare fences. */
   readonly lockDelayMs?: number;
   /** Milliseconds after which the hold is not renewed any more, and ends within its TTL: for work that may hang. Default: until it is released. */
   readonly renewForMs?: number;

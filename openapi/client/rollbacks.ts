@@ -21,7 +21,7 @@ export type Diff = (
 ) => Answered<"diffConfig">;
 /** As `config.rollback` is called. */
 export type Rollback = (key: string, options: RollbackOptions & { readonly expect?: Expectation }) => Answered<"rollbackConfig">;
-/** As `config.rollbackPrefix` is called. With the `fromRevision` of a dry run, exactly that plan is carried out, or nothing. */
+/** As `config.rollbackPrefix` is called. With the `fromRevision` of a dry run, exactly that plan is carried out, or nothing; a `requestId` needs it. */
 export type RollbackPrefix = (
   prefix: string,
   options: RollbackOptions & { readonly dryRun?: boolean; readonly fromRevision?: number },
@@ -50,6 +50,13 @@ export function createPast(transport: Transport): { diff: Diff; rollback: Rollba
     },
     rollbackPrefix: async (prefix, { toRevision, fromRevision, comment, dryRun = false, ...options }) => {
       const asked = { prefix, toRevision, ...present({ comment, fromRevision }) };
+      // Between two fixed revisions, each repeat is the same transaction.
+      const carryOut = (body: typeof asked) =>
+        mutate(transport, options, {
+          operation: "rollbackPrefix",
+          send: (target) => rest.POST("/v1/rollback", { ...target, body }),
+        });
+      if (!dryRun && (fromRevision !== undefined || options.requestId !== undefined)) return carryOut(asked);
       const plan = await transport.call({
         ...options,
         operation: "rollbackPrefix",
@@ -57,13 +64,7 @@ export function createPast(transport: Transport): { diff: Diff; rollback: Rollba
         mutates: false,
       });
       if (!plan.ok) return plan;
-      if (dryRun) return ok(plan.value.data);
-      // Between two fixed revisions, each repeat is the same transaction.
-      const body = { ...asked, fromRevision: plan.value.data.fromRevision };
-      return mutate(transport, options, {
-        operation: "rollbackPrefix",
-        send: (target) => rest.POST("/v1/rollback", { ...target, body }),
-      });
+      return dryRun ? ok(plan.value.data) : carryOut({ ...asked, fromRevision: plan.value.data.fromRevision });
     },
   };
 }

@@ -4489,7 +4489,7 @@ export const document: Record<string, unknown> = {
           "coordination"
         ],
         "summary": "Wait until all parties have arrived",
-        "description": "A barrier is a counter of arrivals under `key`: each `parties` of them are a round, and pass together. It can be used again at once, so arriving a second time\nwaits until all are done. All parties name the same number. Who has arrived counts for good, also when it dies; deleting the key resets the barrier, and\nanswers those who still wait with 404.\n\nThe answer is held back for up to `holdMs`. After a 202, repeat the very same request with its `idempotencyKey`; a request without one is another arrival.\n",
+        "description": "A barrier is a counter of arrivals under `key`: each `parties` of them are a round, and pass together. It can be used again at once, so arriving a second time\nwaits until all are done. All parties name the same number. Who has arrived counts for good, also when it dies; deleting the key resets the barrier, and\nanswers those who still wait with 404.\n\nThe answer is held back for up to `holdMs`. After a 202, ask again with its `ticket`, which only waits; a request without one is another arrival.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/HoldMs"
@@ -4559,7 +4559,7 @@ export const document: Record<string, unknown> = {
                   "passed": true,
                   "round": 1,
                   "position": 2,
-                  "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
+                  "ticket": "40.41.2"
                 }
               }
             }
@@ -4596,7 +4596,7 @@ export const document: Record<string, unknown> = {
                   "passed": false,
                   "round": 1,
                   "position": 2,
-                  "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
+                  "ticket": "40.41.2"
                 }
               }
             }
@@ -5327,6 +5327,9 @@ export const document: Record<string, unknown> = {
           },
           "422": {
             "$ref": "#/components/responses/RequestMismatch"
+          },
+          "428": {
+            "$ref": "#/components/responses/PreconditionRequired"
           },
           "500": {
             "$ref": "#/components/responses/Internal"
@@ -12091,7 +12094,7 @@ export const document: Record<string, unknown> = {
         "type": "integer",
         "minimum": 1,
         "maximum": 60000,
-        "description": "When this hold expires or is broken, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences."
+        "description": "When this hold ends without a release, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences."
       },
       "HoldCount": {
         "type": "integer",
@@ -12486,8 +12489,17 @@ export const document: Record<string, unknown> = {
             "type": "integer",
             "minimum": 1,
             "maximum": 1000
+          },
+          "ticket": {
+            "$ref": "#/components/schemas/BarrierTicket"
           }
         }
+      },
+      "BarrierTicket": {
+        "type": "string",
+        "pattern": "^[1-9][0-9]{0,15}([.][1-9][0-9]{0,15}){2}$",
+        "maxLength": 50,
+        "description": "Names an arrival, for as long as it waits."
       },
       "BarrierArrival": {
         "type": "object",
@@ -12496,7 +12508,7 @@ export const document: Record<string, unknown> = {
           "passed",
           "round",
           "position",
-          "idempotencyKey"
+          "ticket"
         ],
         "properties": {
           "key": {
@@ -12514,8 +12526,8 @@ export const document: Record<string, unknown> = {
             "minimum": 1,
             "description": "From 1 to `parties`, in the order of arrival."
           },
-          "idempotencyKey": {
-            "$ref": "#/components/schemas/IdempotencyKey"
+          "ticket": {
+            "$ref": "#/components/schemas/BarrierTicket"
           }
         }
       },

@@ -768,7 +768,7 @@ export interface paths {
          *     waits until all are done. All parties name the same number. Who has arrived counts for good, also when it dies; deleting the key resets the barrier, and
          *     answers those who still wait with 404.
          *
-         *     The answer is held back for up to `holdMs`. After a 202, repeat the very same request with its `idempotencyKey`; a request without one is another arrival.
+         *     The answer is held back for up to `holdMs`. After a 202, ask again with its `ticket`, which only waits; a request without one is another arrival.
          */
         readonly post: operations["arriveAtBarrier"];
         readonly delete?: never;
@@ -1996,7 +1996,7 @@ export interface components {
          *     (which is renewed), and `count` one higher. A request that waits already is not entered.
          */
         readonly ReentryKey: string;
-        /** @description When this hold expires or is broken, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences. */
+        /** @description When this hold ends without a release, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences. */
         readonly LockDelayMs: number;
         /** @description How often the hold is acquired and not released. Absent unless it was entered again. */
         readonly HoldCount: number;
@@ -2093,14 +2093,17 @@ export interface components {
         };
         readonly BarrierRequest: {
             readonly parties: number;
+            readonly ticket?: components["schemas"]["BarrierTicket"];
         };
+        /** @description Names an arrival, for as long as it waits. */
+        readonly BarrierTicket: string;
         readonly BarrierArrival: {
             readonly key: components["schemas"]["Key"];
             readonly passed: boolean;
             readonly round: number;
             /** @description From 1 to `parties`, in the order of arrival. */
             readonly position: number;
-            readonly idempotencyKey: components["schemas"]["IdempotencyKey"];
+            readonly ticket: components["schemas"]["BarrierTicket"];
         };
         readonly ValueChange: {
             /** @enum {string} */
@@ -4696,6 +4699,7 @@ export type GroupPage = components['schemas']['GroupPage'];
 export type JoinRequest = components['schemas']['JoinRequest'];
 export type LeaveRequest = components['schemas']['LeaveRequest'];
 export type BarrierRequest = components['schemas']['BarrierRequest'];
+export type BarrierTicket = components['schemas']['BarrierTicket'];
 export type BarrierArrival = components['schemas']['BarrierArrival'];
 export type ValueChange = components['schemas']['ValueChange'];
 export type ConfigDiff = components['schemas']['ConfigDiff'];
@@ -7796,7 +7800,7 @@ export interface operations {
                      *       "passed": true,
                      *       "round": 1,
                      *       "position": 2,
-                     *       "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
+                     *       "ticket": "40.41.2"
                      *     }
                      */
                     readonly "application/json": components["schemas"]["BarrierArrival"];
@@ -7820,7 +7824,7 @@ export interface operations {
                      *       "passed": false,
                      *       "round": 1,
                      *       "position": 2,
-                     *       "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
+                     *       "ticket": "40.41.2"
                      *     }
                      */
                     readonly "application/json": components["schemas"]["BarrierArrival"];
@@ -8273,6 +8277,7 @@ export interface operations {
             readonly 413: components["responses"]["TooLarge"];
             readonly 415: components["responses"]["UnsupportedMediaType"];
             readonly 422: components["responses"]["RequestMismatch"];
+            readonly 428: components["responses"]["PreconditionRequired"];
             readonly 500: components["responses"]["Internal"];
             readonly 503: components["responses"]["WriteUnavailable"];
             readonly 504: components["responses"]["OutcomeUnknown"];

@@ -38,6 +38,11 @@ export function isUnder(key: string, prefix: string): boolean {
   return key.startsWith(prefix) && !isRule(key);
 }
 
+/** Whether the value of `key` must fit the schema for `prefix`. A staged one meets that of its key when it is approved. */
+export function mustFit(key: string, prefix: string): boolean {
+  return isUnder(key, prefix) && isReserved(key) === isReserved(prefix);
+}
+
 /** A value that a command writes; null when it deletes the key. */
 export type KeyWrite = { readonly key: string; readonly value: Uint8Array | null };
 

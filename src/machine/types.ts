@@ -120,7 +120,7 @@ export type HoldingRecord =
 export type HoldTerms = {
   /** An acquire with the key of a present hold enters that hold once more. */
   readonly reentryKey?: string;
-  /** When the hold expires or is broken, nobody gets the lock for so many ms. */
+  /** When the hold ends without a release, nobody gets the lock for so many ms. */
   readonly lockDelayMs?: number;
 };
 

@@ -24,6 +24,14 @@ export function describeCoordination(api: () => TestApi): void {
     expect(await outcomeOf(post("acquire", { names: ["a", "a"], ttlMs }))).toBe("invalid_request");
   });
 
+  test("a lock-delay that a reentry asked for follows the break of another lock on its lease", async () => {
+    const { leaseId } = holdIn(await post("locks/lost/a/acquire", { ttlMs, reentryKey: "me" }));
+    await post("locks/lost/a/acquire", { ttlMs, reentryKey: "me", lockDelayMs: 60_000 });
+    await post("acquire", { names: ["lost/b"], leaseId });
+    await remove("locks/lost/b/holder");
+    expect((await get("locks/lost/a")).body).toMatchObject({ holders: [], delayMs: expect.any(Number) });
+  });
+
   test("a hold that was entered twice ends with the second release", async () => {
     const enter = (reentryKey: string) => post("locks/again/acquire", { ttlMs, reentryKey });
     const hold = holdIn(await enter("mine"));
@@ -93,6 +101,17 @@ export function describeCoordination(api: () => TestApi): void {
       expect(await outcomeOf(post("groups/crew/leave", { member: "b", ...hold }))).toBe(outcome);
     const { text } = await get(`watch?kind=group&key=crew&from=${hold.fence}&waitMs=0`);
     expect(text.match(/crews?\/\w/g)).toEqual(["crew/b", "crew/a", "crew/b"]);
+  });
+
+  test("a ticket waits at a barrier without a write, so nothing need be remembered of it", async () => {
+    const arrive = (more = {}) => post("barriers/ticketed?holdMs=0", { parties: 2, ...more });
+    const { ticket } = (await arrive()).body;
+    expect([await outcomeOf(arrive({ ticket })), (await get("config/ticketed")).body["value"]]).toEqual([202, 1]);
+    const tickets = [ticket, (await arrive()).body["ticket"], (await arrive()).body["ticket"], "1.9999999999999999.1"];
+    const outcomes = () => Promise.all(tickets.map((one) => outcomeOf(arrive({ ticket: one }))));
+    expect(await outcomes()).toEqual([200, 200, 202, "key_not_found"]);
+    await remove("config/ticketed");
+    expect(await outcomes()).toEqual([200, 200, "key_not_found", "key_not_found"]);
   });
 
   test("nobody passes a barrier before the last has arrived, and a repeat is no arrival", async () => {

@@ -44,6 +44,22 @@ export function describeRollouts(api: () => TestApi): void {
     expect(await outcomeOf(start("rolled/b", { value: 500 }))).toBe("prefix_full");
     await put("_policies/rolled/b", { preconditionRequired: true });
     expect(await outcomeOf(start("rolled/b"))).toBe("precondition_required");
+    expect(await outcomeOf(post("rollouts/rolled/b/promote"))).toBe("precondition_required");
+  });
+
+  test("a patch that says what is there ends a rollout", async () => {
+    await put("rolled/c", { size: 1 });
+    await start("rolled/c");
+    await send(api(), "PATCH", "/v1/config/rolled/c", { body: { size: 1 } });
+    expect((await get("config/rolled/c")).body).not.toHaveProperty("rollout");
+  });
+
+  test("what is meant for all keys spares those of the store itself", async () => {
+    const toRevision = await written("spared", 1);
+    await put("_schemas/_", { type: "object" });
+    expect(await outcomeOf(put("_staged/spared", 2))).toBe(201);
+    const deleted = async (prefix: string) => (await post("rollback", { prefix, toRevision })).body["deleted"];
+    expect([await deleted("_"), await deleted("_schemas/")]).toEqual([[], ["_schemas/_"]]);
   });
 
   test("no way changes a protected key without an approval", async () => {

@@ -76,7 +76,7 @@ test("observers hear what a leader proclaims, and one that resigned proclaims no
 test("a party that goes on waiting at a barrier is counted once", async () => {
   const { barriers } = connect();
   const early = await must(barriers.arrive("gate", { parties: 2, waitMs: 0 }));
-  const again = { parties: 2, requestId: early.idempotencyKey };
+  const again = { parties: 2, ticket: early.ticket };
   expect(await must(barriers.arrive("gate", { ...again, waitMs: 50 }))).toMatchObject({ passed: false, position: 1 });
   const both = await Promise.all([must(barriers.arrive("gate", again)), must(barriers.arrive("gate", { parties: 2 }))]);
   expect(both).toMatchObject([1, 2].map((position) => ({ passed: true, round: 1, position })));

@@ -59,6 +59,9 @@ test("a rollback that was planned is refused when a key of it has changed since"
   await must(config.put("back/b", 2));
   const { fromRevision } = await must(config.rollbackPrefix("back/", { toRevision, dryRun: true }));
   await must(config.put("back/a", 3));
+  expect(await config.rollbackPrefix("back/", { toRevision, requestId: "mine" })).toMatchObject({
+    error: { code: "invalid_request" },
+  });
   expect(await config.rollbackPrefix("back/", { toRevision, fromRevision })).toMatchObject({
     error: { code: "revision_mismatch" },
   });

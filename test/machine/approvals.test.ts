@@ -41,3 +41,13 @@ test.each(cases)("after ann has staged $staged, $second makes just that change, 
   const alone: readonly CommandBody[] = [make.put(key, "2"), make.remove(key), make.add(key, 1), make.rollout(key, "2")];
   for (const body of alone) expect(stage(given).run(body), body.kind).toMatchObject({ error: { kind: "approvalRequired" } });
 });
+
+test("a rollout from before the policy is aborted when its step is over", () => {
+  const machine = stage({ staged: "nothing", second: "ann" });
+  machine.do(make.put("late/pool", "1"));
+  machine.do(make.rollout("late/pool", "2", { steps: [{ percent: 0, forMs: 10 }] }));
+  machine.do(make.put("_policies/late/", '{"approvalRequired":true}'));
+  expect(machine.advance(10).tick()).toMatchObject([
+    { record: { value: bytes("1"), comment: expect.stringContaining("aborted") } },
+  ]);
+});

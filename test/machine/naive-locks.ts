@@ -158,7 +158,7 @@ export abstract class NaiveLocks extends NaiveStore {
     const why =
       reason === "broken" && this.comment !== undefined ? { comment: this.comment } : isExpired && { expired: true as const };
     this.open.push({ kind: "lockReleased", name, fence: toFence(hold.fence), leaseId, reason, ...why });
-    if (hold.lockDelayMs === undefined || !(isExpired || reason === "broken")) return;
+    if (hold.lockDelayMs === undefined || reason === "released") return;
     const deadlineMs = this.nowMs + hold.lockDelayMs;
     if (this.delays.some((one) => one.name === name && one.deadlineMs >= deadlineMs)) return;
     this.delays = [...this.delays.filter((one) => one.name !== name), { name, deadlineMs, hold }];

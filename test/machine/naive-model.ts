@@ -178,11 +178,14 @@ export class NaiveModel extends NaiveLocks {
     return ok({ fences, leaseId: mine.id, ttlMs: mine.ttlMs });
   }
 
-  #enter(hold: Hold, { lease, limit }: Body<"lockAcquire">): Outcome {
+  #enter(hold: Hold, { lease, limit, lockDelayMs }: Body<"lockAcquire">): Outcome {
     const { leaseId } = hold;
     if (limit < hold.limit || ("leaseId" in lease && lease.leaseId !== leaseId)) return err({ kind: "alreadyHeld", leaseId });
     const count = (hold.count ?? 1) + 1;
-    this.#update(hold, { count });
+    this.#update(
+      hold,
+      lockDelayMs === undefined ? { count } : { count, lockDelayMs: Math.max(lockDelayMs, hold.lockDelayMs ?? 0) },
+    );
     return ok({
       kind: "granted",
       fence: toFence(hold.fence),

@@ -25,7 +25,7 @@ export function define(command: Command): void {
       "how long the program has between SIGTERM and SIGKILL when the lock cannot be kept; a fifth of --ttl",
       duration,
     )
-    .option("--lock-delay <time>", "if this hold expires or is broken, nobody gets the lock for so long; at most 1m", duration)
+    .option("--lock-delay <time>", "if this hold ends without a release, nobody gets the lock for so long; at most 1m", duration)
     .option(
       "--reentry-key <text>",
       "whoever names the same key while this holds the lock gets it as well, such as a nested script",

@@ -1,23 +1,28 @@
 /**
  * This file is `keyhold rollout`: a new value that reaches some clients first.
  */
-import { type Command, InvalidArgumentError } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import type { RolloutStep } from "../../../openapi/client/index.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
 import { typedArgument } from "../documents/values.ts";
-import { given, integer, lifetime } from "../terminal/flag-values.ts";
+import { given, integer, lifetime, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 import { shownValue } from "../terminal/output.ts";
 import { timeText } from "../terminal/text.ts";
 
 type Labels = Readonly<Record<string, string>>;
-type StartFlags = {
+type Expecting = { readonly ifRevision?: { readonly revision: number } };
+type StartFlags = Expecting & {
   readonly steps: readonly RolloutStep[];
   readonly label?: Labels;
   readonly health?: string;
   readonly comment?: string;
 };
 
+const ifRevision = () =>
+  new Option("--if-revision <number>", "only if the key still has this revision").argParser((text) => ({
+    revision: revision(text),
+  }));
 const ends = { promote: "give the new value to all clients now", abort: "take the new value from all clients" } as const;
 
 /** Describes the verbs. */
@@ -50,11 +55,12 @@ export function define(command: Command): void {
   for (const end of ["promote", "abort"] as const) {
     withClusterFlags(command.command(end), "table")
       .description(ends[end])
+      .addOption(ifRevision())
       .argument("<key>")
       .addHelpText("after", examples(`keyhold rollout ${end} flags/checkout`))
       .action(
-        onCluster<object, [string]>(async ({ client, print }, key) => {
-          const ended = await client.config.rollouts[end](key);
+        onCluster<Expecting, [string]>(async ({ client, flags, print }, key) => {
+          const ended = await client.config.rollouts[end](key, given({ expect: flags.ifRevision }));
           if (!ended.ok) return failWith(key, ended.error);
           const people = `all clients get the ${end === "promote" ? "new" : "old"} value of ${key}`;
           await print({ data: ended.value, raw: String(ended.value.modRevision), people });
@@ -67,10 +73,11 @@ export function define(command: Command): void {
 function defineStart(command: Command): void {
   withClusterFlags(command.command("start"), "table")
     .description("start a rollout, in place of one that is under way")
-    .argument("<key>")
+    .argument("<key>", "it must have a value already")
     .argument("<value>", "JSON, or else a string")
     .requiredOption("--steps <list>", "percentages and their times; a last one without a time waits for promote or abort", steps)
     .option("--label <name=value>", "clients with all of these labels get it in every step", label)
+    .addOption(ifRevision())
     .option("--health <key>", "abort as soon as this key is anything but true")
     .option("-m, --comment <text>", "why, for the people who look later")
     .addHelpText(
@@ -84,7 +91,7 @@ function defineStart(command: Command): void {
       onCluster<StartFlags, [string, string]>(async ({ client, flags, print }, key, text) => {
         const typed = typedArgument(text);
         if (!typed.ok) return fail("usage", typed.error);
-        const options = given({ labels: flags.label, healthKey: flags.health, comment: flags.comment });
+        const options = given({ labels: flags.label, healthKey: flags.health, comment: flags.comment, expect: flags.ifRevision });
         const started = await client.config.rollouts.start(key, typed.value.value, { steps: flags.steps, ...options });
         if (!started.ok) return failWith(key, started.error);
         const people = `the rollout of ${key} is at ${flags.steps[0]?.percent} %`;

@@ -61,7 +61,7 @@ function holdToEnter(draft: Draft, { holders }: LockRecord, { reentryKey }: Acqu
 }
 
 /** Counts one more acquire of a hold. Its lease is renewed, because whoever is granted a lock counts the TTL from the request. */
-function reenter(draft: Draft, hold: LockHold, { name, lease, limit }: Acquire): OutcomeOf<"lockAcquire"> {
+function reenter(draft: Draft, hold: LockHold, { name, lease, limit, lockDelayMs = 0 }: Acquire): OutcomeOf<"lockAcquire"> {
   const { fence, leaseId } = hold;
   // Who asks to be alone is not given a hold that others may share.
   if (limit < (hold.limit ?? 1) || (lease.kind === "existing" && lease.leaseId !== leaseId))
@@ -69,7 +69,7 @@ function reenter(draft: Draft, hold: LockHold, { name, lease, limit }: Acquire):
   const count = (hold.count ?? 1) + 1;
   if (count > holdCountMax) return err({ kind: "limitReached", limit: "holdCount", max: holdCountMax });
   renewLease(draft, leaseId);
-  updateHold(draft, name, { ...hold, count });
+  updateHold(draft, name, { ...hold, count, ...(lockDelayMs > (hold.lockDelayMs ?? 0) && { lockDelayMs }) });
   return ok({ kind: "granted", fence, leaseId, ttlMs: leaseOf(draft, leaseId).ttlMs, ticket: null, count });
 }
 

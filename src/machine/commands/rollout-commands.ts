@@ -6,6 +6,7 @@ import { err, ok } from "../../base/result.ts";
 import type { CommandBody, OutcomeOf } from "../command.ts";
 import { approvalRefusal } from "../config/approvals.ts";
 import type { ConfigVersion } from "../config/entries.ts";
+import { policyRefusal } from "../config/policies.ts";
 import { isHealthy } from "../config/rollouts.ts";
 import { rolloutsMax, rolloutsPerEntryMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
@@ -40,7 +41,7 @@ export function rolloutEnd(
   if (previous?.rollout === undefined) return err({ kind: "rolloutNotFound" });
   const ended = outcome === "promoted" ? promoted(previous, previous.rollout) : aborted(previous, "rollout aborted");
   const put = { key, previous, version: { ...ended, author: draft.rights.principal } };
-  const refusal = outcome === "promoted" ? approvalRefusal(draft, [put]) : undefined;
+  const refusal = outcome === "promoted" ? policyRefusal(draft, [put], () => precondition.kind !== "none") : undefined;
   return refusal === undefined ? ok(commitPut(draft, put)) : err(refusal);
 }
 
@@ -53,8 +54,10 @@ export function advanceRollouts(draft: Draft): void {
       meta.rollouts.find(({ deadlineMs }) => deadlineMs !== null && deadlineMs <= meta.clusterTimeMs);
     if (due === undefined) return;
     const previous = settledKey(draft, due.key);
-    if (previous?.rollout !== undefined)
-      commitPut(draft, { key: due.key, previous, version: afterStep(previous, previous.rollout) });
+    if (previous?.rollout === undefined) continue;
+    const put = { key: due.key, previous, version: afterStep(previous, previous.rollout) };
+    const isProtected = approvalRefusal(draft, [put]) !== undefined;
+    commitPut(draft, isProtected ? { ...put, version: aborted(previous, "rollout aborted: its key needs approvals now") } : put);
   }
 }
 

@@ -113,7 +113,7 @@ export function dropHold(
   assert(hold !== undefined, `lease ${leaseId} does not hold lock ${JSON.stringify(name)}`);
   writeLock(draft, name, { ...lock, holders: lock.holders.filter((holder) => holder !== hold) });
   const expiry = reason === "leaseEnded" ? expiryOf(draft, leaseId) : {};
-  if (reason === "broken" || expiry.expired === true) delayAfter(draft, name, hold);
+  if (reason !== "released") delayAfter(draft, name, hold);
   const why = comment === undefined ? expiry : { comment };
   addChange(transaction, { kind: "lockReleased", name, fence: hold.fence, leaseId, reason, ...why });
   return hold;

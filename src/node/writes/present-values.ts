@@ -5,7 +5,7 @@
 
 import type { CommandBody, SchemaViolation } from "../../machine/command.ts";
 import { keysChangedSince } from "../../machine/config/change-log.ts";
-import { isUnder } from "../../machine/rule-keys.ts";
+import { mustFit } from "../../machine/rule-keys.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import { scanSelected } from "../../machine/state/scan.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
@@ -103,5 +103,5 @@ function valuesIn(key: string, { value, rollout }: ConfigRecord): readonly Value
 }
 
 function isFor({ prefix }: Schema, { replaced }: Pick<Asked, "replaced">): (value: Value) => boolean {
-  return ({ key }) => isUnder(key, prefix) && !replaced.has(key);
+  return ({ key }) => mustFit(key, prefix) && !replaced.has(key);
 }

@@ -8,8 +8,8 @@ import { policiesMax, schemaBytesMax, schemasMax } from "../../machine/limits.ts
 import { policyBytesMax, policySchema } from "../../machine/policies.ts";
 import {
   changesRules,
-  isUnder,
   type KeyWrite,
+  mustFit,
   policyRoot,
   policyScope,
   schemaRoot,
@@ -59,7 +59,7 @@ export class SchemaExamination {
 
   /** Whether there is a schema for the value of a key. */
   hasSchemaFor(key: string): boolean {
-    return [...this.#schemas.keys()].some((prefix) => isUnder(key, prefix));
+    return [...this.#schemas.keys()].some((prefix) => mustFit(key, prefix));
   }
 
   /**
@@ -109,7 +109,7 @@ export class SchemaExamination {
       for (const { key, value } of writes) {
         if (value === null) continue;
         for (const [prefix, text] of schemas)
-          if (isUnder(key, prefix))
+          if (mustFit(key, prefix))
             yield { violations: await violationsOf(checks, { prefix, text }, [{ key, value }]), revision };
         if (policyScope(key) !== undefined) yield { violations: await this.#faultsOfPolicy({ key, value }, checks), revision };
         const prefix = schemaScope(key);

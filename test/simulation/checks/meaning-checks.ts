@@ -15,7 +15,13 @@ export type JudgedEntry = {
   readonly changes: readonly Change[];
 };
 
-type Hold = { readonly fence: number; readonly leaseId: string; readonly by: CommandBody | null; count: number };
+type Hold = {
+  readonly fence: number;
+  readonly leaseId: string;
+  readonly by: CommandBody | null;
+  count: number;
+  innerDelayMs?: number;
+};
 type Version = ConfigRecord & { readonly sinceMs: number };
 
 /** Follows holds and keys through the log. */
@@ -74,7 +80,7 @@ export class MeaningAudit {
   }
 
   #released({ name, reason, expired, comment }: Extract<Change, { kind: "lockReleased" }>, { body, nowMs }: JudgedEntry): void {
-    const { by = null, count = 1 } = this.#holds.get(name) ?? {};
+    const { by = null, count = 1, innerDelayMs = 0 } = this.#holds.get(name) ?? {};
     this.#holds.delete(name);
     this.#check("terms of holds", reason !== "released" || count === 1, `${name} was freed with ${count - 1} releases missing`);
     if (reason === "broken" && body?.kind === "lockBreak")
@@ -82,7 +88,7 @@ export class MeaningAudit {
     if (by?.kind !== "lockAcquire" || by.lockDelayMs === undefined || reason === "released") return;
     // Nobody revokes the leases of these holds.
     this.#check("terms of holds", reason === "broken" || expired === true, `${name} expired and does not say so`);
-    this.#closedUntilMs.set(name, nowMs + by.lockDelayMs);
+    this.#closedUntilMs.set(name, nowMs + Math.max(by.lockDelayMs, innerDelayMs));
     this.counts.lockDelays++;
   }
 
@@ -93,7 +99,10 @@ export class MeaningAudit {
         ? hold?.by?.kind === "lockAcquire" && body.reentryKey !== undefined && hold.by.reentryKey === body.reentryKey
         : body !== null && "fence" in body && body.fence === fence && (body.kind !== "lockProclaim" || body.owner === owner);
     if (hold !== undefined) hold.count += body?.kind === "lockAcquire" ? 1 : body?.kind === "lockRelease" ? -1 : 0;
-    if (body?.kind === "lockAcquire") this.counts.reentries++;
+    if (body?.kind === "lockAcquire" && hold !== undefined) {
+      hold.innerDelayMs = Math.max(hold.innerDelayMs ?? 0, body.lockDelayMs ?? 0);
+      this.counts.reentries++;
+    }
     this.#check(
       "terms of holds",
       isItsOwn && hold?.fence === fence && hold.count === count,

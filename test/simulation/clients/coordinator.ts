@@ -55,7 +55,7 @@ function* withLocks(random: RandomStream): Story {
   const guard = { name, fence: held.fence };
   for (let left = random.integer(0, 4); left > 0; left--) {
     yield random.pick<CommandBody>([
-      { ...alone, waitMs: 0 },
+      { ...alone, waitMs: 0, lockDelayMs: random.integer(1, 3000) },
       { kind: "lockRelease", ...held },
       { kind: "lockRelease", ...held },
       { kind: "lockProclaim", ...held, owner: `owner ${left}` },

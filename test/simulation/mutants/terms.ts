@@ -13,7 +13,7 @@ export const termMutants: readonly Mutant[] = [
   {
     name: "no-lock-delay-after-a-break",
     why: "the holder does not know of it yet",
-    edits: [edit("src/machine/locks/locks", 'reason === "broken" || expiry.expired === true', "expiry.expired === true")],
+    edits: [edit("src/machine/locks/locks", 'reason !== "released"', "expiry.expired === true")],
   },
   {
     name: "waiter-forgets-its-terms",
