@@ -10,8 +10,19 @@ import type { Schemas } from "./contract.ts";
 const changesMax = 1_000;
 const pathLengthMax = 1_024;
 
-/** The JSON Patch (RFC 6902) that makes `after` of `before`; undefined is no value at all. */
-export function patchBetween(before: unknown, after: unknown): readonly Schemas["ValueChange"][] {
+/** Characters of two values that are looked into: some tens of ms in which the node does nothing else. */
+const comparedLengthMax = 256 * 1024;
+
+/** The JSON Patch (RFC 6902) that makes `after` of `before`, all three as JSON; undefined is no value at all. */
+export function patchJson(before: string | undefined, after: string | undefined): string {
+  if (before === after) return "[]";
+  if (before === undefined) return `[{"op":"add","path":"","value":${after}}]`;
+  if (after === undefined) return `[{"op":"remove","path":"","before":${before}}]`;
+  if (before.length + after.length > comparedLengthMax) return `[{"op":"replace","path":"","before":${before},"value":${after}}]`;
+  return exactJson.stringify(patchBetween(exactJson.parse(before), exactJson.parse(after)));
+}
+
+function patchBetween(before: unknown, after: unknown): readonly Schemas["ValueChange"][] {
   const changes: Schemas["ValueChange"][] = [];
   const compare = (path: string, old: unknown, value: unknown): void => {
     if (old === value || changes.length > changesMax) return;

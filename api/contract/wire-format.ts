@@ -5,7 +5,6 @@
 
 import { isUtf8 } from "node:buffer";
 import { at } from "../../src/base/at.ts";
-import { exactJson } from "../../src/base/exact-json.ts";
 import type {
   ConfigEntry,
   ConfigRecord,
@@ -111,11 +110,11 @@ function rolloutFieldJson({ rollout }: ConfigRecord): string {
   return `"rollout":{"value":${bytesOf(rollout).toString("utf8")},${JSON.stringify(rest).slice(1)},`;
 }
 
-/** The value of a version as an entry shows it, parsed. */
-export function shownValue(record: ConfigRecord): unknown {
+/** The JSON of the value of a version, as an entry shows it. */
+export function shownJson(record: ConfigRecord): string {
   const kind = valueKindOf(record.contentType);
   const text = bytesOf(record).toString(kind === "bytes" ? "base64" : "utf8");
-  return kind === "json" ? exactJson.parse(text) : text;
+  return kind === "json" ? text : JSON.stringify(text);
 }
 
 function ownValueJson(record: ConfigRecord): string {

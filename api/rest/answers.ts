@@ -153,7 +153,14 @@ export class Answers {
         this.#logger.warn({ why: part.error }, "an answer was broken off");
         response.destroy();
       } else if (part.value === null) response.end();
-      else if (part.value !== "") response.write(part.value, sent);
+      else if (part.value !== "") {
+        // One value may be many times a usual part.
+        const excess = this.#count(response, Math.max(0, byteLength(part.value) - partBytes));
+        response.write(part.value, (error) => {
+          excess.release();
+          sent(error);
+        });
+      }
       return part.ok && part.value === "";
     };
     const worker = { serve };

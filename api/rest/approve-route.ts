@@ -1,17 +1,18 @@
 /**
  * This file approves a staged change: one transaction makes it and takes it from the stage (DECISIONS 117).
  */
+
 import { type ConfigRecord, deletionType, stagedRoot, type Write } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import { keyOf } from "../contract/labels.ts";
 import { readEntry, refuseAsChanged } from "./config-routes.ts";
-import { json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "./exchange-options.ts";
+import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "./exchange-options.ts";
 import { readVersion } from "./history-routes.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
 
 /** Binds the operation. */
 export function bindApproveRoute(router: Router, context: ApiContext): void {
-  router.bind("approveChange", (exchange) => approve(exchange, context));
+  router.bind("approveChange", heavy(approve, context));
 }
 
 async function approve(exchange: Exchange<"approveChange">, context: ApiContext): Promise<Answer> {

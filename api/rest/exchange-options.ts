@@ -2,6 +2,7 @@
  * This file turns the parameters that many operations share into options of the service: how to read, how to write,
  * where a list continues.
  */
+
 import type { ServerResponse } from "node:http";
 import { assert } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
@@ -17,6 +18,7 @@ import {
 import type { ApiContext } from "../context.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
 import type { Reply } from "../contract/reply.ts";
+import { fewAtOnce } from "./few-at-once.ts";
 import { jsonHeaders } from "./respond.ts";
 
 type ReadQuery = { readonly consistency?: "linearizable" | "stale"; readonly minRevision?: number };
@@ -104,4 +106,13 @@ export function json(
   options: { readonly status?: number; readonly headers?: readonly string[] } = {},
 ): Result<Reply, never> {
   return jsonText(JSON.stringify(body), options);
+}
+
+/** `handle` for a route whose requests may cause much more work than their size says. */
+export function heavy<Timed extends { readonly timeoutMs: number }>(
+  handle: (exchange: Timed, context: ApiContext) => Promise<Result<Reply, Problem>>,
+  context: ApiContext,
+): (exchange: Timed) => Promise<Result<Reply, Problem>> {
+  const inTurn = fewAtOnce(context.ports);
+  return (exchange) => inTurn(exchange.timeoutMs, (timeoutMs) => handle({ ...exchange, timeoutMs }, context));
 }

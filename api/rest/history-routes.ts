@@ -2,24 +2,23 @@
  * This file answers what is done with the past of one key, /v1/diff and /v1/rollback, and /v1/compact, which drops the past of all.
  */
 
-import { exactJson } from "../../src/base/exact-json.ts";
 import { ok, type Result } from "../../src/base/result.ts";
 import { type ConfigRecord, type ReadOptions, toRevision } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import type { BodyOf } from "../contract/contract.ts";
-import { patchBetween } from "../contract/json-patches.ts";
+import { patchJson } from "../contract/json-patches.ts";
 import { commentOf } from "../contract/labels.ts";
 import type { Problem } from "../contract/problem.ts";
-import { shownValue } from "../contract/wire-format.ts";
+import { shownJson } from "../contract/wire-format.ts";
 import { checkWrite, writeEntry } from "./config-routes.ts";
-import { json, jsonText, readHeaders, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "./exchange-options.ts";
+import { heavy, json, jsonText, readHeaders, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "./exchange-options.ts";
 import { preconditionOf } from "./json-values.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
 
 /** Binds the operations. */
 export function bindHistoryRoutes(router: Router, context: ApiContext): void {
-  router.bind("diffConfig", (exchange) => diff(exchange, context), { waitsForRoom: "beforeMade" });
-  router.bind("rollbackConfig", (exchange) => rollback(exchange, context));
+  router.bind("diffConfig", heavy(diff, context), { waitsForRoom: "beforeMade" });
+  router.bind("rollbackConfig", heavy(rollback, context));
   router.bind("compactHistory", async ({ body, caller, timeoutMs }) => {
     const command = { kind: "historyCompact", revision: toRevision(body.revision) } as const;
     const begun = await context.service.execute<"historyCompact">(command, { caller, requestId: null, timeoutMs });
@@ -55,9 +54,11 @@ async function diff(exchange: Exchange<"diffConfig">, context: ApiContext): Prom
   const bytes = (from.value?.value.byteLength ?? 0) + (to.value?.value.byteLength ?? 0);
   const turn = await context.bulkTurns({ bytes, timeoutMs: exchange.timeoutMs });
   if (!turn.ok) return turn;
-  const changes = patchBetween(from.value && shownValue(from.value), to.value && shownValue(to.value));
+  const changes = patchJson(from.value && shownJson(from.value), to.value && shownJson(to.value));
   const versions = { from: from.value?.modRevision ?? null, to: to.value?.modRevision ?? null };
-  return jsonText(exactJson.stringify({ key, ...versions, changes }), { headers: readHeaders(options, context) });
+  return jsonText(`${JSON.stringify({ key, ...versions }).slice(0, -1)},"changes":${changes}}`, {
+    headers: readHeaders(options, context),
+  });
 }
 
 async function rollback(exchange: Exchange<"rollbackConfig">, context: ApiContext): Promise<Answer> {

@@ -21,7 +21,7 @@ import { keyOf } from "../contract/labels.ts";
 import { invalidRequest, type Problem, tooLarge } from "../contract/problem.ts";
 import { batchBytesMax } from "./batch-routes.ts";
 import { refuseAsChanged } from "./config-routes.ts";
-import { json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "./exchange-options.ts";
+import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "./exchange-options.ts";
 import { rollbackComment } from "./history-routes.ts";
 import { preconditionOf } from "./json-values.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
@@ -36,7 +36,7 @@ type Walk = () => Promise<Result<ConfigEntry | undefined, Problem>>;
 
 /** Binds the operation. */
 export function bindPrefixRollback(router: Router, context: ApiContext): void {
-  router.bind("rollbackPrefix", (exchange) => rollback(exchange, context));
+  router.bind("rollbackPrefix", heavy(rollback, context));
 }
 
 async function rollback(exchange: Exchange<"rollbackPrefix">, context: ApiContext): Promise<Answer> {

@@ -10,15 +10,21 @@ import type { BodyOf } from "../contract/contract.ts";
 import { commentOf, keyOf } from "../contract/labels.ts";
 import { invalidRequest, type Problem, tooLarge } from "../contract/problem.ts";
 import { writtenJson } from "./config-routes.ts";
-import { refuse, writeOptionsOf } from "./exchange-options.ts";
+import { heavy, refuse, writeOptionsOf } from "./exchange-options.ts";
 import { preconditionOf } from "./json-values.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
 
 /** Binds the operations on rollouts. */
 export function bindRolloutRoutes(router: Router, context: ApiContext): void {
-  router.bind("startRollout", (exchange) => start(exchange, context));
-  router.bind("promoteRollout", (exchange) => end(exchange, "promoted", context));
-  router.bind("abortRollout", (exchange) => end(exchange, "aborted", context));
+  router.bind("startRollout", heavy(start, context));
+  router.bind(
+    "promoteRollout",
+    heavy((exchange) => end(exchange, "promoted", context), context),
+  );
+  router.bind(
+    "abortRollout",
+    heavy((exchange) => end(exchange, "aborted", context), context),
+  );
 }
 
 async function start(exchange: Exchange<"startRollout">, context: ApiContext): Promise<Answer> {

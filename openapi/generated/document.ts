@@ -4653,7 +4653,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "What changed between two revisions",
-        "description": "The difference as a JSON Patch (RFC 6902), in which each operation also says what was there `before`. Objects are compared member by member; lists, text and bytes\n(in base64) as a whole, and so is a value with more than 1,000 differences. A key that existed at neither revision is not found.\n",
+        "description": "The difference as a JSON Patch (RFC 6902), in which each operation also says what was there `before`. Objects are compared member by member; lists, text and bytes\n(in base64) as a whole, and so are values with more than 1,000 differences, or 256 KiB together. A key that existed at neither revision is not found.\n",
         "parameters": [
           {
             "name": "from",

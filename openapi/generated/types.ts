@@ -790,7 +790,7 @@ export interface paths {
         /**
          * What changed between two revisions
          * @description The difference as a JSON Patch (RFC 6902), in which each operation also says what was there `before`. Objects are compared member by member; lists, text and bytes
-         *     (in base64) as a whole, and so is a value with more than 1,000 differences. A key that existed at neither revision is not found.
+         *     (in base64) as a whole, and so are values with more than 1,000 differences, or 256 KiB together. A key that existed at neither revision is not found.
          */
         readonly get: operations["diffConfig"];
         readonly put?: never;

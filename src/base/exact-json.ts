@@ -59,8 +59,9 @@ function stringify(value: unknown, replace?: Replace, indent = 0): string {
     return place;
   };
   const text = JSON.stringify(value, put, indent);
-  // What a colon follows is a name, and no place.
-  return numbers.length === 0 ? text : text.replaceAll(/"exact number"(?!:)/g, () => numbers.shift() ?? "");
+  // What a colon follows is a name, and what follows a backslash is the end of a longer string.
+  numbers.reverse();
+  return numbers.length === 0 ? text : text.replaceAll(/(?<!\\)"exact number"(?!:)/g, () => numbers.pop() ?? "");
 }
 
 /** Puts the numbers into `value`, and returns it. */
@@ -84,7 +85,8 @@ function holdsExactNumber(value: unknown): boolean {
 function decimalOf(number: string): string {
   const [, whole = "", fraction = "", power = "0"] = /^-?(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/.exec(number) ?? [];
   const digits = (whole + fraction).replace(/^0+/, "");
-  const shown = digits.replace(/0+$/, "");
+  // Only from the first of a run of zeros: from each of them it takes their square.
+  const shown = digits.replace(/(?<!0)0+$/, "");
   // What is no number, as infinity, is equal to itself only.
   if (shown === "") return whole === "" ? number : "0";
   return `${shown}e${Number(power) - fraction.length + digits.length - shown.length}`;

@@ -27,6 +27,8 @@ export function describePast(api: () => TestApi): void {
       changes: [{ op: "add", path: "" }],
     });
     expect((await get(`diff/diffe?from=${from}`)).body).toMatchObject({ code: "key_not_found" });
+    await put("diffed", { a: "x".repeat(300_000) });
+    expect((await get(`diff/diffed?from=${to}`)).body["changes"]).toMatchObject([{ path: "", before: { constructor: 3 } }]);
     await put("diffed", Object.fromEntries(Array.from({ length: 2_000 }, (_, i) => [i, i])));
     expect((await get(`diff/diffed?from=${to}`)).body["changes"]).toMatchObject([{ op: "replace", path: "" }]);
   });

@@ -1,7 +1,9 @@
 /**
  * This file tests what a socket may ask for beyond plain changes: filters, previous versions, fragments, and locks.
  */
-import { expect, test } from "vitest";
+
+import { assert, expect, test } from "vitest";
+import { thisNode } from "../../src/machine/caller.ts";
 import { callsOf, holdIn } from "./calls.ts";
 import { useWatchApi } from "./watch-fixture.ts";
 
@@ -72,4 +74,18 @@ test("a wait over a socket keeps its place on another socket, and leaves the que
   });
   await next.ask("lock:release", { name: "s", ...hold });
   expect(await granted).toMatchObject({ ok: true, value: { name: "s", ticket: Number(hold.fence) + 2 } });
+});
+
+test("equal watches with previous versions are given one list, which is encoded once", async () => {
+  await put("equal", 1);
+  const targets = [{ kind: "config", key: "equal", previous: true }] as const;
+  const watches = [1, 2].map(() =>
+    fixture.api.service.openWatch({ caller: thisNode, targets, from: null, onReady: () => undefined }),
+  );
+  await put("equal", 2);
+  const [first, second] = watches.map((watch) => watch.ok && watch.value.next({ batchesMax: 8, bytesMax: 1e6 }));
+  for (const watch of watches) if (watch.ok) watch.value.close();
+  assert(first && second && first.ok && second.ok);
+  expect(first.value).toMatchObject([{ changes: [{ previous: { version: 1 } }] }]);
+  expect(second.value).toBe(first.value);
 });

@@ -22,7 +22,17 @@ test("what JavaScript can hold is read and written as JSON does it", () => {
 
 test("a number that JavaScript would change comes back as it was written, whatever stands around it", () => {
   for (const text of inexact) expect(exactJson.parse(text), text).toEqual(new ExactNumber(text));
-  const name = fc.constantFrom("a", "__proto__", "1", "\u0001", "exact number", "\u00011", '"1e400"');
+  const name = fc.constantFrom(
+    "a",
+    "__proto__",
+    "1",
+    "\u0001",
+    "exact number",
+    '"exact number',
+    '\\"exact number"',
+    "\u00011",
+    '"1e400"',
+  );
   const number = fc.constantFrom(...inexact).map((text) => new ExactNumber(text));
   const { json } = fc.letrec((tie) => ({
     json: fc.oneof(
@@ -43,6 +53,18 @@ test("a number that JavaScript would change comes back as it was written, whatev
       expect(exactJson.parse(exactJson.stringify(value, undefined, 1))).toEqual(exactJson.parse(text));
     }),
   );
+});
+
+test.each([
+  ["zeros within a number", `1.${"0".repeat(1e6)}1`],
+  ["a long power", `1e${"9".repeat(1e6)}`],
+  ["many such numbers", `[${Array(170_000).fill("1e999")}]`],
+  ["many escapes", `["${'\\"'.repeat(500_000)}",1e999]`],
+  ["a string that ends as the place of a number does", '["\\"exact number",1e999]'],
+])("%s: it comes back as it was, in a time that is no square of its length", (_, text) => {
+  const before = process.cpuUsage();
+  expect(exactJson.stringify(exactJson.parse(text)) === text).toBe(true);
+  expect(process.cpuUsage(before).user).toBeLessThan(8e6);
 });
 
 test("what is no JSON is refused as by JSON", () => {

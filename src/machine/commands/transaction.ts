@@ -10,7 +10,7 @@ import { isSameBytes } from "../config/key-change.ts";
 import { policyRefusal } from "../config/policies.ts";
 import { liveLease } from "../leases/due.ts";
 import { readLock } from "../locks/locks.ts";
-import { begin, commit, type Draft } from "../state/draft.ts";
+import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
 import type { ConfigRecord, LeaseId } from "../types.ts";
 import { checkRoom, checkTie, growthOf, holds, type Put, presentKey, writeDelete, writePut } from "./config-commands.ts";
 
@@ -39,10 +39,12 @@ export function transact(
 }
 
 /** What is due counts as ended, and stays where it is. */
-function isMet({ tables, meta }: Draft, condition: Condition): boolean {
+function isMet(draft: Draft, condition: Condition): boolean {
+  const { tables, meta } = draft;
   const lives = (leaseId: LeaseId) => liveLease(tables, leaseId, meta.clusterTimeMs) !== undefined;
   const present = (key: string) => {
     const record = tables.get("config", key);
+    draft.work += (record?.value.byteLength ?? 0) / valueBytesPerRow;
     const isThere = record !== undefined && (record.leaseId === null || lives(record.leaseId));
     return isThere ? record : undefined;
   };

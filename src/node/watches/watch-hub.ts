@@ -56,6 +56,8 @@ export class WatchHub {
   #woken: HubWatch[] = [];
   /** The newest revision that was published to live watches. */
   #published: Revision;
+  /** Of shared reads with previous versions, which nothing else keeps in memory. */
+  #previousBytes = 0;
   /** How many times a published change was compared with a watch, for tests of what a revision costs. */
   watchesVisited = 0;
 
@@ -87,7 +89,7 @@ export class WatchHub {
 
   /** Takes the batches of an applied entry, in revision order. */
   publish(batches: readonly ChangeBatch[]): void {
-    if (batches.length > 0) this.#selections.forgetReads();
+    if (batches.length > 0) this.#forgetReads();
     for (const batch of batches) {
       const { revision, changes } = batch;
       assert(revision === this.#published + 1, `revision ${revision} is published after ${this.#published}`);
@@ -105,7 +107,7 @@ export class WatchHub {
   /** The state was replaced as a whole; watches go on from the change log, or learn that it does not reach back. */
   stateReplaced(): void {
     this.#recent.clear();
-    this.#selections.forgetReads();
+    this.#forgetReads();
     for (const watch of this.#watches) watch.uncertain();
     this.#published = this.#options.changeLog.revision();
   }
@@ -136,9 +138,13 @@ export class WatchHub {
     return recent === undefined ? this.#options.changeLog.read(after, limits) : ok(recent);
   }
 
-  /** Keeps what a watch read to the end for the others that select the same, as long as all of it is in memory anyway. */
+  /** Keeps what a watch read to the end for the others that select the same, as long as its changes are in memory anyway. */
   share(selection: Selection, read: ReadLimits & { readonly after: Revision; readonly batches: readonly ChangeBatch[] }): void {
-    if (read.batches.length === 0 || selection.wantsPrevious !== null || !this.#recent.reachBackTo(read.after)) return;
+    if (read.batches.length === 0 || !this.#recent.reachBackTo(read.after)) return;
+    if (selection.wantsPrevious !== null) {
+      if (this.#previousBytes >= this.#options.recentBytesMax) return;
+      for (const batch of read.batches) this.#previousBytes += batchBytes(batch);
+    }
     this.#selections.keep(selection, { ...read, upTo: this.#published });
   }
 
@@ -146,6 +152,11 @@ export class WatchHub {
   callSoon(watch: HubWatch): void {
     this.#woken.push(watch);
     if (this.#woken.length === 1) this.#options.soon(() => this.#callWoken());
+  }
+
+  #forgetReads(): void {
+    this.#selections.forgetReads();
+    this.#previousBytes = 0;
   }
 
   #callWoken(): void {
