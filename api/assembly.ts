@@ -27,6 +27,7 @@ import { BodyBudget } from "./rest/body-budget.ts";
 import { createBulkTurns } from "./rest/bulk-turns.ts";
 import { createResponder } from "./rest/respond.ts";
 import { Slices } from "./slices.ts";
+import { TargetSets } from "./target-sets.ts";
 
 /** What the API of a node is made of. */
 export type AssemblyOptions = {
@@ -92,6 +93,7 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     answers,
     slices,
     bodies: new BodyBudget(limits.bodies, ports.clock.monotonicMs),
+    targetSets: new TargetSets(limits.watch.targetCharactersMax),
     bulkTurns: createBulkTurns(ports, () => service.status().pendingProposals),
     budgets,
     shedding: new LoadShedding(limits.shedding, { ...ports, unread: options.unread ?? (() => 0) }),

@@ -19,6 +19,7 @@ import type { BodyBudget, BodyLimits } from "./rest/body-budget.ts";
 import type { BulkTurns } from "./rest/bulk-turns.ts";
 import type { Responder } from "./rest/respond.ts";
 import type { Slices } from "./slices.ts";
+import type { TargetSets } from "./target-sets.ts";
 import type { InboundLimits } from "./watch/inbound-gate.ts";
 
 /** The logger of the API, with four of pino's levels. */
@@ -185,6 +186,8 @@ export type ApiContext = {
   readonly slices: Slices;
   readonly bodies: BodyBudget;
   readonly bulkTurns: BulkTurns;
+  /** The targets of all watches, of sockets and of streams. */
+  readonly targetSets: TargetSets;
   readonly budgets: PrincipalBudgets;
   readonly shedding: LoadShedding;
   /** Of open watches, whatever they are sent over. */

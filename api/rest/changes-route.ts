@@ -13,6 +13,7 @@ import { endOf } from "../contract/watch-end.ts";
 import { targetOf } from "../contract/watch-target.ts";
 import { openWhenReached } from "../opened-watch.ts";
 import { openInPlace } from "../places.ts";
+import type { TargetSet } from "../target-sets.ts";
 import { openAuditStream } from "./audit-stream.ts";
 import { refuse, timeLeft } from "./exchange-options.ts";
 import type { Answer, Exchange, Router } from "./routing.ts";
@@ -73,10 +74,11 @@ async function streamChanges(exchange: Asked, context: ApiContext): Promise<Resu
   }
   const visible = await service.visibleTargets([target], { caller, timeoutMs: leftMs() });
   if (!visible.ok) return refuse(visible.error, context);
-  const stream = new ChangeStream(context, query.waitMs);
+  const stream = new ChangeStream(context, visible.value, query.waitMs);
   const opened = await openWhenReached({ service, from, timeoutMs: leftMs() }, () =>
-    service.openWatch({ caller, targets: visible.value, from, onReady: () => stream.wake() }),
+    service.openWatch({ caller, targets: stream.targets, from, onReady: () => stream.wake() }),
   );
+  if (!opened.ok) stream.close();
   if (!opened.ok) return refuse(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
   stream.begin(opened.value);
   return ok(stream);
@@ -84,6 +86,9 @@ async function streamChanges(exchange: Asked, context: ApiContext): Promise<Resu
 
 /** The events of one client. */
 class ChangeStream implements BodyStream {
+  /** The same array for equal streams, where there is room for it: then a change is read and encoded once for them. */
+  readonly targets: readonly WatchTarget[];
+  #shared: TargetSet | undefined;
   readonly #context: ApiContext;
   /** Milliseconds without a change after which it ends. */
   readonly #waitMs: number;
@@ -101,7 +106,9 @@ class ChangeStream implements BodyStream {
     this.wake();
   };
 
-  constructor(context: ApiContext, waitMs = Number.POSITIVE_INFINITY) {
+  constructor(context: ApiContext, targets: readonly WatchTarget[], waitMs = Number.POSITIVE_INFINITY) {
+    this.#shared = context.targetSets.take(targets);
+    this.targets = this.#shared?.targets ?? targets;
     this.#context = context;
     this.#waitMs = waitMs;
     this.#isPlaced = Number.isFinite(waitMs);
@@ -169,6 +176,8 @@ class ChangeStream implements BodyStream {
     this.#stopTimer();
     this.#context.endless.delete(this.#end);
     this.#watch?.close();
+    if (this.#shared !== undefined) this.#context.targetSets.release(this.#shared);
+    this.#shared = undefined;
   }
 
   /** Keeps the connection alive, and spares whoever comes back a look at revisions that hold nothing. */

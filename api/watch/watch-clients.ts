@@ -10,7 +10,6 @@ import type { InboundShare } from "./inbound-backlog.ts";
 import { compileLockChecks, LockMessages } from "./lock-messages.ts";
 import { createLockNotices } from "./lock-notices.ts";
 import { type Channel, SocketOutlet } from "./socket-outlet.ts";
-import { TargetSets } from "./target-sets.ts";
 import { createWatchWriter } from "./watch-messages.ts";
 import { type SessionHost, WatchSession } from "./watch-session.ts";
 
@@ -103,7 +102,7 @@ function createHost(context: ApiContext): SessionHost {
   return {
     context,
     writer: createWatchWriter(sharedBytesMax),
-    targets: new TargetSets(limits.watch.targetCharactersMax),
+    targets: context.targetSets,
     budget: new SendBudget(limits.watch.sendingBytesMax),
     notices: createLockNotices(service),
     checks: {

@@ -12,8 +12,8 @@ import { endOf, type WatchEnd } from "../contract/watch-end.ts";
 import { targetOf } from "../contract/watch-target.ts";
 import { openWhenReached } from "../opened-watch.ts";
 import type { Leave } from "../places.ts";
+import type { TargetSet, TargetSets } from "../target-sets.ts";
 import { answerAfterMs } from "../time-limit.ts";
-import type { TargetSet, TargetSets } from "./target-sets.ts";
 import { limitEnd } from "./watch-requests.ts";
 import { type OpenedWatch, openAt } from "./watch-stream.ts";
 

@@ -12,11 +12,11 @@ import { invalidByContract, invalidRequest, type Problem, problemShape, serviceP
 import type { WatchEnd } from "../contract/watch-end.ts";
 import type { Leave } from "../places.ts";
 import type { SendBudget, Waiting } from "../send-budget.ts";
+import type { TargetSet, TargetSets } from "../target-sets.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import { type InboundMessage, InboundQueue } from "./inbound-queue.ts";
 import type { LockNotices } from "./lock-notices.ts";
 import type { SocketOutlet } from "./socket-outlet.ts";
-import type { TargetSet, TargetSets } from "./target-sets.ts";
 import type { WatchWriter } from "./watch-messages.ts";
 import { admit, type OpenedFor, openFor } from "./watch-opening.ts";
 import { faultText, limitEnd, targetsMax, watchIdIn } from "./watch-requests.ts";

@@ -32,6 +32,8 @@ export const formatVersion = 9;
 export const encryptedFormatVersion = 1000 + formatVersion;
 
 const packr = new Packr({ useRecords: false, copyBuffers: true, moreTypes: false });
+/** The record of each row of an index. */
+const encodedTrue = Buffer.from(packr.pack(true));
 const checksumBytes = 4;
 /** How the text of a list begins. In msgpack it would be a number, and no record is one. */
 const listBegin = 0x5b;
@@ -78,6 +80,7 @@ export class Sealer {
 
 /** A row of many records is a list without bytes in it: as JSON it is written in an eighth of the time that msgpack takes. */
 function encode(record: unknown): Buffer {
+  if (record === true) return encodedTrue;
   return Array.isArray(record) ? Buffer.from(JSON.stringify(record)) : packr.pack(record);
 }
 

@@ -17,5 +17,5 @@ export function isKey(key: string): boolean {
 
 /** Throws InvariantViolation unless every row can be stored: nothing is written of a transaction in which one cannot. */
 export function checkTableWrites(writes: readonly TableWrite[]): void {
-  for (const { table, key } of writes) assert(isKey(key), `${JSON.stringify(key)} cannot be a key of ${table}`);
+  for (const { table, key } of writes) if (!isKey(key)) assert(false, `${JSON.stringify(key)} cannot be a key of ${table}`);
 }

@@ -20,8 +20,9 @@ export async function runHandoffs(options: { readonly contenders: number; readon
 /** Prints the percent of a core that renewals take of the leader. */
 export async function runRenewals(plan: RenewalPlan): Promise<void> {
   await using cluster = await TestCluster.start({ environment });
-  const leaderPercent = Math.round((await renewSteadily(cluster, plan)) * 1000) / 10;
-  print({ command: "renewals", ...plan, leaderPercent });
+  const { idle, renewing } = await renewSteadily(cluster, plan);
+  const [idlePercent, leaderPercent] = [idle, renewing].map((share) => Math.round(share * 1000) / 10);
+  print({ command: "renewals", ...plan, idlePercent, leaderPercent });
 }
 
 /** Prints, for one of each kind of thing, the bytes in the memory of a node, and in its state as the quota counts them. */

@@ -113,10 +113,14 @@ export async function handOff(cluster: TestCluster, { contenders, handoffs, agai
 /** How many leases are renewed every five seconds, how many in one message, and for how long. */
 export type RenewalPlan = { readonly leases: number; readonly batch: number; readonly seconds: number };
 
-/** The share of a core that the leader takes. Messages are spread evenly over time, and all go to the leader. */
-export async function renewSteadily(cluster: TestCluster, { leases, batch, seconds }: RenewalPlan): Promise<number> {
+/** The share of a core that the leader takes, and took before it had a lease. Messages are spread evenly over time, and all go to the leader. */
+export async function renewSteadily(cluster: TestCluster, { leases, batch, seconds }: RenewalPlan) {
   const everyMs = 5_000;
   const leader = await cluster.leader();
+  await delay(2 * everyMs);
+  const cpuAtFirst = leader.cpuSeconds();
+  await delay(seconds * 1000);
+  const idle = (leader.cpuSeconds() - cpuAtFirst) / seconds;
   const messages = Math.ceil(leases / batch);
   using crowd = await Crowd.connect([leader.apiUrl], Math.min(messages, 100));
   const ids = await inWaves(leases, async (index) => (await crowd.acquire(index, `leased/${index}`)).leaseId);
@@ -133,5 +137,5 @@ export async function renewSteadily(cluster: TestCluster, { leases, batch, secon
     return ((leader.cpuSeconds() - cpuBefore) * 1000) / (performance.now() - startedAtMs);
   };
   await renewFor(2 * everyMs);
-  return await renewFor(seconds * 1000);
+  return { idle, renewing: await renewFor(seconds * 1000) };
 }

@@ -51,8 +51,9 @@ export function leaseRenew(
     // From before the cluster asked who calls: only who has `manage:lease` gets here, and it is theirs from now on. So holders that have
     // that right for a while keep what they hold.
     const { principal } = draft.rights;
-    if (lease.principal === null && principal !== null) draft.tables.put("leases", leaseKey(leaseId), { ...lease, principal });
-    const ttlMs = renewLease(draft, leaseId) ?? null;
+    const owned = lease.principal === null && principal !== null ? { ...lease, principal } : lease;
+    if (owned !== lease) draft.tables.put("leases", leaseKey(leaseId), owned);
+    const ttlMs = renewLease(draft, leaseId, owned) ?? null;
     const { releaseAsked } = lease;
     return releaseAsked === undefined ? { leaseId, ttlMs } : { leaseId, ttlMs, releaseAsked };
   };

@@ -26,17 +26,23 @@ export function startLease(draft: Draft, transaction: Transaction, terms: LeaseT
   return leaseId;
 }
 
-/** Restarts a lease's TTL and returns it in ms; undefined when the lease does not exist or is due. */
-export function renewLease(draft: Draft, leaseId: LeaseId): number | undefined {
+/** Restarts a lease's TTL and returns it in ms; undefined when the lease does not exist or is due. Who has just read it passes it. */
+export function renewLease(
+  draft: Draft,
+  leaseId: LeaseId,
+  lease = liveLease(draft.tables, leaseId, draft.meta.clusterTimeMs),
+): number | undefined {
   draft.work += 1;
-  const lease = liveLease(draft.tables, leaseId, draft.meta.clusterTimeMs);
   if (lease === undefined) return undefined;
   const deadlineMs = deadlineFrom(draft.meta.clusterTimeMs, lease.ttlMs);
-  assert(deadlineMs >= lease.deadlineMs, `renewal moves lease ${leaseId} back from ${lease.deadlineMs} to ${deadlineMs}`);
+  if (deadlineMs < lease.deadlineMs)
+    assert(false, `renewal moves lease ${leaseId} back from ${lease.deadlineMs} to ${deadlineMs}`);
   if (deadlineMs === lease.deadlineMs) return lease.ttlMs;
   draft.tables.delete("deadlines", leaseDeadlineKey(lease.deadlineMs, leaseId));
   putDeadline(draft, leaseDeadlineKey(deadlineMs, leaseId));
-  draft.tables.put("leases", leaseKey(leaseId), counted(draft.tables, { ...lease, deadlineMs }));
+  // A spread of a spread has a new shape in V8 each time, which slows down all that reads it.
+  const renewed = Object.assign({}, lease, { deadlineMs });
+  draft.tables.put("leases", leaseKey(leaseId), counted(draft.tables, renewed));
   draft.work += 3;
   return lease.ttlMs;
 }

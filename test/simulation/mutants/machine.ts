@@ -136,7 +136,7 @@ export const machineMutants: readonly Mutant[] = [
     edits: [
       edit(
         "src/machine/leases/leases",
-        'draft.tables.put("leases", leaseKey(leaseId), counted(draft.tables, { ...lease, deadlineMs }));\n  draft.work += 3;',
+        'draft.tables.put("leases", leaseKey(leaseId), counted(draft.tables, renewed));\n  draft.work += 3;',
         "draft.work += 3;",
       ),
       edit(

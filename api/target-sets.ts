@@ -2,7 +2,7 @@
  * This file keeps the targets of all open watches, equal ones once: a thousand clients with the same targets take the memory of
  * one, and messages that are written for one of them are used for all.
  */
-import type { WatchTarget } from "../../src/node/service.ts";
+import type { WatchTarget } from "../src/node/service.ts";
 
 /** Targets that are shared by watches. */
 export type TargetSet = {
