@@ -239,7 +239,17 @@ export class Answers {
       { code: "slow_consumer", peer, connections: slow.length },
       `clients that do not read their answers were cut off: ${why}`,
     );
-    for (const { response } of slow) response.req.socket.destroy();
+    for (const { response } of slow) cutOff(response.req.socket);
+  }
+}
+
+/** After a mere close the kernel keeps megabytes for each client that reads nothing, and has too little left for peers. */
+function cutOff(socket: ServerResponse["req"]["socket"]): void {
+  try {
+    socket.resetAndDestroy();
+  } catch {
+    // Only plain TCP can be reset.
+    socket.destroy();
   }
 }
 
