@@ -2410,7 +2410,13 @@ paths:
       responses: &identityWritten
         "200":
           description: It is in force.
-          headers: *writeHeaders
+          headers: &identityHeaders
+            Keyhold-Revision: { $ref: "#/components/headers/Keyhold-Revision" }
+            Keyhold-Term: { $ref: "#/components/headers/Keyhold-Term" }
+            Keyhold-Served-By: { $ref: "#/components/headers/Keyhold-Served-By" }
+            Keyhold-Leader: { $ref: "#/components/headers/Keyhold-Leader" }
+            Keyhold-Store: { $ref: "#/components/headers/Keyhold-Store" }
+            Keyhold-Position: { $ref: "#/components/headers/Keyhold-Position" }
           content:
             application/json:
               schema: { $ref: "#/components/schemas/IdentityWritten" }
@@ -2440,7 +2446,7 @@ paths:
       responses:
         "200": &identityDeleted
           description: It is gone.
-          headers: *writeHeaders
+          headers: *identityHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/IdentityDeleted" }
@@ -2552,7 +2558,7 @@ paths:
       responses:
         "200":
           description: It is in force.
-          headers: *writeHeaders
+          headers: *identityHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/IdentityWritten" }
@@ -2616,7 +2622,7 @@ paths:
       responses:
         "201":
           description: The token.
-          headers: *writeHeaders
+          headers: *identityHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/TokenCreated" }
@@ -2941,19 +2947,26 @@ components:
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/UnauthenticatedProblem" } } }
     PermissionDenied:
       description: "`permission_denied`"
-      headers: *writeHeaders
+      # An anchor of their own: parsers take a hundred uses of one for an attack.
+      headers: &problemHeaders
+        Keyhold-Revision: { $ref: "#/components/headers/Keyhold-Revision" }
+        Keyhold-Term: { $ref: "#/components/headers/Keyhold-Term" }
+        Keyhold-Served-By: { $ref: "#/components/headers/Keyhold-Served-By" }
+        Keyhold-Leader: { $ref: "#/components/headers/Keyhold-Leader" }
+        Keyhold-Store: { $ref: "#/components/headers/Keyhold-Store" }
+        Keyhold-Position: { $ref: "#/components/headers/Keyhold-Position" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/PermissionDeniedProblem" } } }
     RoleNotFound:
       description: "`role_not_found`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RoleNotFoundProblem" } } }
     RoleFixed:
       description: "`role_fixed`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RoleFixedProblem" } } }
     RoleKept:
       description: "`role_fixed`, `role_in_use`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content:
         application/problem+json:
           schema:
@@ -2962,23 +2975,23 @@ components:
               - $ref: "#/components/schemas/RoleInUseProblem"
     PrincipalNotFound:
       description: "`principal_not_found`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/PrincipalNotFoundProblem" } } }
     TokenNotFound:
       description: "`token_not_found`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/TokenNotFoundProblem" } } }
     LastAdmin:
       description: "`last_admin`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/LastAdminProblem" } } }
     InvalidRequest:
       description: "`invalid_request`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/InvalidRequestProblem" } } }
     InvalidReadRequest:
       description: "`invalid_request`, `future_revision`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content:
         application/problem+json:
           schema:
@@ -2987,30 +3000,30 @@ components:
               - $ref: "#/components/schemas/FutureRevisionProblem"
     KeyNotFound:
       description: "`key_not_found`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/KeyNotFoundProblem" } } }
     LeaseNotFound:
       description: "`lease_not_found`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/LeaseNotFoundProblem" } } }
     TicketNotFound:
       description: "`ticket_not_found`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/TicketNotFoundProblem" } } }
     NotFound:
       description: "`not_found`: no operation has this path."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/NotFoundProblem" } } }
     MethodNotAllowed:
       description: "`method_not_allowed`: the path exists, but not with this method."
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Allow: { description: The methods of the path., required: true, schema: { type: string } }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/MethodNotAllowedProblem" } } }
     NotAcquired:
       description: "`lock_held`, `already_held`, `wait_timeout`, `wait_cancelled`"
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { description: "With `lock_held`: whole seconds until the hold ends, unless it is renewed or released.", schema: { type: integer, minimum: 1 } }
       content:
         application/problem+json:
@@ -3022,37 +3035,37 @@ components:
               - $ref: "#/components/schemas/WaitCancelledProblem"
     NotHolder:
       description: "`not_holder`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/NotHolderProblem" } } }
     LeaseGone:
       description: "`lease_gone`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/LeaseGoneProblem" } } }
     Compacted:
       description: "`compacted`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/CompactedProblem" } } }
     RevisionMismatch:
       description: "`revision_mismatch`; the answer has an ETag when the key exists."
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         ETag: { description: The ETag that the key has., schema: { $ref: "#/components/schemas/EntityTag" } }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RevisionMismatchProblem" } } }
     TooLarge:
       description: "`too_large`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/TooLargeProblem" } } }
     UnsupportedMediaType:
       description: "`unsupported_media_type`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/UnsupportedMediaTypeProblem" } } }
     RequestMismatch:
       description: "`request_mismatch`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RequestMismatchProblem" } } }
     NotAddedTo:
       description: "`out_of_range`, `approval_required`: nothing was written."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content:
         application/problem+json:
           schema:
@@ -3061,11 +3074,11 @@ components:
               - $ref: "#/components/schemas/ApprovalRequiredProblem"
     ApprovalRequired:
       description: "`approval_required`: nothing was written."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/ApprovalRequiredProblem" } } }
     WriteRefused:
       description: "`not_holder`, `approval_required`: nothing was written."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content:
         application/problem+json:
           schema:
@@ -3074,7 +3087,7 @@ components:
               - $ref: "#/components/schemas/ApprovalRequiredProblem"
     RolloutRefused:
       description: "`rollout_unhealthy`, `approval_required`: nothing was written."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content:
         application/problem+json:
           schema:
@@ -3083,11 +3096,11 @@ components:
               - $ref: "#/components/schemas/ApprovalRequiredProblem"
     RolloutNotFound:
       description: "`rollout_not_found`: nothing was written."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RolloutNotFoundProblem" } } }
     NotFree:
       description: "`lock_held`, `already_held`: nothing was written."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content:
         application/problem+json:
           schema:
@@ -3096,15 +3109,15 @@ components:
               - $ref: "#/components/schemas/AlreadyHeldProblem"
     ReferenceBroken:
       description: "`reference_broken`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/ReferenceBrokenProblem" } } }
     PreconditionRequired:
       description: "`precondition_required`: nothing was written."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/PreconditionRequiredProblem" } } }
     NoRoom:
       description: "`quota_exceeded`, `prefix_full`: nothing was written. Deletes, releases, renewals and puts that make their key no larger are never refused for lack of room."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content:
         application/problem+json:
           schema:
@@ -3113,11 +3126,11 @@ components:
               - $ref: "#/components/schemas/PrefixFullProblem"
     SchemaViolation:
       description: "`schema_violation`: nothing was written."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/SchemaViolationProblem" } } }
     RefusedWrite:
       description: "`request_mismatch`, `schema_violation`: nothing was written."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content:
         application/problem+json:
           schema:
@@ -3127,67 +3140,67 @@ components:
     LimitReached:
       description: "`limit_reached`"
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/LimitReachedProblem" } } }
     QuotaExceeded:
       description: "`quota_exceeded`: nothing was written. Deletes, releases, renewals and puts that make their key no larger are never refused for lack of room."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/QuotaExceededProblem" } } }
     Malformed:
       description: "`invalid_request`: not HTTP/1.1 as this server reads it, or without one Host header."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/InvalidRequestProblem" } } }
     OriginNotAllowed:
       description: "`origin_not_allowed`: sent by a page of another origin."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/OriginNotAllowedProblem" } } }
     StoreChanged:
       description: "`store_changed`: `Keyhold-Store` names another store than that of this node. Nothing was done."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/StoreChangedProblem" } } }
     RequestTimeout:
       description: "`request_timeout`: the head or the body did not arrive in time; the connection is closed."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RequestTimeoutProblem" } } }
     ExpectationFailed:
       description: "`expectation_failed`: `Expect` asks for something else than `100-continue`."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/ExpectationFailedProblem" } } }
     MisdirectedRequest:
       description: "`misdirected_request`: `Host` is not a name of this node."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/MisdirectedRequestProblem" } } }
     HeaderTooLarge:
       description: "`header_too_large`: more than 16 KiB or 100 headers; the connection is closed."
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/HeaderTooLargeProblem" } } }
     RateLimited:
       description: "`rate_limited`: the principal has used up what it may use each second on this node. Nothing was done. Renewals and releases are never refused for it."
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RateLimitedProblem" } } }
     TooManyConnections:
       description: "`overloaded`: the node has as many connections as it takes."
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/OverloadedProblem" } } }
     Overloaded:
       description: "`overloaded`: nothing was done."
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/OverloadedProblem" } } }
     Internal:
       description: "`internal`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/InternalProblem" } } }
     Unavailable:
       description: "`no_leader`, `overloaded`, `shutting_down`; `recovering`: this node lost data and does not have it back yet; another one can answer."
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content:
         application/problem+json:
@@ -3200,7 +3213,7 @@ components:
     WriteUnavailable:
       description: "`no_leader`, `overloaded`, `shutting_down`, `upgrade_in_progress`: nothing was written."
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content:
         application/problem+json:
@@ -3213,7 +3226,7 @@ components:
     AdminUnavailable:
       description: "`no_leader`, `shutting_down`: nothing was changed."
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content:
         application/problem+json:
@@ -3224,7 +3237,7 @@ components:
     NotAdded:
       description: "`already_member`, `id_reused`, `too_many_members`, `membership_limit`, `change_in_progress`, `transfer_in_progress`"
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { description: "With `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
       content:
         application/problem+json:
@@ -3239,7 +3252,7 @@ components:
     NotRemoved:
       description: "`last_voter`, `change_in_progress`, `transfer_in_progress`"
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { description: "With `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
       content:
         application/problem+json:
@@ -3251,7 +3264,7 @@ components:
     NotPromoted:
       description: "`not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`"
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { description: "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
       content:
         application/problem+json:
@@ -3264,7 +3277,7 @@ components:
     NotReplaced:
       description: "`already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`"
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { description: "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
       content:
         application/problem+json:
@@ -3279,7 +3292,7 @@ components:
     NotTransferred:
       description: "`no_transfer_target`, `transfer_timed_out`, `transfer_in_progress`"
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { description: "With `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
       content:
         application/problem+json:
@@ -3290,27 +3303,27 @@ components:
               - $ref: "#/components/schemas/TransferInProgressProblem"
     NotMember:
       description: "`not_member`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/NotMemberProblem" } } }
     ForwardLoop:
       description: "`forward_loop`: another node forwarded the request to this one as the leader, which it is not (any more)."
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/ForwardLoopProblem" } } }
     NotReady:
       description: "`not_ready`"
       headers:
-        <<: *writeHeaders
+        <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/NotReadyProblem" } } }
     OutcomeUnknown:
       description: "`outcome_unknown`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/OutcomeUnknownProblem" } } }
     RevisionNotReached:
       description: "`revision_not_reached`"
-      headers: *writeHeaders
+      headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RevisionNotReachedProblem" } } }
 
   schemas:

@@ -1,11 +1,12 @@
 /**
  * This file is the identity part of the client: who the caller is and what it may do, and roles, principals and tokens for those who manage them.
  */
+
 import type * as wire from "../generated/types.ts";
-import type { ClientError, ProblemOf } from "./errors.ts";
+import type { Answered } from "./calls.ts";
 import { type CallOptions, present, type WriteOptions } from "./options.ts";
-import { ok, type Result } from "./result.ts";
-import type { AnswerOf, Call, Transport } from "./transport.ts";
+import { ok } from "./result.ts";
+import type { Call, Transport } from "./transport.ts";
 
 type IdentityOperation =
   | "getSelf"
@@ -21,7 +22,6 @@ type IdentityOperation =
   | "createToken"
   | "revokeToken"
   | "listAudit";
-type Answered<Operation extends IdentityOperation> = Promise<Result<AnswerOf<Operation>, ProblemOf<Operation> | ClientError>>;
 
 /** Options of a list, which comes in pages. */
 export type IdentityListOptions = CallOptions & { readonly limit?: number; readonly cursor?: string };

@@ -291,7 +291,7 @@ describe("the cluster", () => {
   test("completes the words of a shell: verbs, flags, choices and keys", async () => {
     await outputOf("put", "words/one", "1");
     const words = async (...args: readonly string[]) => (await outputOf("completion", "words", "--", ...args)).trim().split("\n");
-    const found = [words("sta"), words("put", "k", "--if"), words("get", "-o", "js"), words("lock", "r"), words("get", "wo")];
+    const found = [words("stat"), words("put", "k", "--if-r"), words("get", "-o", "js"), words("lock", "r"), words("get", "wo")];
     expect(await Promise.all(found)).toEqual([["status"], ["--if-revision"], ["json", "jsonl"], ["run"], ["words/"]]);
   });
 });

@@ -27,7 +27,7 @@ test("every example in the client's docstrings compiles", { timeout: 120_000 }, 
   const found = examples();
   expect(found.length).toBeGreaterThanOrEqual(40);
   const text = [
-    'import { createClient, type HoldToken, type KeyholdClient, pagesOf } from "./index.ts";',
+    'import { createClient, type HoldToken, type KeyholdClient, pagesOf, valueFor } from "./index.ts";',
     'import { cacheFile } from "../node/cache-file.ts";',
     'import { fencedRedis } from "../redis/fenced-redis.ts";',
     'import { Redis } from "ioredis";',

@@ -21,7 +21,7 @@ test("the generated files are what keyhold.yaml gives now", async () => {
 
 test("the client knows every problem code and every watch code of keyhold.yaml", () => {
   const codes = [...(schemas["ErrorCode"]?.enum ?? []), ...(schemas["WatchErrorCode"]?.enum ?? [])];
-  expect(codes).toHaveLength(64 + 11);
+  expect(codes).toHaveLength(67 + 11);
   expect(codes.filter((code) => !Object.hasOwn(errorTable, code))).toEqual([]);
 });
 

@@ -81,8 +81,8 @@ describe("what another node sends", () => {
   });
 
   test("is refused by its layout in clear words", () => {
-    expect(commands().faultIn(propose([Uint8Array.of(6, 8, 1, 97, 0)]))).toBe(
-      "proposeRequest: the layout of a command is not 2 to 5, which this software reads",
+    expect(commands().faultIn(propose([Uint8Array.of(10, 8, 1, 97, 0)]))).toBe(
+      "proposeRequest: the layout of a command is not 2 to 9, which this software reads",
     );
   });
 

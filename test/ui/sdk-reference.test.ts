@@ -29,6 +29,8 @@ test("every name that a program can import is on the page, once", () => {
     "Policy",
     "Problem",
     "ReleaseAsked",
+    "Rollout",
+    "RolloutStep",
   ];
   const elsewhere = [...ofApi, "SnapshotHead", "SnapshotKey", "SnapshotLine", "WatchTarget"];
   for (const name of elsewhere) expect(idsIn(api), name).toContain(`schema-${name}`);

@@ -80,9 +80,9 @@ export const machineMutants: readonly Mutant[] = [
         "  const outcome = carryOut(draft, entry.payload);\n  expire(draft);",
       ),
       edit(
-        "src/machine/leases/leases",
-        "const lease = liveLease(draft.tables, leaseId, draft.meta.clusterTimeMs);",
-        'const lease = draft.tables.get("leases", leaseKey(leaseId));',
+        "src/machine/commands/lease-commands",
+        "LeaseRenewal => { const lease = namedLease(draft, leaseId);",
+        'LeaseRenewal => { const lease = draft.tables.get("leases", leaseKey(leaseId));',
       ),
     ],
   },
