@@ -49,7 +49,7 @@ export async function playBatch(options: BatchOptions, progress: (totals: BatchT
   for (let seed = from; totals.seeds < seedsMax; seed += step) {
     totals.wallMs = performance.now() - startMs;
     if (totals.wallMs > wallMsMax && totals.seeds >= seedsMin) break;
-    const twice = twiceEvery > 0 && totals.seeds % twiceEvery === 0;
+    const twice = twiceEvery > 0 && (totals.seeds + 1) % twiceEvery === 0;
     const report = await playSeed(seed, { limits, twice });
     addReport(totals, report);
     if (twice) {

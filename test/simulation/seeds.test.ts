@@ -21,7 +21,7 @@ const virtualSeconds = 30;
 const seeds = 120;
 /**
  * One seed is one run, to the last event: seen by playing each third a second time. What must happen in a batch must happen in
- * those as well, so that nothing of it is there that was played once only; 24 of them met it all.
+ * those as well, so that nothing of it is there that was played once only.
  */
 const twiceEvery = 3;
 const root = fileURLToPath(new URL("../..", import.meta.url));
