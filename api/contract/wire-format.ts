@@ -111,22 +111,15 @@ function rolloutFieldJson({ rollout }: ConfigRecord): string {
 }
 
 /** The JSON of the value of a version, as an entry shows it. */
-export function shownJson(record: ConfigRecord): string {
-  const kind = valueKindOf(record.contentType);
-  const text = bytesOf(record).toString(kind === "bytes" ? "base64" : "utf8");
+export function shownJson(record: ConfigRecord, kind = valueKindOf(record.contentType)): string {
+  if (kind === "bytes") return `"${bytesOf(record).toString("base64")}"`;
+  const text = bytesOf(record).toString("utf8");
   return kind === "json" ? text : JSON.stringify(text);
 }
 
 function ownValueJson(record: ConfigRecord): string {
-  const bytes = bytesOf(record);
-  switch (valueKindOf(record.contentType)) {
-    case "json":
-      return `"value":${bytes.toString("utf8")},`;
-    case "text":
-      return `"value":${JSON.stringify(bytes.toString("utf8"))},`;
-    default:
-      return `"value":"${bytes.toString("base64")}","encoding":"base64",`;
-  }
+  const kind = valueKindOf(record.contentType);
+  return `"value":${shownJson(record, kind)},${kind === "bytes" ? '"encoding":"base64",' : ""}`;
 }
 
 /** Unix time in ISO 8601, UTC. */
