@@ -82,6 +82,8 @@ export class DiskModel implements Disk {
   #hardState: HardState = { currentTerm: toTerm(0), votedFor: null, lostLog: null };
   readonly #underway: Record<Slot, Underway | null> = { log: null, tables: null };
   #stalledUntilMs = 0;
+  /** What `work` has under way: how each ends, and when. */
+  readonly #working = new Map<() => void, Timer>();
   /** The tables before their last transaction, while they are kept. */
   #before: Pick<StateImage, "tables" | "hash"> | null = null;
   #keepsBefore = false;
@@ -139,7 +141,11 @@ export class DiskModel implements Disk {
     const { scheduler, random } = this.#world;
     const { latencyMsMin, latencyMsMean } = this.#rates;
     const latencyMs = latencyMsMin + random.exponential(latencyMsMean);
-    scheduler.after(Math.max(latencyMs, this.#stalledUntilMs - scheduler.nowMs), done);
+    const end = (): void => {
+      this.#working.delete(end);
+      done();
+    };
+    this.#working.set(end, scheduler.after(Math.max(latencyMs, this.#stalledUntilMs - scheduler.nowMs), end));
   }
 
   /** Whether there is no room for more beside the state that there is: more often than a write fails. */
@@ -151,6 +157,10 @@ export class DiskModel implements Disk {
   endStall(): void {
     const { scheduler } = this.#world;
     this.#stalledUntilMs = scheduler.nowMs;
+    for (const [end, timer] of this.#working) {
+      scheduler.cancel(timer);
+      this.#working.set(end, scheduler.after(1, end));
+    }
     for (const slot of slots) {
       const underway = this.#underway[slot];
       if (underway === null || underway.timer === null) continue;

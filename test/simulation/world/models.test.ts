@@ -308,6 +308,17 @@ describe("the disk", () => {
     expect(seen).toEqual([5000]);
   });
 
+  test("a stall that is ended early holds back no write any more, whether of the log or of a received snapshot", () => {
+    const { model, scheduler } = disk(1, {});
+    const seen: number[] = [];
+    model.stall(5000);
+    model.writeLog(logWrite([entry(1, 1)]), () => seen.push(scheduler.nowMs));
+    model.work(() => seen.push(scheduler.nowMs));
+    scheduler.after(100, () => model.endStall());
+    runAll(scheduler);
+    expect(seen).toEqual([101, 101]);
+  });
+
   test("a failed write kills, and never calls back", () => {
     const { model, scheduler, failures } = disk(1, { failure: 1 });
     model.writeLog(logWrite([entry(1, 1)]), () => {
