@@ -7,7 +7,7 @@ import type { KeyholdService, NodeStatus } from "../src/node/service.ts";
 
 /** The metrics of one node. */
 export type Metrics = {
-  /** Adds a gauge that is read at each scrape; `name` begins with `keyhold_`. */
+  /** Adds a gauge that is read at each scrape. */
   addGauge(gauge: { readonly name: string; readonly help: string; readonly value: () => number }): void;
   /** The text exposition format. */
   render(): Promise<{ readonly contentType: string; readonly text: string }>;
@@ -22,6 +22,8 @@ export type Metrics = {
 
 /** The upper bounds of the latency buckets: from a cached read to an acquire that waited its minute. */
 const latencyBucketsSeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 61];
+
+const hourMs = 3_600_000;
 
 const statusGauges = [
   { name: "keyhold_revision", help: "Newest revision applied on this node", value: (status) => status.revision },
@@ -61,7 +63,10 @@ function sentBytes(status: NodeStatus): number {
 /** The metrics of one node, in a registry of its own, because a process may run several nodes. */
 export function createMetrics(service: Pick<KeyholdService, "status">): Metrics {
   const registry = new Registry();
-  collectDefaultMetrics({ register: registry });
+  // The library's monitor of the event loop cannot be left out, only made rare; the node adds such gauges of its own (DECISIONS 121).
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: hourMs });
+  for (const { name } of registry.getMetricsAsArray())
+    if (name.startsWith("nodejs_eventloop_lag_")) registry.removeSingleMetric(name);
   const requests = new Histogram({
     name: "keyhold_http_request_duration_seconds",
     help: "Time from the head of a request to its answer",

@@ -2,7 +2,9 @@
  * This file carries out one operation of a batch: it translates its JSON to what the routes of single requests call, so that
  * both have the same answers.
  */
+
 import { unreachable } from "../../src/base/assert.ts";
+import { extended } from "../../src/base/extended.ts";
 import { err, type Result } from "../../src/base/result.ts";
 import { type CallOptions, type ReadOptions, toRevision, type WriteOptions } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
@@ -90,7 +92,7 @@ export function carryOut(
     case "addConfig":
       return add(operation, writeOptionsOf(operation, asked), context);
     case "acquireLock": {
-      const options = { ...writeOptionsOf(operation, asked), holdMs: 0, signal: neverAborted };
+      const options = extended(writeOptionsOf(operation, asked), { holdMs: 0, signal: neverAborted });
       return acquire({ name: operation.name, body: operation }, options, context);
     }
     case "releaseLock":
@@ -100,7 +102,7 @@ export function carryOut(
     case "grantLease":
       return grant(operation, writeOptionsOf(operation, asked), context);
     case "keepAliveLease":
-      return renew(operation.leaseId, { ...callOf(asked), requestId: null }, context);
+      return renew(operation.leaseId, writeOptionsOf({}, asked), context);
     case "revokeLease":
       return revoke(operation.leaseId, writeOptionsOf(operation, asked), context);
     default:
@@ -118,17 +120,13 @@ async function getEntry(operation: Schemas["GetConfigOperation"], reads: ReadOpt
 function putEntry(operation: Schemas["PutConfigOperation"], asked: CallOptions, context: ApiContext): Promise<Answer> {
   const version = versionOf(operation, context);
   if (!version.ok) return Promise.resolve(version);
-  const entry = { ...version.value, precondition: preconditionOf(operation.expect) };
+  const entry = extended(version.value, { precondition: preconditionOf(operation.expect) });
   return writeEntry(entry, writeOptionsOf(operation, asked), context);
 }
 
 type Named = { readonly idempotencyKey?: string; readonly requestSince?: string };
 
-function callOf({ caller, timeoutMs }: CallOptions): CallOptions {
-  return { caller, timeoutMs };
-}
-
-function writeOptionsOf({ idempotencyKey, requestSince }: Named, asked: CallOptions): WriteOptions {
+function writeOptionsOf({ idempotencyKey, requestSince }: Named, { caller, timeoutMs }: CallOptions): WriteOptions {
   const since = requestSince === undefined ? null : readPosition(requestSince);
-  return { ...callOf(asked), requestId: idempotencyKey ?? null, since };
+  return { caller, timeoutMs, requestId: idempotencyKey ?? null, since };
 }

@@ -4,6 +4,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { unreachable } from "../../src/base/assert.ts";
+import { extended } from "../../src/base/extended.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
   type CommandBody,
@@ -155,7 +156,7 @@ async function putConfig(exchange: Exchange<"putConfig">, context: ApiContext): 
       comment: comment.value,
       ...guard.value,
     },
-    { ...writeOptionsOf(exchange), force: query.force === true },
+    extended(writeOptionsOf(exchange), { force: query.force === true }),
     context,
   );
 }

@@ -3,6 +3,7 @@
  */
 
 import type { ServerResponse } from "node:http";
+import { extended } from "../../src/base/extended.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
   type CommandBody,
@@ -44,11 +45,13 @@ export function bindLockRoutes(router: Router, context: ApiContext): void {
 export async function acquireLock(exchange: Exchange<"acquireLock">, context: ApiContext): Promise<Answer> {
   const { path, query, body, response, caller } = exchange;
   const asked = { name: path.name, body };
-  const options = { ...writeOptionsOf(exchange), holdMs: Math.min(defaulted(query.holdMs), context.limits.acquireHoldMsMax) };
+  const options = extended(writeOptionsOf(exchange), {
+    holdMs: Math.min(defaulted(query.holdMs), context.limits.acquireHoldMsMax),
+  });
   if ((body.waitMs ?? 0) === 0) return acquire(asked, { ...options, signal: neverAborted }, context);
   const place = context.waiters.enter(caller);
   if (!place.ok) return err(tooManyOpen(place.error));
-  return acquire(asked, { ...options, signal: signalOf(response) }, context).finally(place.value);
+  return acquire(asked, extended(options, { signal: signalOf(response) }), context).finally(place.value);
 }
 
 /** Asks for a lock, and answers what an acquire answers. With `neverAborted` as signal for one that does not wait. */

@@ -2,6 +2,7 @@
  * This file answers what a socket asks of locks, with what the routes of REST call. A wait takes no connection of its own here, and is answered
  * once, when it is over.
  */
+import { extended } from "../../src/base/extended.ts";
 import { err, type Result } from "../../src/base/result.ts";
 import type { Caller, WriteOptions } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
@@ -94,7 +95,7 @@ export class LockMessages {
     if (!place.ok) return err(tooManyOpen(place.error));
     const wait = new AbortController();
     const requestId = write.requestId ?? context.ports.newId();
-    const options = { ...write, requestId, holdMs: context.limits.acquireHoldMsMax, signal: wait.signal };
+    const options = extended(write, { requestId, holdMs: context.limits.acquireHoldMsMax, signal: wait.signal });
     this.#waits.add(wait);
     try {
       for (let isQueued = false; ; isQueued = true) {

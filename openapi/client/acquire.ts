@@ -40,8 +40,8 @@ export async function acquireHold(
   let notGrantedAt: Moment | undefined;
   for (;;) {
     const timeoutMs = Math.min(timeMsMax, Math.max(0, deadlineMs - clock.monotonicMs()));
-    const bounds = { holdMs: isHeldBack ? Math.round(holdMs) : 0, timeoutMs, signal: options.signal };
-    const reply = await requestAcquire(transport, { ...request, ...bounds });
+    const bounded = { holdMs: isHeldBack ? Math.round(holdMs) : 0, timeoutMs, signal: options.signal, ...request };
+    const reply = await requestAcquire(transport, bounded);
     if (reply.ok && "fence" in reply.value.data) {
       if (reply.value.data.ticket === null) taken.delete(name);
       notGrantedAt ??= reply.value.firstSentAt;
@@ -92,7 +92,7 @@ export async function confirmHold(
   if (isAborted(signal)) return err(await releaseGrant(transport, granted));
   const { clock } = transport.settings.environment;
   const ageMs = elapsedMs(clock, notGrantedAt);
-  if (ageMs < ttlMs / 3) return ok(new Hold(transport, { ...facts, aliveAt: notGrantedAt }));
+  if (ageMs < ttlMs / 3) return ok(new Hold(transport, { aliveAt: notGrantedAt, ...facts }));
   const attemptTimeoutMs = renewalAttemptMs(ttlMs, transport.settings.attemptTimeoutMs);
   const heardAtMs = clock.monotonicMs();
   const livesMs = ttlMs - marginMs(ttlMs);

@@ -16,9 +16,9 @@ export type Answered<Operation extends keyof operations> = Promise<
 export async function mutate<Operation extends keyof operations>(
   transport: Transport,
   options: WriteOptions,
-  call: Pick<Call<Operation>, "operation" | "send" | "storeId">,
+  call: Pick<Call<Operation>, "operation" | "send" | "together" | "storeId">,
 ): Answered<Operation> {
   const { timeoutMs, signal } = options;
-  const reply = await transport.call({ ...call, mutates: true, name: transport.nameRequest(options), timeoutMs, signal });
+  const reply = await transport.call({ mutates: true, name: transport.nameRequest(options), timeoutMs, signal, ...call });
   return reply.ok ? ok(reply.value.data) : reply;
 }

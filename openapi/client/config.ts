@@ -4,6 +4,7 @@
 
 import type * as wire from "../generated/types.ts";
 import { type OpenOperation, openOperation } from "./batches.ts";
+import { mutate } from "./calls.ts";
 import { type Add, createAdd } from "./counters.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
 import { createHistory, type ReadHistory } from "./history.ts";
@@ -300,12 +301,12 @@ export function createConfigClient(transport: Transport): ConfigClient {
   const put: ConfigClient["put"] = async (key, value, options = {}) => {
     const { bytes, contentType } = encodeValue(value, options.contentType, settings.json);
     const header = present({
-      ...conditionHeaders(options.expect),
       "Keyhold-Comment": options.comment === undefined ? undefined : encodeComment(options.comment),
+      ...conditionHeaders(options.expect),
     });
     const { guard } = options;
     const query = present({ lease: options.leaseId, force: options.force, lock: guard?.name, fence: guard?.fence });
-    const reply = await transport.call({
+    return mutate(transport, options, {
       operation: "putConfig",
       send: (target) =>
         rest.PUT("/v1/config/{key}", {
@@ -317,12 +318,7 @@ export function createConfigClient(transport: Transport): ConfigClient {
         }),
       together: guard === undefined ? putOperation(key, { bytes, contentType }, options) : undefined,
       storeId: guard?.storeId,
-      mutates: true,
-      name: transport.nameRequest(options),
-      timeoutMs: options.timeoutMs,
-      signal: options.signal,
     });
-    return reply.ok ? ok(reply.value.data) : reply;
   };
 
   const remove = createDelete(transport);
@@ -357,17 +353,12 @@ function createDelete(transport: Transport): ConfigClient["delete"] {
     const { guard } = options;
     const query = present({ lock: guard?.name, fence: guard?.fence });
     const expect = sentExpectation(options.expect);
-    const reply = await transport.call({
+    return mutate(transport, options, {
       operation: "deleteConfig",
       send: (target) => transport.rest.DELETE("/v1/config/{key}", { ...target, params: { path: { key }, query, header } }),
       together: guard === undefined ? openOperation({ operation: "deleteConfig", key, ...present({ expect }) }) : undefined,
       storeId: guard?.storeId,
-      mutates: true,
-      name: transport.nameRequest(options),
-      timeoutMs: options.timeoutMs,
-      signal: options.signal,
     });
-    return reply.ok ? ok(reply.value.data) : reply;
   };
 }
 

@@ -195,7 +195,7 @@ function createAttempt(
     if (obstacle !== undefined) return obstacle;
     if (seen.isOther(storeId)) return elsewhere;
     const headers = { ...nameHeaders(name), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }) };
-    const outcome = await attemptOnce(settings, request, { ...bounds(), headers });
+    const outcome = await attemptOnce(settings, request, { headers, ...bounds() });
     return outcome.kind === "answered" && seen.isOther(storeId) ? elsewhere : outcome;
   };
 }

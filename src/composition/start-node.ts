@@ -2,6 +2,7 @@
  * This file is the composition root: it opens disk and network, puts the node between them and the API in front, and closes
  * all of it in the order that loses nothing. It is also how another program embeds a node.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { createContract } from "../../api/contract/contract.ts";
 import { createApiServer } from "../../api/server.ts";
@@ -28,6 +29,7 @@ import { realApiPorts } from "./api-ports.ts";
 import { daysLeftGauge } from "./certificates.ts";
 import { logStorage } from "./event-log.ts";
 import { makeFirstAdmin } from "./first-admin.ts";
+import { withLoopDelay } from "./loop-delay.ts";
 import { gaugesOf, type NodeGauge } from "./node-gauges.ts";
 import { type NodeKeys, openKeys } from "./node-keys.ts";
 import { nodeOptions, storageOptions, transferOptions } from "./node-options.ts";
@@ -187,10 +189,10 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     onReceived: (received) => service.snapshotReceived(received),
     onEvent: ({ kind, ...fields }) => logger.info({ ...fields, transfer: kind }, "transfer of a snapshot"),
   });
-  const schemas = new SchemaThread();
+  const [schemas, loop] = [new SchemaThread(), withLoopDelay(realTime)];
   const service: KeyholdNode = new KeyholdNode(
     nodeOptions(config, established),
-    { ...realTime, disk: storage, network, snapshots, schemas },
+    { ...realTime, timers: loop.timers, disk: storage, network, snapshots, schemas },
     {
       onRoleChanged: ({ role, term, leaderId }) => {
         logger.info({ role, term, leaderId }, "role changed");
@@ -224,7 +226,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     clearTimeout(promiseEnd);
     await closePorts();
   };
-  return { service, close, established, gauges: gaugesOf({ service, storage, transport, faults }) };
+  return { service, close, established, gauges: [...loop.gauges, ...gaugesOf({ service, storage, transport, faults })] };
 }
 
 /** Releases the folder when it rejects. */

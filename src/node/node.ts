@@ -2,6 +2,7 @@
  * This file is a running node: the driver with its clocks and timers, behind the service that the API calls (DECISIONS 39).
  */
 
+import { extended } from "../base/extended.ts";
 import { own } from "../base/own.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import { type AccessRefusal, type Caller, thisNode } from "../machine/caller.ts";
@@ -231,7 +232,7 @@ export class KeyholdNode implements KeyholdService {
         entered.value();
         // In the same call, before anything that follows the enqueueing is published: the grant cannot be missed.
         const held = { tickets: this.#tickets, ...this.#ports };
-        awaitTicket(held, { ...options, command, endsByMs, queued: result.value }, give);
+        awaitTicket(held, extended(options, { command, endsByMs, queued: result.value }), give);
       };
       contained(() => this.#proposals.propose(command, options, contained(settle, reject), reject), reject)();
     });
@@ -256,7 +257,7 @@ export class KeyholdNode implements KeyholdService {
       const give = (call: () => void) => this.#answers.give(contained(call, reject));
       const drop = (why: NotMade) => resolve(err(refusalOf(why, options)));
       const wait = { kind: readKindOf(query), deadlineMs, isWanted: options.isWanted, drop };
-      const serve = (call: () => void) => this.#answers.serve({ ...wait, make: contained(call, reject) });
+      const serve = (call: () => void) => this.#answers.serve(extended(wait, { make: contained(call, reject) }));
       const answer = () => resolve(this.#present.answer<Kind>(query, options.caller));
       const serveConsistently = contained(() => {
         const answerStale = () => (this.#isRecovering ? resolve(err({ kind: "recovering" })) : answer());

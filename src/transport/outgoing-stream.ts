@@ -89,6 +89,7 @@ export class OutgoingStream {
   #outboxBytes = 0;
   #backoffMs = backoffMsMin;
   #sentFrames = 0;
+  #sentFramesAtBeat = 0;
   #sentBytes = 0;
   #droppedFrames = 0;
   #attempts = 0;
@@ -144,7 +145,8 @@ export class OutgoingStream {
     } else if (attempt.open) {
       if (attempt.beats >= provenBeats) this.#backoffMs = backoffMsMin;
       attempt.guard?.allow(beatBytesMax);
-      attempt.request?.write(pingFrame);
+      if (this.#sentFrames === this.#sentFramesAtBeat) attempt.request?.write(pingFrame);
+      this.#sentFramesAtBeat = this.#sentFrames;
     }
   }
 

@@ -2,7 +2,9 @@
  * This file lets many leases, each of which holds a lock, end at the same moment, and watches what that does to a cluster: how
  * long its event loops stand still, whether its term moves, and whether a holder with a short TTL keeps its lock.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
+import { options } from "../../src/config/options.ts";
 import { HttpClient } from "../bench/http-client.ts";
 import { keepAlive } from "./flood.ts";
 import { call } from "./rest.ts";
@@ -124,5 +126,6 @@ async function positionOf(url: string): Promise<{ readonly revision: number; rea
 async function stoodStillMs(url: string): Promise<number> {
   const response = await fetch(`${url}/metrics`, { signal: AbortSignal.timeout(10_000) });
   const found = /^nodejs_eventloop_lag_max_seconds (\S+)$/m.exec(await response.text());
-  return Math.round(Number(found?.[1]) * 1000);
+  // The gauge says how late a tick was, and the loop may have stood still from the tick before.
+  return Math.round(Number(found?.[1]) * 1000) + options.tickMs.default;
 }

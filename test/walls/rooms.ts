@@ -238,7 +238,7 @@ export const rooms: readonly Room[] = [
     ],
     packages: [
       ...["node:crypto", "node:fs", "node:fs/promises", "node:net", "node:os", "node:path", "node:timers/promises"],
-      ...["node:tls", "node:url"],
+      ...["node:perf_hooks", "node:tls", "node:url"],
     ],
   },
   {

@@ -2,7 +2,9 @@
  * This file ends leases, holds and waits. An ending is one transaction with all that ends together; each lock that became
  * free is then handed over in a transaction of its own, because the revision of a grant is its fence.
  */
+
 import { assert, unreachable } from "../../base/assert.ts";
+import { extended } from "../../base/extended.ts";
 import { err } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import type { LeaseEndReason } from "../change.ts";
@@ -48,7 +50,7 @@ export function endLease(draft: Draft, end: LeaseEnd): { readonly revision: Revi
   const { leaseId, lease } = end;
   const freed: Freed[] = [];
   const transaction = begin(draft);
-  if (lease.ownedByLock !== null) endOwn(draft, transaction, { ...end, name: lease.ownedByLock, freed });
+  if (lease.ownedByLock !== null) endOwn(draft, transaction, extended(end, { name: lease.ownedByLock, freed }));
   const ended = endHoldings(draft, transaction, { leaseId, lease, freed });
   draft.tables.delete("deadlines", leaseDeadlineKey(lease.deadlineMs, leaseId));
   if (ended < lease.holdingCount) {

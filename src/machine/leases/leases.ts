@@ -1,7 +1,9 @@
 /**
  * This file starts and renews leases. How they end, and what ends with them, is in `endings.ts`.
  */
+
 import { assert } from "../../base/assert.ts";
+import { extended } from "../../base/extended.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
 import { addChange, type Draft, type Transaction } from "../state/draft.ts";
 import { leaseDeadlineKey, leaseKey } from "../state/keys.ts";
@@ -18,7 +20,7 @@ export function startLease(draft: Draft, transaction: Transaction, terms: LeaseT
   const leaseId = leaseIdAt(revision);
   const deadlineMs = deadlineFrom(draft.meta.clusterTimeMs, terms.ttlMs);
   const { principal } = draft.rights;
-  const record: LeaseRecord = { ...terms, principal, ending: null, deadlineMs, grantRevision: revision, holdingCount: 0 };
+  const record: LeaseRecord = extended(terms, { principal, ending: null, deadlineMs, grantRevision: revision, holdingCount: 0 });
   draft.tables.put("leases", leaseKey(leaseId), counted(draft.tables, record));
   putDeadline(draft, leaseDeadlineKey(deadlineMs, leaseId));
   draft.meta.leaseCount += 1;
@@ -40,8 +42,7 @@ export function renewLease(
   if (deadlineMs === lease.deadlineMs) return lease.ttlMs;
   draft.tables.delete("deadlines", leaseDeadlineKey(lease.deadlineMs, leaseId));
   putDeadline(draft, leaseDeadlineKey(deadlineMs, leaseId));
-  // A spread of a spread has a new shape in V8 each time, which slows down all that reads it.
-  const renewed = Object.assign({}, lease, { deadlineMs });
+  const renewed = extended(lease, { deadlineMs });
   draft.tables.put("leases", leaseKey(leaseId), counted(draft.tables, renewed));
   draft.work += 3;
   return lease.ttlMs;

@@ -4,6 +4,7 @@
  */
 
 import { assert } from "../../base/assert.ts";
+import { extended } from "../../base/extended.ts";
 import { ok } from "../../base/result.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
 import type { Change } from "../change.ts";
@@ -137,7 +138,7 @@ function headOf(draft: Draft, name: string, place: Ticket): WaiterRecord | undef
   for (let limit = 1; ; limit = waitersPerRead) {
     let last: string | undefined;
     let count = 0;
-    for (const [key, record] of tables.range("waiters", { ...range, limit })) {
+    for (const [key, record] of tables.range("waiters", extended(range, { limit }))) {
       if (waits(tables, record, meta.clusterTimeMs)) return record;
       last = key;
       count += 1;

@@ -1,7 +1,9 @@
 /**
  * This file answers questions about a state: keys at a revision, leases, locks with their queues.
  */
+
 import { unreachable } from "../../base/assert.ts";
+import { extended } from "../../base/extended.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import type { Caller, Rights } from "../caller.ts";
@@ -39,10 +41,13 @@ export function measuredAnswer<Kind extends Query["kind"]>(
   asked: Asked,
 ): { readonly result: Result<QueryAnswers[Kind], QueryRefusal>; readonly cost: ReadCost } {
   const cost = new ReadMeter(tables);
-  const rights = authorize(tables, { ...asked, touches: queryTouches(query) });
+  const rights = authorize(tables, extended(asked, { touches: queryTouches(query) }));
   if (!rights.ok) return { result: rights, cost };
   // Each case below answers its own kind; tsc cannot carry that through the switch.
-  const result = answerAny(cost, query as Query, { ...asked, rights: rights.value }) as Result<QueryAnswers[Kind], QueryRefusal>;
+  const result = answerAny(cost, query as Query, extended(asked, { rights: rights.value })) as Result<
+    QueryAnswers[Kind],
+    QueryRefusal
+  >;
   return { result, cost };
 }
 

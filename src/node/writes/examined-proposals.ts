@@ -2,6 +2,7 @@
  * This file proposes commands, and those that write values once these were held against their schemas: again when schemas or values have changed
  * before the command was applied.
  */
+import { extended } from "../../base/extended.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { CommandBody } from "../../machine/command.ts";
 import { schemaRoot, schemaScope, writesOf } from "../../machine/rule-keys.ts";
@@ -48,9 +49,10 @@ export class ExaminedProposals {
     const from = origin === undefined ? {} : { origin };
     const asked = { body, caller, ...from, request, deadlineMs: this.#ports.clock.monotonicMs() + timeoutMs };
     const examine = () => void this.#whenExamined(asked, force).then(settle, failed);
-    if (this.#examination.concerns(body)) examine();
     // The first schema may have come meanwhile, or not have reached this node yet.
-    else this.#driver.propose({ ...asked, settle: (end) => (refusalOf(end) === "checkOutdated" ? examine() : settle(end)) });
+    const ended = (end: ProposalEnd) => (refusalOf(end) === "checkOutdated" ? examine() : settle(end));
+    if (this.#examination.concerns(body)) examine();
+    else this.#driver.propose(extended(asked, { settle: ended }));
   }
 
   /** Only examines, by a state that holds all that was answered before. */

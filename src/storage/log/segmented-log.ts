@@ -4,6 +4,7 @@
  */
 
 import { assert } from "../../base/assert.ts";
+import { extended } from "../../base/extended.ts";
 import type { Cipher } from "../../encryption/keyring.ts";
 import {
   type Entry,
@@ -133,7 +134,7 @@ export class SegmentedLog implements LogReader {
     const record = { hardState, lastIndex: entries.at(-1)?.index ?? held.lastIndex, base: compactTo, entries };
     const place = { sector: end.sector, previous: end.previous, prevLogTerm: prevLogTerm ?? toTerm(0) };
     let segment = files.get(end.segment);
-    let encoded = encodeRecord(record, { ...place, seed: segment.seed }, this.#options.cipher);
+    let encoded = encodeRecord(record, extended(place, { seed: segment.seed }), this.#options.cipher);
     if (encoded.bytes.byteLength > (segment.sectors - end.sector) * sectorBytes) {
       // A segment begins with all that is needed to read on without those before it.
       const complete = { ...record, base: compactTo ?? held.base };
@@ -146,10 +147,10 @@ export class SegmentedLog implements LogReader {
     this.#diskMs += performance.now() - beganMs;
     const next = { segment: segment.number, sector: place.sector + encoded.bytes.byteLength / sectorBytes };
     if (next.sector > segment.sectors / 2) files.prepareNext();
-    return {
-      ...{ hardState, entries, base: compactTo, place: { segment: segment.number, sector: place.sector } },
-      end: { ...next, previous: encoded.checksum },
-    };
+    return extended(
+      { hardState, entries, base: compactTo, place: { segment: segment.number, sector: place.sector } },
+      { end: extended(next, { previous: encoded.checksum }) },
+    );
   }
 
   /** Reads see `written` from now on. */

@@ -189,7 +189,7 @@ export const machineMutants: readonly Mutant[] = [
     edits: [
       edit(
         "src/machine/locks/queue",
-        'tables.range("waiters", { ...range, limit }))',
+        'tables.range("waiters", extended(range, { limit })))',
         'tables.range("waiters", { ...range, limit, reverse: true }))',
       ),
     ],
