@@ -7,10 +7,11 @@ import { at } from "../../src/base/at.ts";
 import type { AppliedEntry } from "../../src/machine/apply.ts";
 import { type Grant, type PrincipalCaller, verbs } from "../../src/machine/caller.ts";
 import type { Command, CommandBody, Precondition } from "../../src/machine/command.ts";
+import { deletionType, stagedRoot } from "../../src/machine/rule-keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { leaseIdAt, toFence, toRevision, toTicket } from "../../src/machine/types.ts";
 import { clusterVersionSupported } from "../../src/machine/versions.ts";
-import { toClusterTimeMs, toLogIndex, toTerm } from "../../src/raft/types.ts";
+import { toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 import { bytes, make } from "./machine-fixture.ts";
 import type { NaiveModel } from "./naive-model.ts";
@@ -109,6 +110,21 @@ export function steps(length: number): fc.Arbitrary<readonly Plan[]> {
       ...[0, 1].map((pick) => ({ ...by, verb: "token", pick })),
     ];
     return [...beginning, ...rest];
+  });
+}
+
+/** Up to `length` steps on keys, their policies and their history, most of them by one of two admins. */
+export function ruledSteps(length: number): fc.Arbitrary<readonly Plan[]> {
+  const verb = fc.constantFrom(
+    ...["put", "put", "add", "delete", "transact", "grant", "acquire", "health", "rollout", "rollout", "endRollout"],
+    ...["policy", "policy", "stage", "stage", "approve", "approve", "approve", "pin", "compact"],
+  );
+  const step = fc
+    .tuple(plan, verb, fc.constantFrom(null, "t1", "t1", "t2", "t2"))
+    .map(([one, verb, who]) => ({ ...one, verb, who: verb === "pin" ? null : who }));
+  return fc.tuple(plan, fc.array(step, { maxLength: length, size: "max" })).map(([first, rest]) => {
+    const by = { ...first, who: null, stale: false, requestId: null };
+    return [...["admin", "token"].flatMap((verb) => [0, 1].map((pick) => ({ ...by, verb, pick }))), ...rest];
   });
 }
 
@@ -232,6 +248,45 @@ function bodyOf(plan: Plan, model: NaiveModel): CommandBody | undefined {
     }
     case "revokeToken":
       return { kind: "tokenRevoke", id: `t${1 + (pick % 3)}` };
+    default:
+      return ruleBodyOf(plan, model);
+  }
+}
+
+function ruleBodyOf({ verb, key, pick, ttlMs, waitMs, existing, stale }: Plan, model: NaiveModel): CommandBody | undefined {
+  const revision = toRevision(Math.max(0, model.revision + 1 - pick));
+  switch (verb) {
+    case "admin":
+      return { kind: "principalPut", name: at(principals, pick), roles: ["admin"] };
+    case "policy": {
+      const place = `_policies/${existing ? "k" : "k/"}`;
+      const demands = [
+        { preconditionRequired: true },
+        { commentRequired: true },
+        { keysMax: ttlMs % 3 },
+        { bytesMax: ttlMs % 7 },
+      ];
+      return stale ? make.remove(place) : make.put(place, JSON.stringify(demands[pick % 7] ?? { approvalRequired: true }));
+    }
+    case "stage":
+      return {
+        ...make.put(stagedRoot + key, `${ttlMs}`),
+        contentType: stale ? deletionType : existing ? "text/plain" : "text/csv",
+      };
+    case "approve": {
+      const staged = picked(
+        model.keys.filter((one) => one.key.startsWith(stagedRoot)),
+        pick,
+      );
+      if (staged === undefined) return undefined;
+      const asStaged = staged.record.contentType === deletionType ? null : Buffer.from(staged.record.value).toString();
+      const value = stale ? (existing ? "other" : null) : asStaged;
+      return make.transaction([], { [staged.key.slice(stagedRoot.length)]: value, ...(waitMs > 0 && { [staged.key]: null }) });
+    }
+    case "pin":
+      return { kind: "historyPin", member: toNodeId(existing ? "n1" : "n2"), revision };
+    case "compact":
+      return { kind: "historyCompact", revision };
     default:
       return undefined;
   }

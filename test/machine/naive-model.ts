@@ -6,7 +6,7 @@
 
 import { err, ok } from "../../src/base/result.ts";
 import type { Command, CommandBody, Outcome } from "../../src/machine/command.ts";
-import { type LeaseId, parseLeaseId, type Revision, toFence, toTicket } from "../../src/machine/types.ts";
+import { type LeaseId, parseLeaseId, type Revision, toFence, toRevision, toTicket } from "../../src/machine/types.ts";
 import { NaiveIdentity } from "./naive-identity.ts";
 import { NaiveLocks } from "./naive-locks.ts";
 import type { Body, Hold, Lease, Wait } from "./naive-records.ts";
@@ -25,6 +25,7 @@ export class NaiveModel extends NaiveLocks {
     const outcome = entry.command && this.#answerOnce(entry.command);
     this.advanceRollout();
     this.advanceRollout();
+    this.retention.slide(this);
     return outcome;
   }
 
@@ -61,6 +62,9 @@ export class NaiveModel extends NaiveLocks {
         return this.startRollout(body);
       case "rolloutEnd":
         return this.endRollout(body);
+      case "historyCompact":
+      case "historyPin":
+        return this.#moveHistory(body);
       case "leaseGrant": {
         const lease = this.startLease(body, body.owner, null);
         return ok({ leaseId: lease.id, ttlMs: body.ttlMs, revision: this.commit() });
@@ -115,6 +119,13 @@ export class NaiveModel extends NaiveLocks {
       default:
         return this.identity.change(body, this.wallTimeMs);
     }
+  }
+
+  #moveHistory(body: Body<"historyCompact" | "historyPin">): Outcome {
+    if (body.kind === "historyCompact" && body.revision > this.revision)
+      return err({ kind: "futureRevision", revision: toRevision(this.revision) });
+    this.retention.note(body, this.nowMs);
+    return ok({ revision: body.revision });
   }
 
   #changeHold(body: Body<"lockRelease" | "lockProclaim">): Outcome {

@@ -1,6 +1,7 @@
 /**
  * This file is the keys and the revisions of the naive model: an array, and a full copy of it for every revision.
  */
+
 import { err, ok } from "../../src/base/result.ts";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
 import type { Change } from "../../src/machine/change.ts";
@@ -8,7 +9,10 @@ import type { Outcome, Refusal } from "../../src/machine/command.ts";
 import { type ConfigRecord, type LeaseId, type Revision, toFence, toRevision } from "../../src/machine/types.ts";
 import type { Body, Hold, Key, Lease, Version } from "./naive-records.ts";
 import { byText, isMet, mismatch, versionOf } from "./naive-records.ts";
+import { breachOf, NaiveRetention, protectedBy, type Wanted } from "./naive-rules.ts";
 
+const hasCondition = (body: Pick<Body<"configPut">, "precondition" | "guard">) =>
+  body.precondition.kind !== "none" || "guard" in body;
 const saysTrue = (record: ConfigRecord | undefined) => new TextDecoder().decode(record?.value) === "true";
 
 /** What all of the model changes. */
@@ -25,6 +29,7 @@ export abstract class NaiveStore {
   caller: PrincipalCaller | null = null;
   /** All keys as they were at each revision, by key. */
   keysAt: Key[][] = [[]];
+  readonly retention = new NaiveRetention();
   protected open: Change[] = [];
 
   /** The lease, if it is there and not due. */
@@ -52,13 +57,19 @@ export abstract class NaiveStore {
     return { kind: "notHolder", fence: holder === undefined ? null : toFence(holder.fence) };
   }
 
+  #breach(...wanted: readonly Wanted[]): Outcome | undefined {
+    const refusal = breachOf(this.keys, wanted, this.caller?.name ?? null);
+    return refusal && err(refusal);
+  }
+
   protected startRollout({ key, plan, comment, ...body }: Body<"rolloutStart">): Outcome {
     const old = this.#withoutFailedRollout(key);
     const refusal = mismatch(body, old);
     if (refusal !== undefined || old === undefined) return err(refusal ?? { kind: "keyNotFound" });
     const { healthKey } = plan;
     if (healthKey !== null && !saysTrue(this.settledKey(healthKey))) return err({ kind: "rolloutUnhealthy", healthKey });
-    return this.#rewrite(key, { comment, author: this.caller?.name ?? null, rollout: { ...plan, step: 0 } });
+    const news = { comment, author: this.caller?.name ?? null, rollout: { ...plan, step: 0 } };
+    return this.#breach({ key, version: { ...old, ...news }, isConditional: hasCondition(body) }) ?? this.#rewrite(key, news);
   }
 
   protected endRollout({ key, outcome, ...body }: Body<"rolloutEnd">): Outcome {
@@ -67,7 +78,9 @@ export abstract class NaiveStore {
     if (refusal !== undefined || old?.rollout === undefined) return err(refusal ?? { kind: "rolloutNotFound" });
     const ended =
       outcome === "promoted" ? { value: old.rollout.value, contentType: "application/json" } : { comment: "rollout aborted" };
-    return this.#rewrite(key, { ...ended, author: this.caller?.name ?? null });
+    const wanted = { key, version: { ...old, ...ended, rollout: undefined }, isConditional: hasCondition(body) };
+    const breach = outcome === "promoted" ? this.#breach(wanted) : undefined;
+    return breach ?? this.#rewrite(key, { ...ended, author: this.caller?.name ?? null });
   }
 
   /** One rollout that has failed ends, or else one whose step is over goes on. */
@@ -75,7 +88,9 @@ export abstract class NaiveStore {
     const due = this.rollouts.find(({ failed }) => failed) ?? this.rollouts.find(({ deadlineMs }) => deadlineMs <= this.nowMs);
     const rollout = due && this.#withoutFailedRollout(due.key)?.rollout;
     if (due === undefined || rollout === undefined) return;
-    if (rollout.step === rollout.steps.length - 1)
+    if (protectedBy(this.keys, due.key) !== undefined)
+      this.#rewrite(due.key, { author: null, comment: "rollout aborted: its key needs approvals now" });
+    else if (rollout.step === rollout.steps.length - 1)
       this.#rewrite(due.key, { value: rollout.value, contentType: "application/json" });
     else this.#rewrite(due.key, { rollout: { ...rollout, step: rollout.step + 1 } });
   }
@@ -111,6 +126,8 @@ export abstract class NaiveStore {
     const refusal = this.#unguarded(body) ?? mismatch(body, old);
     if (refusal !== undefined) return err(refusal);
     const { leaseId } = body;
+    const breach = this.#breach({ key: body.key, version: body, isConditional: hasCondition(body) });
+    if (breach !== undefined) return breach;
     if (leaseId !== null && leaseId !== old?.leaseId && this.usable(leaseId) === undefined)
       return err({ kind: "leaseNotFound", leaseId });
     const { version, createRevision, modRevision } = this.putKey(body, old);
@@ -128,9 +145,11 @@ export abstract class NaiveStore {
     if (value < min || value > max) return err({ kind: "outOfRange", value: Number(text), min, max });
     const { leaseId, contentType } = { contentType: "application/json", leaseId: null, ...old };
     const asked = body.leaseId ?? leaseId;
+    const put = { key, value: new TextEncoder().encode(`${value}`), contentType, comment, leaseId: asked };
+    const breach = this.#breach({ key, version: put, isConditional: true });
+    if (breach !== undefined) return breach;
     if (asked !== null && asked !== leaseId && this.usable(asked) === undefined)
       return err({ kind: "leaseNotFound", leaseId: asked });
-    const put = { key, value: new TextEncoder().encode(`${value}`), contentType, comment, leaseId: asked };
     const { version, createRevision, modRevision } = this.putKey(put, old);
     this.commit();
     return ok({ created: old === undefined, version, createRevision, modRevision, value });
@@ -153,6 +172,8 @@ export abstract class NaiveStore {
     const refusal = this.#unguarded(body) ?? mismatch(body, old);
     if (refusal !== undefined) return err(refusal);
     if (old === undefined) return err({ kind: "keyNotFound" });
+    const breach = this.#breach({ key: body.key, isConditional: hasCondition(body) });
+    if (breach !== undefined) return breach;
     this.removeKey(body.key, "deleted");
     return ok({ revision: this.commit() });
   }
@@ -160,6 +181,15 @@ export abstract class NaiveStore {
   protected transact({ conditions, writes, otherwise }: Body<"transaction">): Outcome {
     const first = conditions.findIndex((condition) => !isMet(this, condition));
     const chosen = (first < 0 ? writes : otherwise).map((write) => ({ write, old: this.settledKey(write.key) }));
+    const wanted = chosen
+      .filter(({ write, old }) => write.kind === "put" || old !== undefined)
+      .map(({ write }) => ({
+        key: write.key,
+        isConditional: first < 0 && conditions.some((one) => one.kind === "fence" || one.key === write.key),
+        ...(write.kind === "put" && { version: write }),
+      }));
+    const breach = this.#breach(...wanted);
+    if (breach !== undefined) return breach;
     for (const { write, old } of chosen) {
       const leaseId = write.kind === "put" ? write.leaseId : null;
       if (leaseId !== null && leaseId !== old?.leaseId && this.usable(leaseId) === undefined)
