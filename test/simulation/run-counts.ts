@@ -53,7 +53,8 @@ export function countsOf(run: {
   add(countFacts(run.facts));
   add(run.remade);
   for (const room of run.room) add(room);
-  const { operations, locks, staleReads } = run.records;
+  const { operations, locks, staleReads, routes } = run.records;
+  for (const { ask, status } of routes) add({ [`${ask.kind}.${status}`]: 1 }, "route.");
   add({
     operations: operations.length,
     unknownOperations: operations.filter((operation) => operation.output.kind === "unknown").length,

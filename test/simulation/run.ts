@@ -2,6 +2,7 @@
  * This file plays one plan from beginning to end and judges it: faults and load; then a random majority without faults,
  * which must serve again soon; then everybody, who must agree; then all the checks that look at the whole run.
  */
+
 import { at } from "../../src/base/at.ts";
 import { membersOf } from "../../src/raft/members.ts";
 import { type CommittedFact, committedWrites, replay } from "./checks/committed-log.ts";
@@ -12,6 +13,7 @@ import { checkChanges } from "./checks/membership-checks.ts";
 import { isLimitAgreed } from "./checks/quota-checks.ts";
 import { checkForeignRequests, checkRequests } from "./checks/request-checks.ts";
 import { checkRevisionOrder } from "./checks/revision-order.ts";
+import { checkRoutes } from "./checks/route-checks.ts";
 import { checkSdk } from "./checks/sdk-checks.ts";
 import { checkStaleReads } from "./checks/stale-read-checks.ts";
 import { checkWatches } from "./checks/watch-checks.ts";
@@ -87,6 +89,7 @@ class Run {
       locks: [],
       answers: [],
       staleReads: [],
+      routes: [],
       watches: () => this.#watchers.flatMap((watcher) => watcher.records()),
     };
     const workload: Workload = { port: cluster.clients, options: plan.options, records: this.#records, report };
@@ -309,7 +312,7 @@ class Run {
     const start = { storeId: cluster?.clusterId ?? "", instances: cluster?.first ?? {}, membership };
     const snapshots = this.#watchers.flatMap((watcher) => watcher.snapshots);
     const truth = replay(entries, { ...start, committedAtMs: invariants.committedAtMs, snapshots });
-    this.#room.push({ ...truth.quota.counts, ...truth.meaning.counts });
+    this.#room.push(...truth.audits.map(({ counts }) => counts));
     const committed = committedWrites(truth.facts);
     this.#facts.push(...truth.facts);
     for (const node of this.#cluster.nodes) {
@@ -335,8 +338,8 @@ class Run {
       ...checkRequests(truth.facts, answers, { findingsMax, answersAfterWait: truth.answersAfterWait }),
       ...checkForeignRequests(truth.facts, start.storeId, { findingsMax }),
       ...checkStaleReads(staleReads, committed),
-      ...truth.quota.findings,
-      ...truth.meaning.findings,
+      ...checkRoutes(truth.facts, this.#records.routes),
+      ...truth.audits.flatMap((audit) => audit.findings),
       ...truth.snapshotFindings,
       ...checkChanges(this.#cluster.operators.agreed, { entries, first: membership }),
     ];

@@ -60,7 +60,7 @@ test.concurrent("a few seeds with small limits have no findings either", { timeo
   const small = { name: "small limits", why: "no bug", edits: smallLimits };
   const [hunted] = await hunt([small], { starts: 1, seedsMax: 15, workers: 1, told: () => undefined });
   expect(hunted?.finding).toBe("");
-  expect(neverHappened(hunted?.counts ?? {}, ["watch.compacted"])).toEqual([]);
+  expect(neverHappened(hunted?.counts ?? {}, ["watch.compacted", "historyPinned"])).toEqual([]);
 });
 
 test.concurrent("a few seeds find planted bugs of every kind", { timeout }, async () => {

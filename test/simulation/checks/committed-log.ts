@@ -21,6 +21,7 @@ import { hashValue, StateHash } from "../world/state-hash.ts";
 import type { Finding } from "./finding.ts";
 import { MeaningAudit } from "./meaning-checks.ts";
 import { QuotaAudit } from "./quota-checks.ts";
+import { RuleAudit } from "./rule-checks.ts";
 import { checkSnapshots, type SnapshotRecord } from "./snapshot-checks.ts";
 
 /** One committed entry and what it did. */
@@ -55,8 +56,8 @@ export type Replay = {
   readonly facts: readonly CommittedFact[];
   readonly answersAfterWait: ReadonlyMap<string, string>;
   readonly stateHash: number;
-  readonly quota: Pick<QuotaAudit, "findings" | "counts">;
-  readonly meaning: Pick<MeaningAudit, "findings" | "counts">;
+  /** What has judged each entry. */
+  readonly audits: readonly { readonly findings: readonly Finding[]; readonly counts: Readonly<Record<string, number>> }[];
   readonly snapshotFindings: readonly Finding[];
 };
 
@@ -82,7 +83,7 @@ export function replay(
   writeInitialState(tables, start);
   const waited = new Set<string>();
   const quota = new QuotaAudit(tables, membersOf(start.membership));
-  const meaning = new MeaningAudit();
+  const [meaning, rules] = [new MeaningAudit(), new RuleAudit(tables)];
   const snapshotsAt = new Map<number, SnapshotRecord[]>();
   for (const snapshot of start.snapshots) {
     const others = snapshotsAt.get(snapshot.appliedIndex);
@@ -111,7 +112,9 @@ export function replay(
     const isNew = id === undefined || (executed && !isPassedOver(outcome));
     quota.applied(entry, { command, outcome, executed: isNew });
     const changes = applied.batches.flatMap((batch) => batch.changes);
-    meaning.applied({ nowMs: entry.clusterTimeMs, body: isNew ? (command?.body ?? null) : null, outcome, changes });
+    const judged = { nowMs: entry.clusterTimeMs, body: isNew ? (command?.body ?? null) : null, outcome, changes };
+    meaning.applied(judged);
+    rules.applied(judged, command?.caller ?? null);
     if (id !== undefined && outcome?.ok === true && "kind" in outcome.value && outcome.value.kind === "queued") waited.add(id);
     return {
       index: entry.index,
@@ -137,7 +140,7 @@ export function replay(
     if (record !== undefined) answersAfterWait.set(id, outcomeText(record.outcome));
   }
   quota.finish();
-  return { facts, answersAfterWait, stateHash: tables.hash(), quota, meaning, snapshotFindings };
+  return { facts, answersAfterWait, stateHash: tables.hash(), audits: [quota, meaning, rules], snapshotFindings };
 }
 
 /** Neither carried out nor remembered: the request may come again, and be carried out then. */

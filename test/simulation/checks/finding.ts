@@ -44,6 +44,9 @@ export const checkNames = [
   "terms of holds",
   "guards and conditions",
   "rollouts",
+  "policies",
+  "retention",
+  "composed routes",
   // What the SDK told its callers.
   "signal before the lock is free",
   "what the SDK says of a mutation",

@@ -29,6 +29,8 @@ const growing: readonly CommandBody["kind"][] = [
   "lockProclaim",
   "rolloutStart",
 ];
+/** A principal and its row of the audit trail. Both are bounded by their number, so that a full store can still be administered. */
+const principalBytes = 500;
 /** More than anything weighs beside its value. */
 const besideValueBytes = 10_000;
 
@@ -74,7 +76,10 @@ export class QuotaAudit {
       const grew = presentBytes(after) > presentBytes(before) + requestShareBytes;
       if (grew && after.usedBytes > Math.max(after.quotaBytes, 0) + requestShareBytes)
         tell(`${body.kind} took the state to ${after.usedBytes} of ${after.quotaBytes}`);
-    } else if (presentBytes(after) > presentBytes(before) + requestShareBytes) {
+    } else if (
+      presentBytes(after) >
+      presentBytes(before) + requestShareBytes + (body?.kind === "principalPut" ? principalBytes : 0)
+    ) {
       tell(`${body?.kind ?? entry.payload.kind} took what is present from ${presentBytes(before)} to ${presentBytes(after)}`);
     }
     const passed = after.compactRevision - before.compactRevision;

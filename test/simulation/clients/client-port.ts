@@ -1,30 +1,21 @@
 /**
  * This file is the way from a simulated client to a node and back: it takes time, loses requests and answers, and breaks
- * when the process at the other end goes. What a client learns is one of four things, as with the real API.
+ * when the process at the other end goes.
  */
 
 import { openAt } from "../../../api/watch/watch-stream.ts";
-import { unreachable } from "../../../src/base/assert.ts";
-import type { Result } from "../../../src/base/result.ts";
-import { anyone } from "../../../src/machine/caller.ts";
-import type { Answers, CommandBody, Refusal } from "../../../src/machine/command.ts";
+import { anyone, type Caller } from "../../../src/machine/caller.ts";
+import type { Answers, CommandBody } from "../../../src/machine/command.ts";
 import type { LeaseId, Revision } from "../../../src/machine/types.ts";
-import type { KeyholdService, ServiceError, StorePosition, Watch, WatchSnapshot } from "../../../src/node/service.ts";
+import type { KeyholdService, StorePosition, Watch, WatchSnapshot } from "../../../src/node/service.ts";
 import { toLogIndex } from "../../../src/raft/types.ts";
 import type { Report } from "../checks/finding.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 import type { SimNode } from "../world/sim-node.ts";
+import { answerOf, type ClientAnswer } from "./client-answer.ts";
+import { nameHeaders, type RestAnswer, type RestCall } from "./rest-form.ts";
 import { RestPort, type RestValue } from "./rest-port.ts";
-
-/** The end of a call, as its client sees it. */
-export type ClientAnswer<Value> =
-  | { readonly kind: "ok"; readonly value: Value }
-  /** `isRounded`: the wire does not show all of it. */
-  | { readonly kind: "refused"; readonly refusal: Refusal; readonly isRounded?: true }
-  /** This attempt certainly did nothing. */
-  | { readonly kind: "notDone" }
-  | { readonly kind: "unknown" };
 
 /** The node that is called, the request id, and the time that the call may take. */
 export type CallOptions = { readonly node: number; readonly requestId: string | null; readonly timeoutMs: number };
@@ -125,7 +116,7 @@ export class ClientPort {
   /** A command; `done` is called once, at the latest a little after `timeoutMs`. */
   execute<Kind extends CommandBody["kind"]>(
     body: BodyOf<Kind>,
-    options: CallOptions & { readonly skipsApi?: true },
+    options: CallOptions & { readonly skipsApi?: true; readonly caller?: Caller },
     done: (answer: ClientAnswer<Answers[Kind]>) => void,
   ): void {
     const { requestId, timeoutMs } = options;
@@ -136,10 +127,17 @@ export class ClientPort {
         return this.#rest.execute(node, body, { requestId, since, holdMs: timeoutMs, signal: null }, reply);
       node.call(
         { what: body.kind, withinMs: timeoutMs },
-        (service) => this.#lookAt(service).execute<Kind>(body, { caller: anyone, requestId, since, timeoutMs }),
+        (service) => this.#lookAt(service).execute<Kind>(body, { caller: options.caller ?? anyone, requestId, since, timeoutMs }),
         (result) => reply(answerOf(result)),
       );
     });
+  }
+
+  /** Any request of the API, as `RestPort.request` sends it. */
+  request(call: RestCall, options: CallOptions, done: (answer: ClientAnswer<RestAnswer>) => void): void {
+    const { requestId } = options;
+    const headers = { ...call.headers, ...nameHeaders({ requestId, since: this.#begin(requestId) }) };
+    this.#call(options, done, (node, reply) => this.#api.request(node, { ...call, headers }, reply));
   }
 
   /** Renews a lease of a certain store, as `RestPort.renewIn` does. */
@@ -331,57 +329,5 @@ export class ClientPort {
         }),
       );
     });
-  }
-}
-
-function answerOf<Value>(result: Result<Value, ServiceError>): ClientAnswer<Value> {
-  if (result.ok) return { kind: "ok", value: result.value };
-  const { error } = result;
-  switch (error.kind) {
-    case "outcomeUnknown":
-    case "requestForgotten":
-      return { kind: "unknown" };
-    case "noLeader":
-    case "overloaded":
-    case "shuttingDown":
-    case "upgradeInProgress":
-    case "recovering":
-    case "revisionNotReached":
-    case "compacted":
-    case "futureRevision":
-      return { kind: "notDone" };
-    case "revisionMismatch":
-    case "keyNotFound":
-    case "notANumber":
-    case "outOfRange":
-    case "requestMismatch":
-    case "limitReached":
-    case "quotaExceeded":
-    case "schemaViolation":
-    case "preconditionRequired":
-    case "commentRequired":
-    case "prefixFull":
-    case "approvalRequired":
-    case "rolloutNotFound":
-    case "rolloutUnhealthy":
-    case "leaseNotFound":
-    case "lockHeld":
-    case "alreadyHeld":
-    case "waitTimeout":
-    case "leaseGone":
-    case "waitCancelled":
-    case "notHolder":
-    case "ticketNotFound":
-    case "unauthenticated":
-    case "permissionDenied":
-    case "roleNotFound":
-    case "principalNotFound":
-    case "tokenNotFound":
-    case "roleInUse":
-    case "roleFixed":
-    case "lastAdmin":
-      return { kind: "refused", refusal: error };
-    default:
-      return unreachable(error);
   }
 }

@@ -1,11 +1,15 @@
 /**
  * This file is a client that uses what locks and config can do beyond the plain: several locks at once, reentry, lock-delays, proclamations,
- * guards, comparisons, rollouts and compaction. It has names of its own, speaks to the service of a node, and often leaves without a release.
- * `checks/meaning-checks.ts` judges what comes of it.
+ * guards, comparisons, rollouts, approvals and compaction. It has names of its own, speaks to the service of a node, and often leaves without a release.
+ * `checks/meaning-checks.ts` and `checks/rule-checks.ts` judge what comes of it.
  */
+
+import { anyone, type Caller } from "../../../src/machine/caller.ts";
 import type { Answers, CommandBody, Guard } from "../../../src/machine/command.ts";
+import { deletionType, policyRoot, stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { type LeaseId, toFence, toRevision } from "../../../src/machine/types.ts";
 import { bytes, make } from "../../machine/machine-fixture.ts";
+import { ruledPrefix } from "../checks/rule-checks.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { ClientPort } from "./client-port.ts";
 import type { Client } from "./workload.ts";
@@ -17,7 +21,7 @@ const healthKey = "healthy";
 type Held = Guard & { readonly leaseId: LeaseId };
 type Answer = Answers[keyof Answers] | undefined;
 /** Yields commands, and is given the answer to each; undefined when there was none, or a refusal. */
-type Story = Generator<CommandBody, void, Answer>;
+type Story = Generator<CommandBody | { readonly caller: Caller; readonly body: CommandBody }, void, Answer>;
 
 /** Plays one short story; `done` when it is over. */
 export function coordinate(
@@ -25,16 +29,21 @@ export function coordinate(
   random: RandomStream,
   done: () => void,
 ): void {
-  const story = random.chance(0.55) ? withLocks(random) : withConfig(random, port.newestRevision);
+  const story = random.chance(0.2)
+    ? withPolicy(random)
+    : random.chance(0.55)
+      ? withLocks(random)
+      : withConfig(random, port.newestRevision);
   const next = (answer: Answer): void => {
     const step = story.next(answer);
     if (step.done === true) {
       done();
       return;
     }
+    const { body, caller } = "body" in step.value ? step.value : { body: step.value, caller: anyone };
     const requestId = client.nextRequestId();
     client.send<Answer>(
-      (options, reply) => port.execute(step.value, { ...options, skipsApi: true }, reply),
+      (options, reply) => port.execute(body, { ...options, caller, skipsApi: true }, reply),
       { random, requestId, timeoutMs: random.magnitude(100, 1000) },
       (end) => {
         client.noteAnswer(requestId, end);
@@ -90,4 +99,19 @@ function* withConfig(random: RandomStream, newestRevision: number): Story {
     make.endRollout(key, "aborted"),
     make.remove(key),
   ]);
+}
+
+/** One principal stages a change, and another one, or the same, makes that change or another one. */
+function* withPolicy(random: RandomStream): Story {
+  const principals = ["ann", "bob"];
+  const bySomebody = (body: CommandBody) =>
+    ({ body, caller: { kind: "principal", name: random.pick(principals), credential: { kind: "certificate" } } }) as const;
+  for (const name of principals) yield { kind: "principalPut", name, roles: ["admin"] };
+  const policy = JSON.stringify({ approvalRequired: random.chance(0.9), keysMax: random.integer(1, 3) });
+  yield { ...make.put(policyRoot + ruledPrefix, policy), contentType: "application/json" };
+  const [key, values] = [ruledPrefix + random.integer(0, 2), ["1", "2", null]];
+  const value = random.pick(values);
+  yield bySomebody({ ...make.put(stagedRoot + key, String(value)), contentType: value === null ? deletionType : "text/plain" });
+  for (const made of [random.pick(values), value, value])
+    yield bySomebody(make.transaction([], { [key]: made, ...(random.chance(0.8) && { [stagedRoot + key]: null }) }));
 }

@@ -2,11 +2,13 @@
  * This file is the clients that fill the state with large values, and delete them again. What the refusals must be is judged
  * at the end, by the log; that a delete is never refused for want of room, here as well.
  */
+
 import type { CommandBody } from "../../../src/machine/command.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Hoard } from "../faults/filling.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
-import type { ClientAnswer, ClientPort } from "./client-port.ts";
+import type { ClientAnswer } from "./client-answer.ts";
+import type { ClientPort } from "./client-port.ts";
 
 const timeoutMs = 1500;
 /** Values differ in size by so much. */

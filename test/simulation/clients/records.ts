@@ -4,6 +4,7 @@
 
 import type { LockEvent } from "../checks/lock-checks.ts";
 import type { RequestAnswer } from "../checks/request-checks.ts";
+import type { RouteRecord } from "../checks/route-checks.ts";
 import type { WatchRecord } from "../checks/watch-checks.ts";
 import type { KeyOperation } from "./history.ts";
 
@@ -21,5 +22,6 @@ export type Records = {
   readonly locks: LockEvent[];
   readonly answers: RequestAnswer[];
   readonly staleReads: StaleRead[];
+  readonly routes: RouteRecord[];
   readonly watches: () => readonly WatchRecord[];
 };

@@ -2,12 +2,13 @@
  * This file writes what simulated clients ask for as requests of the REST API, and reads what they learn from the answers: statuses,
  * ETags, fences and the codes of problems, and nothing that is not on the wire.
  */
+
 import { problems } from "../../../openapi/generated/problems.ts";
 import { assert } from "../../../src/base/assert.ts";
 import type { Answers, CommandBody, Precondition, Refusal } from "../../../src/machine/command.ts";
 import { type LeaseId, parseLeaseId, toFence, toRevision, toTicket } from "../../../src/machine/types.ts";
 import type { StorePosition } from "../../../src/node/service.ts";
-import type { ClientAnswer } from "./client-port.ts";
+import type { ClientAnswer } from "./client-answer.ts";
 
 /** A request without its host. */
 export type RestCall = {
@@ -27,11 +28,17 @@ export type RestAnswer = {
 /** The name of a request, and what its sender had seen before; null where there is none. */
 export type RestName = { readonly requestId: string | null; readonly since: StorePosition | null };
 
-/** `holdMs` is how long an acquire may be held open. */
-export function commandCall(body: CommandBody, name: RestName, holdMs: number): RestCall {
+/** The headers that carry a name. */
+export function nameHeaders(name: RestName): Record<string, string> {
   const named: Record<string, string> = {};
   if (name.requestId !== null) named["Idempotency-Key"] = name.requestId;
   if (name.since !== null) named["Keyhold-Request-Since"] = `${name.since.storeId}.${name.since.index}`;
+  return named;
+}
+
+/** `holdMs` is how long an acquire may be held open. */
+export function commandCall(body: CommandBody, name: RestName, holdMs: number): RestCall {
+  const named = nameHeaders(name);
   const json = (method: string, path: string, value: object): RestCall => ({
     method,
     path,

@@ -12,7 +12,7 @@ import { messageOf } from "../world/node-world.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";
 import type { SimNode } from "../world/sim-node.ts";
-import type { ClientAnswer } from "./client-port.ts";
+import type { ClientAnswer } from "./client-answer.ts";
 import {
   codeOf,
   commandAnswer,
@@ -75,6 +75,15 @@ export class RestPort {
     );
   }
 
+  /** Sends any request. Replies with the whole answer, also of a refusal, unless it is one after which a client tries again. */
+  request(node: SimNode, call: RestCall, reply: Reply<RestAnswer>): void {
+    this.#fetch(node, call, { signal: null, unanswered: () => reply({ kind: "unknown" }) }, (said) => {
+      // A repeat is made of the same commands as the first attempt, whatever was written between them.
+      assert(said.status < 400 || !["invalid_request", "request_mismatch"].includes(codeOf(said)), JSON.stringify(said.body));
+      reply(said.status < 500 || said.status === 507 ? { kind: "ok", value: said } : problemAnswer(null, said));
+    });
+  }
+
   /** Renews a lease of a certain store. Replies with the code of the problem; null when it was renewed. */
   renewIn(storeId: string, node: SimNode, leaseId: LeaseId, reply: Reply<string | null>): void {
     const call = { method: "POST", path: `/v1/leases/${leaseId}/keepalive`, headers: { "Keyhold-Store": storeId } };
@@ -121,7 +130,7 @@ export class RestPort {
       try {
         const response = await process.api.fetch(request);
         const text = await response.text();
-        return { status: response.status, headers: response.headers, body: text === "" ? {} : JSON.parse(text) };
+        return { status: response.status, headers: response.headers, body: bodyOf(text, response.headers) };
       } catch {
         return null;
       }
@@ -183,4 +192,14 @@ export class RestPort {
       this.#world.report("what the wire says", `${who}: ${messageOf(error)}`);
     }
   }
+}
+
+/** Of NDJSON: the fields of its last line, and the others as `lines`. */
+function bodyOf(text: string, headers: Headers): RestAnswer["body"] {
+  if (headers.get("content-type") !== "application/x-ndjson") return text === "" ? {} : JSON.parse(text);
+  const lines = text
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  return { ...lines.pop(), lines };
 }

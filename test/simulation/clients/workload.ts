@@ -13,12 +13,14 @@ import { outcomeText, valueText } from "../checks/committed-log.ts";
 import type { Report } from "../checks/finding.ts";
 import type { RunOptions } from "../faults/plan.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
-import type { ClientAnswer, ClientPort } from "./client-port.ts";
+import type { ClientAnswer } from "./client-answer.ts";
+import type { ClientPort } from "./client-port.ts";
 import { coordinate } from "./coordinator.ts";
 import type { Expectation, KeyInput, KeyOutput } from "./history.ts";
 import { isFull } from "./hoarders.ts";
 import { LockClient } from "./lock-client.ts";
 import type { Records } from "./records.ts";
+import { useRoutes } from "./route-client.ts";
 
 /** Shorter pauses and fewer attempts than the SDK's defaults, as fits a run of half a minute. */
 const retryOptions: RetryOptions = { delayMsMin: 10, delayMsMax: 300, attemptsMax: 6 };
@@ -81,13 +83,15 @@ export class Client {
   operate(salt: number): void {
     if (this.#busy) return;
     const random = streamOf(salt);
-    const { options, port } = this.#workload;
+    const { options, port, records } = this.#workload;
     // Some keys are hot.
     const place = Math.floor(options.keys * random.fraction() ** 2);
     const key = place === schemaPlace ? schemaKey : `k${place}`;
     const draw = random.fraction();
     if (place === counterPlace) this.#count(random);
-    else if (draw < 0.03) this.#during(random, (done) => coordinate({ client: this, port }, random, done));
+    else if (draw < 0.035) this.#during(random, (done) => coordinate({ client: this, port }, random, done));
+    else if (draw < 0.12 && options.wire)
+      this.#during(random, (done) => useRoutes({ client: this, port, records }, random, done));
     else if (draw < 0.3) this.#get(key, random, false);
     else if (draw < 0.35) this.#get(key, random, true);
     else if (draw < 0.5) this.#put(key, random, { kind: "none" });

@@ -45,7 +45,7 @@ export class Remake {
     const leases = records.locks
       .flatMap((event) => (event.kind === "granted" ? (parseLeaseId(event.leaseId) ?? []) : []))
       .slice(-oldLeasesMax);
-    for (const list of [records.operations, records.locks, records.answers, records.staleReads]) list.length = 0;
+    for (const list of [records.operations, records.locks, records.answers, records.staleReads, records.routes]) list.length = 0;
     for (const watcher of watchers) watcher.judged();
     for (const client of clients) client.forget();
     const named = again.clients.named;

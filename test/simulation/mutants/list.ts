@@ -16,6 +16,7 @@ import { memberMutants } from "./members.ts";
 import { edit, fixed, type Mutant } from "./mutant.ts";
 import { nodeMutants } from "./node.ts";
 import { playedMutants } from "./played.ts";
+import { routeMutants } from "./routes.ts";
 import { sdkMutants } from "./sdk.ts";
 import { suiteMutants } from "./suites.ts";
 import { termMutants } from "./terms.ts";
@@ -368,6 +369,7 @@ export const mutants: readonly Mutant[] = [
   ...machineMutants,
   ...meaningMutants,
   ...termMutants,
+  ...routeMutants,
   ...suiteMutants,
   ...memberMutants,
   ...boundMutants,

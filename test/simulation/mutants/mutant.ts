@@ -18,6 +18,8 @@ export function fixed(file: string): Suite {
 /** Bounds of the state machine made so small that a run meets them. No bug: the promises are the same. */
 export const smallLimits: readonly Edit[] = [
   edit("src/machine/limits", "export const revisionsKeptMax = 100_000;", "export const revisionsKeptMax = 40;"),
+  edit("src/machine/limits", "revisionsPinnedMax = 200_000", "revisionsPinnedMax = 120"),
+  edit("src/machine/limits", "pinMs = 30_000", "pinMs = 1_500"),
 ];
 
 /** A test file that finds a bug which the simulator does not meet. */

@@ -1,7 +1,7 @@
 /**
  * This file lists bugs in the terms of holds, in guards, rollouts, approvals and pins.
  */
-import { edit, fixed, type Mutant } from "./mutant.ts";
+import { edit, fixed, type Mutant, smallLimits } from "./mutant.ts";
 
 /** Most are found by `checks/meaning-checks.ts`. */
 export const termMutants: readonly Mutant[] = [
@@ -95,25 +95,23 @@ export const termMutants: readonly Mutant[] = [
     name: "approved-by-its-author",
     why: "one principal is enough",
     edits: [edit("src/machine/config/approvals", "if (staged.author === rights.principal) return false;", "")],
-    suite: fixed("machine/approvals"),
   },
   {
     name: "another-value-approved",
     why: "the second principal writes what the first has never seen",
     edits: [edit("src/machine/config/approvals", "&& isSameBytes(version.value, staged.value)", "")],
-    suite: fixed("machine/approvals"),
   },
   {
     name: "pin-without-an-end",
     why: "a member that died holds up compaction",
     edits: [edit("src/machine/config/compaction", "&& pin.deadlineMs > clusterTimeMs", "")],
-    suite: fixed("machine/retention"),
+    with: smallLimits,
   },
   {
     name: "pin-without-a-cap",
     why: "one slow watcher makes history grow without a bound",
     edits: [edit("src/machine/config/compaction", "&& kept <= revisionsPinnedMax", "")],
-    suite: fixed("machine/retention"),
+    with: smallLimits,
   },
   {
     name: "new-fields-before-their-version",

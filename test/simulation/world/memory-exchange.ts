@@ -95,8 +95,15 @@ function responseOf(bytes: Buffer, method: string): Response {
     headers.append(line.slice(0, colon), line.slice(colon + 1).trim());
   }
   const body = bytes.subarray(headEnd + 4);
+  if (headers.get("transfer-encoding") === "chunked") return new Response(new Uint8Array(joinChunks(body)), { status, headers });
   const hasNone = method === "HEAD" || status === 204 || status === 304;
   const announced = headers.get("content-length");
   assert(hasNone || Number(announced) === body.length, `${announced} bytes were announced, ${body.length} came`);
   return new Response(hasNone ? null : new Uint8Array(body), { status, headers });
+}
+
+function joinChunks(bytes: Buffer): Buffer {
+  const start = bytes.indexOf("\r\n") + 2;
+  const end = start + Number.parseInt(bytes.toString("latin1", 0, start), 16);
+  return end > start ? Buffer.concat([bytes.subarray(start, end), joinChunks(bytes.subarray(end + 2))]) : Buffer.alloc(0);
 }

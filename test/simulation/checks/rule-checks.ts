@@ -1,0 +1,69 @@
+/**
+ * This file holds the log to the naive rules, entry by entry while it is applied anew: a policy refuses a transaction exactly when it must, and
+ * history ends where its window, the pins and the operators say.
+ */
+import type { Command, Outcome } from "../../../src/machine/command.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
+import type { TableReader } from "../../../src/machine/state/tables.ts";
+import type { Key } from "../../machine/naive-records.ts";
+import { breachOf, NaiveRetention, protectedBy } from "../../machine/naive-rules.ts";
+import type { Finding } from "./finding.ts";
+import type { JudgedEntry } from "./meaning-checks.ts";
+
+/** Of the keys that have a policy. Clients write them by transactions without conditions, and on no lease. */
+export const ruledPrefix = "ruled/";
+
+/** Follows the keys under a policy, and the end of history. */
+export class RuleAudit {
+  readonly findings: Finding[] = [];
+  readonly counts = { approvals: 0, policyRefusals: 0, historyPinned: 0 };
+  readonly #tables: TableReader;
+  readonly #retention = new NaiveRetention();
+  #keys: readonly Key[] = [];
+  #usedBytes = 0;
+
+  constructor(tables: TableReader) {
+    this.#tables = tables;
+  }
+
+  applied({ body, outcome, changes, nowMs }: JudgedEntry, caller: Command["caller"]): void {
+    if (body !== null && outcome !== undefined) this.#answered({ body, caller }, outcome);
+    for (const change of changes) {
+      if (!("key" in change) || !change.key.includes(ruledPrefix)) continue;
+      this.#keys = [...this.#keys.filter(({ key }) => key !== change.key), ...("record" in change ? [change] : [])];
+    }
+    if (body !== null && outcome?.ok === true) this.#retention.note(body, nowMs);
+    this.#checkFloor(nowMs, outcome);
+  }
+
+  #answered({ body, caller }: Pick<Command, "body" | "caller">, outcome: Outcome): void {
+    if (body.kind !== "transaction" || !body.writes.some(({ key }) => key.startsWith(ruledPrefix))) return;
+    const refusal = outcome.ok || outcome.error.kind === "quotaExceeded" ? undefined : outcome.error.kind;
+    if (refusal === "unauthenticated") return;
+    const wanted = body.writes
+      .filter((write) => write.kind === "put" || this.#keys.some(({ key }) => key === write.key))
+      .map((write) => ({ key: write.key, isConditional: false, ...(write.kind === "put" && { version: write }) }));
+    const breach = breachOf(this.#keys, wanted, caller?.name ?? null)?.kind;
+    if (refusal !== undefined) this.counts.policyRefusals++;
+    if (outcome.ok && wanted.some(({ key }) => protectedBy(this.#keys, key))) this.counts.approvals++;
+    if (refusal === breach) return;
+    const detail = `${caller?.name} wrote ${wanted.map(({ key }) => key)}: ${refusal ?? "allowed"} instead of ${breach ?? "allowed"}`;
+    this.findings.push({ check: "policies", detail });
+  }
+
+  #checkFloor(nowMs: number, outcome: Outcome | undefined): void {
+    const { revision, compactRevision, usedBytes, quotaBytes } = readMeta(this.#tables);
+    const retention = this.#retention;
+    retention.slide({ revision, nowMs });
+    // Where room may be short, more history goes; `quota-checks.ts` judges that.
+    const mayBeShort =
+      2 * (this.#usedBytes + usedBytes) > quotaBytes || (outcome?.ok === false && outcome.error.kind === "quotaExceeded");
+    if (mayBeShort ? compactRevision < retention.floor : compactRevision !== retention.floor)
+      this.findings.push({
+        check: "retention",
+        detail: `at ${revision} history ends at ${compactRevision}, not at ${retention.floor}`,
+      });
+    if (retention.isHeld && !mayBeShort) this.counts.historyPinned++;
+    [retention.floor, this.#usedBytes] = [compactRevision, usedBytes];
+  }
+}

@@ -1,0 +1,122 @@
+/**
+ * This file is a client of the routes that a node composes of several reads and commands, between which anything may happen: patches, rollbacks,
+ * approvals, dumps, long polls, references and barriers. `checks/route-checks.ts` holds each answer against the log.
+ */
+import { unreachable } from "../../../src/base/assert.ts";
+import { barrier, type RouteAsk, routedKeys, routedPrefix } from "../checks/route-checks.ts";
+import type { RandomStream } from "../world/random.ts";
+import type { RestAnswer, RestCall } from "./rest-form.ts";
+import type { Client, Workload } from "./workload.ts";
+
+/** Yields requests, and is given the body of each answer. It ends at the first problem. */
+type Story = Generator<RouteAsk, void, RestAnswer["body"]>;
+
+const referring = "referring";
+/** How long a long poll or an arrival is held. */
+const holdMs = 300;
+
+/** Plays one short story; `done` when it is over. */
+export function useRoutes(
+  { client, port, records }: { readonly client: Client } & Pick<Workload, "port" | "records">,
+  random: RandomStream,
+  done: () => void,
+): void {
+  const story = random.chance(0.35) ? atBarrier() : withKeys(random);
+  const send = (ask: RouteAsk, then: (answer: RestAnswer | null) => void): void => {
+    const [call, calledAtMs] = [callOf(ask), port.nowMs];
+    const requestId = call.method === "GET" || ask.kind === "patch" ? null : client.nextRequestId();
+    client.send<RestAnswer>(
+      (options, reply) => port.request(call, options, reply),
+      { random, requestId, timeoutMs: holdMs + random.magnitude(100, 1000) },
+      (end) => {
+        if (end.kind === "ok") records.routes.push({ ask, calledAtMs, ...end.value });
+        then(end.kind === "ok" && end.value.status < 400 ? end.value : null);
+      },
+    );
+  };
+  const next = (answer: Pick<RestAnswer, "body"> | null): void => {
+    const step = answer && story.next(answer.body);
+    if (step?.done !== false) {
+      done();
+      return;
+    }
+    // Clients alone seldom meet within one request, so somebody writes at the very same time.
+    if (step.value.kind !== "put" && random.chance(0.5)) send(putOf(random.pick(routedKeys), random), () => undefined);
+    send(step.value, next);
+  };
+  next({ body: {} });
+}
+
+function putOf(key: string, random: RandomStream): RouteAsk {
+  return { kind: "put", key, value: { [random.pick(["x", "y"])]: random.integer(0, 99) } };
+}
+
+function* atBarrier(): Story {
+  let answer = yield { kind: "arrive" };
+  for (let left = 2; left > 0 && answer["passed"] === false; left--)
+    answer = yield { kind: "arrive", ticket: String(answer["ticket"]) };
+}
+
+function* withKeys(random: RandomStream): Story {
+  const key = random.pick(routedKeys);
+  const revision = Number((yield putOf(key, random))["modRevision"]);
+  for (let left = 3; left > 0; left--) {
+    const kind = random.pick([
+      "patch",
+      "rollback",
+      "diff",
+      "poll",
+      "dump",
+      "resolve",
+      "approve",
+      "rollbackAll",
+      "delete",
+    ] as const);
+    if (kind === "rollbackAll") {
+      const toRevision = Math.max(1, revision - random.integer(0, 30));
+      yield { kind, toRevision, fromRevision: Number((yield { kind, toRevision })["fromRevision"]) };
+    } else if (kind === "approve") {
+      const staged = yield putOf(`_staged/${key}`, random);
+      if (random.chance(0.3)) yield putOf(`_staged/${key}`, random);
+      yield { kind, key, revision: Number(staged["modRevision"]) };
+    } else if (kind === "resolve") {
+      yield { kind: "put", key: referring, value: routedKeys.map((one) => ({ $ref: `keyhold:${one}` })) };
+      yield { kind };
+    } else yield kind === "patch" ? { kind, key, value: { z: random.integer(0, 999) } } : { kind, key, revision };
+  }
+}
+
+function callOf(ask: RouteAsk): RestCall {
+  const bare = (method: string, path: string, headers = {}): RestCall => ({ method, path: `/v1/${path}`, headers });
+  const json = (method: string, path: string, value: object): RestCall => ({
+    ...bare(method, path, { "content-type": "application/json" }),
+    body: JSON.stringify(value),
+  });
+  switch (ask.kind) {
+    case "put":
+    case "patch":
+      return json(ask.kind.toUpperCase(), `config/${ask.key}`, ask.value);
+    case "delete":
+      return bare("DELETE", `config/${ask.key}`);
+    case "rollback":
+      return json("POST", `rollback/${ask.key}`, { toRevision: ask.revision });
+    case "rollbackAll": {
+      const { toRevision, fromRevision } = ask;
+      return json("POST", "rollback", { prefix: routedPrefix, toRevision, fromRevision, dryRun: fromRevision === undefined });
+    }
+    case "approve":
+      return json("POST", `approve/${ask.key}`, { revision: ask.revision });
+    case "diff":
+      return bare("GET", `diff/${ask.key}?from=${ask.revision}`);
+    case "poll":
+      return bare("GET", `config/${ask.key}?waitMs=${holdMs}`, { "If-None-Match": `"${ask.revision}"` });
+    case "dump":
+      return bare("GET", `dump?prefix=${routedPrefix}`);
+    case "resolve":
+      return bare("GET", `resolve/${referring}`);
+    case "arrive":
+      return json("POST", `barriers/${barrier.key}?holdMs=${holdMs}`, { parties: barrier.parties, ticket: ask.ticket });
+    default:
+      return unreachable(ask);
+  }
+}

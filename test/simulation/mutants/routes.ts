@@ -1,0 +1,50 @@
+/**
+ * This file lists bugs in the routes that are composed of several reads and commands.
+ */
+import { edit, type Mutant } from "./mutant.ts";
+
+/** Found by `checks/route-checks.ts`. */
+export const routeMutants: readonly Mutant[] = [
+  {
+    name: "patch-overwrites",
+    why: "what was written between its read and its write is lost",
+    edits: [
+      edit("api/rest/patch-route", 'wanted ?? ({ kind: "modRevision", revision: modRevision } as const)', '{ kind: "none" }'),
+    ],
+  },
+  {
+    name: "rollback-overwrites",
+    why: "it undoes a write that its dry run has not shown",
+    edits: [edit("api/rest/prefix-rollback", 'preconditionOf(modRevision ?? "absent")', "preconditionOf(undefined)")],
+  },
+  {
+    name: "rollback-one-too-far",
+    why: "the key gets the version before the one that was named",
+    edits: [edit("api/rest/history-routes", "revision: body.toRevision", "revision: body.toRevision - 1")],
+  },
+  {
+    name: "withdrawn-change-approved",
+    why: "its author has staged another one since",
+    edits: [edit("api/rest/approve-route", '{ kind: "modRevision", revision: found.value.modRevision }', '{ kind: "none" }')],
+  },
+  {
+    name: "dump-of-a-lagging-node",
+    why: "it lacks writes that were acknowledged",
+    edits: [edit("api/rest/dump-route", '{ kind: "self" }, options', '{ kind: "self" }, { ...options, consistency: "stale" }')],
+  },
+  {
+    name: "long-poll-skips-a-revision",
+    why: "a change right after the read wakes nobody",
+    edits: [edit("api/rest/key-wait", "toRevision(wait.after + 1)", "toRevision(wait.after + 2)")],
+  },
+  {
+    name: "barrier-opens-at-any-arrival",
+    why: "a party goes on before all are there",
+    edits: [edit("api/rest/barrier-route", 'change.kind !== "configPut" || isReached(change.record)', "true")],
+  },
+  {
+    name: "waiting-party-arrives-again",
+    why: "one party counts as several",
+    edits: [edit("api/rest/barrier-route", "const arrived = ticket === undefined", "const arrived = true")],
+  },
+];
