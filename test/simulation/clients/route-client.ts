@@ -26,7 +26,9 @@ export function useRoutes(
     const [call, calledAtMs] = [callOf(ask), port.nowMs];
     const requestId = call.method === "GET" || ask.kind === "patch" ? null : client.nextRequestId();
     client.send<RestAnswer>(
-      (options, reply) => port.request(call, options, reply),
+      // Reads go to any node: the one that has just answered does not lag.
+      (options, reply) =>
+        port.request(call, call.method === "GET" ? { ...options, node: random.integer(0, port.nodeCount - 1) } : options, reply),
       { random, requestId, timeoutMs: holdMs + random.magnitude(100, 1000) },
       (end) => {
         if (end.kind === "ok") records.routes.push({ ask, calledAtMs, ...end.value });
@@ -41,8 +43,10 @@ export function useRoutes(
       return;
     }
     // Clients alone seldom meet within one request, so somebody writes at the very same time.
-    if (step.value.kind !== "put" && random.chance(0.5)) send(putOf(random.pick(routedKeys), random), () => undefined);
-    send(step.value, next);
+    const ask = step.value;
+    if (ask.kind !== "put" && random.chance(0.5))
+      send(putOf("key" in ask ? ask.key : random.pick(routedKeys), random), () => undefined);
+    send(ask, next);
   };
   next({ body: {} });
 }
@@ -60,6 +64,7 @@ function* atBarrier(): Story {
 function* withKeys(random: RandomStream): Story {
   const key = random.pick(routedKeys);
   const revision = Number((yield putOf(key, random))["modRevision"]);
+  if (random.chance(0.6)) yield { kind: random.pick(["poll", "dump"] as const), key, revision };
   for (let left = 3; left > 0; left--) {
     const kind = random.pick([
       "patch",
