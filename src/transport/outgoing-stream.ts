@@ -87,6 +87,7 @@ export class OutgoingStream {
   #state: State;
   #outbox: Buffer[] = [];
   #outboxBytes = 0;
+  #flushComing = false;
   #backoffMs = backoffMsMin;
   #sentFrames = 0;
   #sentFramesAtBeat = 0;
@@ -124,11 +125,14 @@ export class OutgoingStream {
     return false;
   }
 
-  /** False when the frame was dropped. All frames of one turn leave in one write after it. */
-  send(frame: Buffer): boolean {
+  /** False when the frame was dropped. All frames of one turn leave in one write after it; one that `mayWait` leaves with the next, or at the next beat. */
+  send(frame: Buffer, { mayWait } = { mayWait: false }): boolean {
     const attempt = this.#openAttempt();
     if (attempt === null || !this.#fits(frame, attempt)) return this.drop();
-    if (this.#outbox.length === 0) process.nextTick(() => this.#flush());
+    if (!mayWait && !this.#flushComing) {
+      this.#flushComing = true;
+      process.nextTick(() => this.#flush());
+    }
     this.#outbox.push(frame);
     this.#outboxBytes += frame.byteLength;
     return true;
@@ -145,6 +149,7 @@ export class OutgoingStream {
     } else if (attempt.open) {
       if (attempt.beats >= provenBeats) this.#backoffMs = backoffMsMin;
       attempt.guard?.allow(beatBytesMax);
+      this.#flush();
       if (this.#sentFrames === this.#sentFramesAtBeat) attempt.request?.write(pingFrame);
       this.#sentFramesAtBeat = this.#sentFrames;
     }
@@ -286,6 +291,7 @@ export class OutgoingStream {
   }
 
   #flush(): void {
+    this.#flushComing = false;
     const attempt = this.#openAttempt();
     const frames = this.#outbox;
     const bytes = this.#outboxBytes;

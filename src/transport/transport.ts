@@ -114,6 +114,7 @@ export class HttpTransport implements AsyncDisposable {
   readonly #refusals = new Repeats({ quietMs: 10_000, keysMax: 256 });
   #refused = 0;
   #beats = 0;
+  #acknowledged: Extract<Message, { readonly kind: "appendEntriesAccepted" }> | undefined;
   #closed: Promise<void> | null = null;
 
   private constructor(options: HttpTransportOptions, parts: { identity: Identity; server: PeerServer; timer: NodeJS.Timeout }) {
@@ -273,9 +274,17 @@ export class HttpTransport implements AsyncDisposable {
     // For a peer that is down, messages are not even encoded.
     if (!stream.accepts) return stream.drop();
     const frame = encodeMessage(message);
-    if (frame.byteLength <= frameBytesMax) return stream.send(frame);
+    if (frame.byteLength <= frameBytesMax) return stream.send(frame, { mayWait: this.#repeatsAcknowledgement(message) });
     this.#options.onEvent?.({ kind: "frameTooLarge", peer: message.to, messageKind: message.kind, bytes: frame.byteLength });
     return stream.drop();
+  }
+
+  /** Notes an acknowledgement, and says whether it equals the last one, as that of a new commit index does (DECISIONS 122). */
+  #repeatsAcknowledgement(message: Message): boolean {
+    if (message.kind !== "appendEntriesAccepted") return false;
+    const last = this.#acknowledged;
+    this.#acknowledged = message;
+    return last?.to === message.to && last.term === message.term && last.matchIndex === message.matchIndex;
   }
 
   #beat(): void {

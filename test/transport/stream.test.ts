@@ -7,7 +7,7 @@ import { connect as connectTcp } from "node:net";
 import { createInterface } from "node:readline";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, describe, expect, test } from "vitest";
-import { type Message, toNodeId, toTerm } from "../../src/raft/types.ts";
+import { type Message, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { streamPath } from "../../src/transport/handshake.ts";
 import { encodeMessage } from "../../src/transport/wire.ts";
 import { oneScript } from "../one-script.ts";
@@ -220,6 +220,32 @@ describe("when the other side misbehaves", () => {
     await until(() => (b.transport.stats().get(n1)?.receivedBytes ?? 0) >= 160);
     expect(a.transport.stats().get(n2)).toMatchObject({ connected: true, reconnects: 0, sentBytes: bytesAtStart });
     expect(a.unreachable).toEqual([]);
+  });
+
+  test.each([
+    ["the next message", 600_000],
+    ["a beat", 2_000],
+  ])("an acknowledgement that repeats the last one waits for %s, and no other one does", async (cause, peerTimeoutMs) => {
+    const [a, b] = [await open("n1", { peerTimeoutMs }), await open("n2", { peerTimeoutMs })];
+    await connect(a, "n2", b.address.peerUrl);
+    const sent: Message[] = [];
+    const leavesAtOnce = async (term: number, index: number) => {
+      const before = a.transport.stats().get(n2)?.sentFrames;
+      const message = {
+        kind: "appendEntriesAccepted",
+        from: n1,
+        to: n2,
+        term: toTerm(term),
+        matchIndex: toLogIndex(index),
+      } as const;
+      a.transport.send(message);
+      sent.push(message);
+      await new Promise(process.nextTick);
+      return a.transport.stats().get(n2)?.sentFrames !== before;
+    };
+    expect([await leavesAtOnce(1, 5), await leavesAtOnce(2, 5), await leavesAtOnce(2, 5)]).toEqual([true, true, false]);
+    if (cause === "the next message") expect(await leavesAtOnce(2, 6)).toBe(true);
+    await expect.poll(() => b.received).toEqual(sent);
   });
 
   test("a frozen link is given up by both ends, and used again after it heals", async () => {
