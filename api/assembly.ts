@@ -25,6 +25,7 @@ import { Answers } from "./rest/answers.ts";
 import { createApp } from "./rest/app.ts";
 import { BodyBudget } from "./rest/body-budget.ts";
 import { createBulkTurns } from "./rest/bulk-turns.ts";
+import { fewAtOnce } from "./rest/few-at-once.ts";
 import { createResponder } from "./rest/respond.ts";
 import { Slices } from "./slices.ts";
 import { TargetSets } from "./target-sets.ts";
@@ -94,6 +95,7 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     slices,
     bodies: new BodyBudget(limits.bodies, ports.clock.monotonicMs),
     targetSets: new TargetSets(limits.watch.targetCharactersMax),
+    wideTransactions: fewAtOnce(ports),
     bulkTurns: createBulkTurns(ports, () => service.status().pendingProposals),
     budgets,
     shedding: new LoadShedding(limits.shedding, { ...ports, unread: options.unread ?? (() => 0) }),

@@ -17,6 +17,7 @@ import type { PrincipalBudgets, RateLimits } from "./principal-budgets.ts";
 import type { AnswerLimits, Answers } from "./rest/answers.ts";
 import type { BodyBudget, BodyLimits } from "./rest/body-budget.ts";
 import type { BulkTurns } from "./rest/bulk-turns.ts";
+import type { FewAtOnce } from "./rest/few-at-once.ts";
 import type { Responder } from "./rest/respond.ts";
 import type { Slices } from "./slices.ts";
 import type { TargetSets } from "./target-sets.ts";
@@ -186,6 +187,8 @@ export type ApiContext = {
   readonly slices: Slices;
   readonly bodies: BodyBudget;
   readonly bulkTurns: BulkTurns;
+  /** The turns of transactions on many keys, of `/v1` and `/v3` together. */
+  readonly wideTransactions: FewAtOnce;
   /** The targets of all watches, of sockets and of streams. */
   readonly targetSets: TargetSets;
   readonly budgets: PrincipalBudgets;

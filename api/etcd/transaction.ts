@@ -2,11 +2,13 @@
  * This file carries out etcd's transactions. What one depends on is read first, and decided here; then one command writes, on the condition that
  * nothing of it has changed. If something has, all begins anew.
  */
+
 import { type Err, ok, type Result } from "../../src/base/result.ts";
 import type { Condition, ConfigRecord, Revision, Write } from "../../src/node/service.ts";
+import { narrowKeysMax } from "../rest/few-at-once.ts";
 import { before, type Call, entryAt, hasRoom, presentRevision, refused, tooLarge, writeOptions } from "./call.ts";
 import { holds } from "./compare.ts";
-import { type Fault, refuse } from "./faults.ts";
+import { type Fault, refuse, refuseWith } from "./faults.ts";
 import { bytesOf, keyValue } from "./keys.ts";
 import { isWrite, type Operation, type WriteOperation, writeOf } from "./operations.ts";
 import { covers, type RangeRequest, readRange } from "./range.ts";
@@ -29,6 +31,13 @@ export type Transacted = {
 export async function transact(transaction: Transaction, call: Call): Promise<Result<Transacted, Fault>> {
   const fault = checkTransaction(transaction) ?? (await checkRights(transaction, call));
   if (fault !== undefined) return fault;
+  const { comparisons, success, failure } = transaction;
+  if (Math.max(comparisons.length, success.length, failure.length) <= narrowKeysMax) return carryOut(transaction, call);
+  const turn = await call.context.wideTransactions(call.leftMs(), async () => ok(await carryOut(transaction, call)));
+  return turn.ok ? turn.value : refuseWith(turn.error);
+}
+
+async function carryOut(transaction: Transaction, call: Call): Promise<Result<Transacted, Fault>> {
   for (;;) {
     const seen = await look(transaction, call);
     if (!seen.ok) return seen;

@@ -7,6 +7,8 @@ import { type Problem, serviceProblem } from "../contract/problem.ts";
 import type { ApiPorts } from "../ports.ts";
 
 const atOnceMax = 2;
+/** A transaction with a longer list takes turns with others: apply reads the value of each key, which may have a MiB. */
+export const narrowKeysMax = 8;
 
 type Ports = Pick<ApiPorts, "clock"> & { readonly timers: Pick<ApiPorts["timers"], "after"> };
 

@@ -13,19 +13,16 @@ import { invalidByContract, invalidRequest, type Problem, tooLarge } from "../co
 import { BatchAnswers, batchBytesMax } from "./batch-routes.ts";
 import { eachItem } from "./body-items.ts";
 import { jsonText, refuse, writeOptionsOf } from "./exchange-options.ts";
-import { fewAtOnce } from "./few-at-once.ts";
+import { narrowKeysMax } from "./few-at-once.ts";
 import { preconditionOf, versionOf } from "./json-values.ts";
 import { type Answer, checkJsonType, type Exchange, type Router } from "./routing.ts";
 
 /** A value may nest as deep as in a request of its own; around it are three more arrays and objects. */
 const nestingAroundValues = 3;
-/** A transaction with a longer list takes turns with others: apply reads the value of each key, which may have a MiB. */
-const narrowKeysMax = 8;
 const size = { bytesMax: batchBytesMax, what: "A transaction", wayOut: "Keep large data in a blob store and its address here." };
 
 /** Binds the operation on transactions. */
 export function bindTransactionRoute(router: Router, context: ApiContext): void {
-  const inTurn = fewAtOnce(context.ports);
   const check = context.contract.part("TransactionRequest");
   router.bind(
     "runTransaction",
@@ -39,7 +36,7 @@ export function bindTransactionRoute(router: Router, context: ApiContext): void 
       const { conditions = [], writes = [], otherwise = [] } = checked.value;
       const run = (timeoutMs: number) => transact(checked.value, { ...exchange, timeoutMs }, context);
       const isWide = Math.max(conditions.length, writes.length, otherwise.length) > narrowKeysMax;
-      return isWide ? inTurn(exchange.timeoutMs, run) : run(exchange.timeoutMs);
+      return isWide ? context.wideTransactions(exchange.timeoutMs, run) : run(exchange.timeoutMs);
     },
     {
       isBulk: true,

@@ -94,6 +94,7 @@ export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "p
 
   return {
     register(leaseId, sink) {
+      if (watch !== null && leasesBySink.get(sink)?.has(leaseId) === true) return;
       const sinks = sinksByLease.get(leaseId) ?? new Set();
       sinksByLease.set(leaseId, sinks.add(sink));
       const leases = leasesBySink.get(sink) ?? new Set();

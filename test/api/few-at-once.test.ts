@@ -1,9 +1,11 @@
 /**
  * This file tests the turns of requests that may cause much work.
  */
+
 import { setImmediate as settled } from "node:timers/promises";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { fewAtOnce } from "../../api/rest/few-at-once.ts";
+import { encoded, startEtcdApi } from "./etcd-calls.ts";
 
 test("two run, the next gets the place of one that fails, and who has waited for too long never runs", async () => {
   const timers = new Map<number, () => void>();
@@ -29,4 +31,31 @@ test("two run, the next gets the place of one that fails, and who has waited for
   }
   void [7, 8, 9].map(send);
   expect([...running.keys()].slice(3)).toEqual([4_950, 7, 8]);
+});
+
+const nine = [..."abcdefghi"];
+
+test.each([
+  ["/v1/diff/k?from=1", undefined],
+  ["/v1/rollback/k", { toRevision: 1 }],
+  ["/v1/rollback", { prefix: "k", toRevision: 1 }],
+  ["/v1/approve/k", { revision: 1 }],
+  ["/v1/rollouts/k/start", { value: 1, steps: [{ percent: 10 }] }],
+  ["/v1/txn", { writes: nine.map((key) => ({ key, value: 1 })) }],
+  ["/v3/kv/txn", { success: nine.map((key) => ({ request_put: { key: `<${key}>`, value: "<1>" } })) }],
+])("of three requests to %s that take long, one is refused", async (path, body) => {
+  const api = await startEtcdApi({ limits: { requestTimeoutMs: 400 } });
+  onTestFinished(() => api.stop());
+  let goOn = (): void => undefined;
+  const held = new Promise<void>((resolve) => {
+    goOn = resolve;
+  });
+  const { read, execute } = api.service;
+  api.service.read = (query, options) =>
+    query.kind === "permission" ? read(query, options) : held.then(() => read(query, options));
+  api.service.execute = (command, options) => held.then(() => execute(command, options));
+  const sent = body && { method: "POST", headers: { "content-type": "application/json" }, body: encoded(JSON.stringify(body)) };
+  const answers = [1, 2, 3].map(async () => (await fetch(api.url + path, sent)).text());
+  await Promise.race(answers).finally(goOn);
+  expect((await Promise.all(answers)).filter((text) => text.includes("heavyRequestsMax"))).toHaveLength(1);
 });
