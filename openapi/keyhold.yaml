@@ -412,7 +412,7 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LeaseGranted" }
-              example: { leaseId: l44, ttlMs: 15000, revision: 44 }
+              example: { leaseId: l44, ttlMs: 15000, remainingMs: 14998, revision: 44 }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -619,14 +619,14 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LockGranted" }
-              example: { name: orders/42, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, ticket: null }
+              example: { name: orders/42, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, remainingMs: 14998, ticket: null }
         "202":
           description: Still in the queue.
           headers: *writeHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LockQueued" }
-              example: { name: orders/42, ticket: 46, position: 1, leaseId: l46, ttlMs: 15000, idempotencyKey: 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 }
+              example: { name: orders/42, ticket: 46, position: 1, leaseId: l46, ttlMs: 15000, remainingMs: 14998, idempotencyKey: 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -881,7 +881,7 @@ paths:
                 answers:
                   - { status: 200, body: { key: payments/db/pool, created: false, version: 4, createRevision: 7, modRevision: 52 } }
                   - { status: 404, body: { type: "urn:keyhold:problem:key_not_found", title: The key does not exist, status: 404, code: key_not_found, detail: There is no such key at the revision that was read. } }
-                  - { status: 200, body: { name: orders/42, fence: 53, storeId: 0b8b3a52-6c0e-4f5e-9f57-6a3c1d2e4f50, leaseId: l53, ttlMs: 15000, ticket: null } }
+                  - { status: 200, body: { name: orders/42, fence: 53, storeId: 0b8b3a52-6c0e-4f5e-9f57-6a3c1d2e4f50, leaseId: l53, ttlMs: 15000, remainingMs: 14998, ticket: null } }
                   - { status: 200, body: { leaseId: l44, ttlMs: 15000 } }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
@@ -1251,7 +1251,7 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LocksGranted" }
-              example: { locks: [{ name: accounts/1, fence: 44 }, { name: accounts/2, fence: 45 }], storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000 }
+              example: { locks: [{ name: accounts/1, fence: 44 }, { name: accounts/2, fence: 45 }], storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, remainingMs: 14998 }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -1365,14 +1365,14 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LockGranted" }
-              example: { name: scheduler, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, ticket: null }
+              example: { name: scheduler, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, remainingMs: 14998, ticket: null }
         "202":
           description: Another one still does.
           headers: *writeHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LockQueued" }
-              example: { name: scheduler, ticket: 46, position: 1, leaseId: l46, ttlMs: 15000, idempotencyKey: 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 }
+              example: { name: scheduler, ticket: 46, position: 1, leaseId: l46, ttlMs: 15000, remainingMs: 14998, idempotencyKey: 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -1537,7 +1537,7 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LockGranted" }
-              example: { name: workers/w1, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, ticket: null }
+              example: { name: workers/w1, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, remainingMs: 14998, ticket: null }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -3376,6 +3376,12 @@ components:
       type: string
       enum: [linearizable, stale]
       default: linearizable
+    GrantRemainingMs:
+      description: |
+        What the lease has left as this answer is made; count it from when the request was sent. Less than `ttlMs` on a lease that was there before, after a wait,
+        and in the answer to a repeat, of which it is the one field that is not remembered. 0 when the lease or the hold has ended since. Nodes of older versions leave it out.
+      type: integer
+      minimum: 0
     TtlMs:
       type: integer
       minimum: 500
@@ -3567,6 +3573,7 @@ components:
       properties:
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
+        remainingMs: { $ref: "#/components/schemas/GrantRemainingMs" }
         revision: { $ref: "#/components/schemas/Revision" }
     LeaseRenewed:
       type: object
@@ -3836,6 +3843,7 @@ components:
         storeId: { $ref: "#/components/schemas/StoreId" }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
+        remainingMs: { $ref: "#/components/schemas/GrantRemainingMs" }
         ticket:
           description: The ticket under which it waited; null when the lock was free.
           oneOf: [{ $ref: "#/components/schemas/Ticket" }, { type: "null" }]
@@ -3848,6 +3856,7 @@ components:
         position: { type: integer, minimum: 1, description: "The place in the queue, 1 for the next; may count waiters before it whose end is due." }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
+        remainingMs: { $ref: "#/components/schemas/GrantRemainingMs" }
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
     ReleaseRequest:
       type: object
@@ -3987,6 +3996,7 @@ components:
         locks: { type: array, items: { $ref: "#/components/schemas/LockFence" } }
         storeId: { $ref: "#/components/schemas/StoreId" }
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
+        remainingMs: { $ref: "#/components/schemas/GrantRemainingMs" }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
     LeaseRenewal:
       type: object

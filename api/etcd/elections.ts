@@ -88,13 +88,13 @@ async function* follow(name: string, { watch, bell, signal, call }: Followed): A
   const { ports, limits } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
   signal.addEventListener("abort", bell.ring, { once: true });
-  let told: LockHold | undefined;
+  let announced: LockHold | undefined;
   try {
     while (!signal.aborted) {
       const holder = await holderOf(name, call);
       if (!holder.ok) return;
-      if (holder.value !== null && (holder.value.fence !== told?.fence || holder.value.owner !== told.owner)) {
-        told = holder.value;
+      if (holder.value !== null && (holder.value.fence !== announced?.fence || holder.value.owner !== announced.owner)) {
+        announced = holder.value;
         yield leaderAnswer({ ...holder.value, name }, call);
       }
       // Whatever has changed since, the lock is looked at again.

@@ -3,7 +3,7 @@
  */
 import { at } from "../../src/base/at.ts";
 import { ok, type Result } from "../../src/base/result.ts";
-import type { Change, ConfigRecord } from "../../src/node/service.ts";
+import { arrivalAt, type Change, hasReached, roundOf } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import type { Problem } from "../contract/problem.ts";
 import { readEntry } from "./config-routes.ts";
@@ -14,11 +14,6 @@ import type { Answer, Exchange, Router } from "./routing.ts";
 /** What an arrival made of the counter. The client keeps it as its ticket, so the cluster need not remember who waits. */
 type Place = { readonly createRevision: number; readonly modRevision: number; readonly value: number };
 
-const arrival = {
-  ...({ kind: "configAdd", by: 1, min: 1, max: Number.MAX_SAFE_INTEGER } as const),
-  ...({ precondition: { kind: "none" }, leaseId: null, comment: "arrived at the barrier" } as const),
-};
-
 /** Binds the operation. */
 export function bindBarrierRoute(router: Router, context: ApiContext): void {
   router.bind("arriveAtBarrier", (exchange) => arrive(exchange, context));
@@ -28,14 +23,13 @@ async function arrive(exchange: Exchange<"arriveAtBarrier">, context: ApiContext
   const [{ key }, { parties, ticket }] = [exchange.path, exchange.body];
   const arrived =
     ticket === undefined
-      ? await context.service.execute<"configAdd">({ ...arrival, key }, writeOptionsOf(exchange))
+      ? await context.service.execute<"configAdd">(arrivalAt(key), writeOptionsOf(exchange))
       : ok(placeOf(ticket));
   if (!arrived.ok) return refuse(arrived.error, context);
   const { createRevision, modRevision, value } = arrived.value;
-  const round = Math.ceil(value / parties);
-  const position = value - (round - 1) * parties;
+  const { round, position, goal } = roundOf({ count: value, parties });
   const isLast = ticket === undefined && position === parties;
-  const end = isLast ? ok(true) : await awaitCount({ ...arrived.value, goal: round * parties }, exchange, context);
+  const end = isLast ? ok(true) : await awaitCount({ ...arrived.value, goal }, exchange, context);
   // An arrival that is written must not be answered as refused: the client is told to ask again.
   if (!end.ok && (ticket !== undefined || end.error.code === "key_not_found")) return end;
   const passed = end.ok && end.value;
@@ -57,15 +51,14 @@ async function awaitCount(
   context: ApiContext,
 ): Promise<Result<boolean, Problem>> {
   const { key } = exchange.path;
-  const isReached = ({ value }: ConfigRecord) => Number(Buffer.from(value).toString()) >= goal;
   const reset = () => refuse({ kind: "keyNotFound" }, context);
   const present = context.service.position().revision;
   const found = await readEntry({ key, revision: undefined }, readOptionsOf({ ...exchange, query: {} }), context);
   if (!found.ok && found.error.code !== "key_not_found") return found;
   if (modRevision > context.service.position().revision) return reset();
   const isSame = found.ok && found.value.record.createRevision === createRevision;
-  if (isSame && isReached(found.value.record)) return ok(true);
-  const isAwaited = (change: Change) => change.kind !== "configPut" || isReached(change.record);
+  if (isSame && hasReached(found.value.record, goal)) return ok(true);
+  const isAwaited = (change: Change) => change.kind !== "configPut" || hasReached(change.record, goal);
   const holdMs = Math.min(defaulted(exchange.query.holdMs), context.limits.acquireHoldMsMax);
   // Of a counter that was deleted since, history tells whether the round was complete before.
   const wait = isSame

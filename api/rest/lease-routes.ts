@@ -60,7 +60,7 @@ export async function grant(lease: BodyOf<"grantLease">, options: WriteOptions, 
   );
   if (!granted.ok) return refuse(granted.error, context);
   const { leaseId, ttlMs, revision } = granted.value;
-  return json({ leaseId, ttlMs, revision }, { status: 201 });
+  return json({ leaseId, ttlMs, remainingMs: context.service.remainingMs(leaseId), revision }, { status: 201 });
 }
 
 async function getLease(exchange: Exchange<"getLease">, context: ApiContext): Promise<Answer> {

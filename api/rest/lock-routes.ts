@@ -3,6 +3,7 @@
  */
 
 import type { ServerResponse } from "node:http";
+import { at } from "../../src/base/at.ts";
 import { extended } from "../../src/base/extended.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
@@ -75,11 +76,13 @@ export async function acquire(
   const answer = acquired.value;
   if (answer.kind === "queued") {
     const { ticket, position, leaseId, ttlMs } = answer;
-    return json({ name, ticket, position, leaseId, ttlMs, idempotencyKey: requestId }, { status: 202 });
+    const remainingMs = context.service.remainingMs(leaseId);
+    return json({ name, ticket, position, leaseId, ttlMs, remainingMs, idempotencyKey: requestId }, { status: 202 });
   }
   const { fence, leaseId, ttlMs, ticket, count } = answer;
   const { storeId } = context.service.position();
-  return json({ name, fence, storeId, leaseId, ttlMs, ticket, count });
+  const remainingMs = context.service.remainingMs(leaseId, [{ name, fence }]);
+  return json({ name, fence, storeId, leaseId, ttlMs, remainingMs, ticket, count });
 }
 
 async function acquireLocks(exchange: Exchange<"acquireLocks">, context: ApiContext): Promise<Answer> {
@@ -96,8 +99,9 @@ async function acquireLocks(exchange: Exchange<"acquireLocks">, context: ApiCont
   );
   if (!acquired.ok) return refuse(acquired.error, context);
   const { fences, leaseId, ttlMs } = acquired.value;
-  const locks = names.value.map((name, place) => ({ name, fence: fences[place] }));
-  return json({ locks, storeId: context.service.position().storeId, leaseId, ttlMs });
+  const locks = names.value.map((name, place) => ({ name, fence: at(fences, place) }));
+  const remainingMs = context.service.remainingMs(leaseId, locks);
+  return json({ locks, storeId: context.service.position().storeId, leaseId, ttlMs, remainingMs });
 }
 
 async function releaseLock(exchange: Exchange<"releaseLock">, context: ApiContext): Promise<Answer> {

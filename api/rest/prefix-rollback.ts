@@ -8,10 +8,12 @@ import { err, ok, type Result } from "../../src/base/result.ts";
 import {
   type ConfigEntry,
   type ConfigRecord,
+  commentBytesMax,
   compareKeys,
-  isReserved,
+  isRolledBack,
+  labelBytesMax,
+  nameBytesMax,
   type ReadOptions,
-  stagedRoot,
   toRevision,
   transactionWritesMax,
   type Write,
@@ -84,7 +86,7 @@ function undoing({ key, old }: Difference, comment: string | null): Write {
     : { kind: "put", key, value: old.value, contentType: old.contentType, leaseId: null, comment };
 }
 
-/** Merges two walks by key. Rules are rolled back only under a prefix of their own, staged changes never. */
+/** Merges two walks by key. */
 async function differences(
   prefix: string,
   walks: { readonly past: Walk; readonly now: Walk },
@@ -97,7 +99,7 @@ async function differences(
     const [key] = [past.value?.key ?? [], now.value?.key ?? []].flat().sort(compareKeys);
     if (key === undefined) return ok(found);
     const [old, present] = [past.value, now.value].map((entry) => (entry?.key === key ? entry.record : undefined));
-    if (!key.startsWith(stagedRoot) && isReserved(key) === isReserved(prefix) && isUndone(old, present)) {
+    if (isRolledBack(prefix, { key, old, present })) {
       found.push({ key, old, modRevision: present?.modRevision });
       bytes += (old?.value.byteLength ?? 0) + fieldBytes;
     }
@@ -107,21 +109,14 @@ async function differences(
   }
 }
 
-/** What a key takes in the command at most besides its value: its name twice, a comment and a content type. */
-const fieldBytes = 2_300;
+/** What a key takes in the command at most besides its value: its name twice, a comment, a content type, and some numbers. */
+const fieldBytes = 2 * nameBytesMax + commentBytesMax + labelBytesMax + 60;
 
 const tooMuch = tooLarge({
   what: `A rollback changes at most ${transactionWritesMax} keys and`,
   bytesMax: batchBytesMax,
   wayOut: "Roll back longer prefixes one after the other.",
 });
-
-/** A key on a lease says that somebody is alive, which no rollback changes. */
-function isUndone(old: ConfigRecord | undefined, present: ConfigRecord | undefined): boolean {
-  if ((old?.leaseId ?? present?.leaseId ?? null) !== null || old?.modRevision === present?.modRevision) return false;
-  if (old === undefined || present === undefined || present.rollout !== undefined) return true;
-  return old.contentType !== present.contentType || Buffer.compare(old.value, present.value) !== 0;
-}
 
 function walk(
   asked: { readonly prefix: string; readonly revision: number; readonly reads: () => ReadOptions; readonly timeoutMs: number },

@@ -4,7 +4,14 @@
 
 import { exactJson } from "../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { isReserved, labelBytesMax, labelFault, type Rollout, rolloutBytesMax } from "../../src/node/service.ts";
+import {
+  hasUnreachableStep,
+  isReserved,
+  labelBytesMax,
+  labelFault,
+  type Rollout,
+  rolloutBytesMax,
+} from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import type { BodyOf } from "../contract/contract.ts";
 import { commentOf, keyOf } from "../contract/labels.ts";
@@ -55,7 +62,7 @@ function planOf(body: BodyOf<"startRollout">, { limits }: ApiContext): Result<Om
   if (value.length > bytesMax)
     return err(tooLarge({ what: "The value of a rollout", bytesMax, wayOut: "Roll out the name of a key that has it." }));
   const steps = body.steps.map(({ percent, forMs = null }) => ({ percent, forMs }));
-  if (steps.slice(0, -1).some(({ forMs }) => forMs === null))
+  if (hasUnreachableStep(steps))
     return err(invalidRequest("Only the last step may be without `forMs`: those after it would never begin.", "body/steps"));
   const labels = Object.entries(body.labels ?? {});
   if (labels.flat().some((text) => labelFault(text) !== null))

@@ -55,10 +55,10 @@ export function withHooks(call: Transport["call"], { environment: { clock }, hoo
   return async <Operation extends OperationName>(request: Call<Operation>) => {
     const { operation } = request;
     const beganMs = clock.monotonicMs();
-    const told = contained(clock, () => hooks.call?.({ operation }));
+    const onEnd = contained(clock, () => hooks.call?.({ operation }));
     let setbacks = 0;
     const end = (code: KeyholdErrorCode | null, detail: string | null) =>
-      contained(clock, () => told?.({ code, detail, durationMs: clock.monotonicMs() - beganMs, setbacks }));
+      contained(clock, () => onEnd?.({ code, detail, durationMs: clock.monotonicMs() - beganMs, setbacks }));
     const failed = (endpoint: string, detail: string) => {
       setbacks += 1;
       contained(clock, () => hooks.setback?.({ operation, endpoint, detail }));

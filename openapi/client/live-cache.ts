@@ -38,15 +38,15 @@ export class LiveKeeper {
   failure: string | null = null;
   readonly #cache: LiveCache;
   readonly #form: LiveForm;
-  readonly #told: () => void;
+  readonly #notify: () => void;
   #next: KeptValues | undefined;
   #writing: Promise<void> | undefined;
 
   /** Calls `told` when `failure` may have changed. */
-  constructor(cache: LiveCache, form: LiveForm, told: () => void) {
+  constructor(cache: LiveCache, form: LiveForm, notify: () => void) {
     this.#cache = cache;
     this.#form = form;
-    this.#told = told;
+    this.#notify = notify;
   }
 
   /** What was kept; undefined when there is nothing that can be used, or it does not come in time. Never rejects. */
@@ -94,7 +94,7 @@ export class LiveKeeper {
       } catch (error) {
         this.failure = `the cache cannot be written: ${String(error)}`;
       }
-      this.#told();
+      this.#notify();
     }
     this.#writing = undefined;
   }

@@ -195,7 +195,7 @@ class LiveRun<Schema extends StandardSchema> {
   #shown: Shown<OutputOf<Schema>> | null = null;
   /** What the cluster has, refused values included. */
   #newest = new Map<string, unknown>();
-  /** The newest revision that was shown, and its store. The copy does not go back behind it. */
+  /** The newest revision that was shown, and its store. The copy never shows an older one. */
   #position: Position | undefined;
   #watchesEnded = 0;
 

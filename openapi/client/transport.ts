@@ -203,16 +203,16 @@ function createAttempt(
 /** Notes what every answer says beside its body: where the store is, and who leads. */
 function createRest(
   { http, headers, authorization }: Settings,
-  told: { readonly seen: SeenPosition; readonly endpoints: Endpoints },
+  known: { readonly seen: SeenPosition; readonly endpoints: Endpoints },
 ): Rest {
   const rest: Rest = createFetchClient({ ...http, headers });
   if (authorization !== undefined)
     rest.use({ onRequest: ({ request }) => request.headers.set("authorization", authorization()) });
   rest.use({
     onResponse({ response }) {
-      told.seen.note(response.headers.get("keyhold-position"));
+      known.seen.note(response.headers.get("keyhold-position"));
       const leaderUrl = response.headers.get("keyhold-leader");
-      if (leaderUrl !== null) told.endpoints.leads(leaderUrl);
+      if (leaderUrl !== null) known.endpoints.leads(leaderUrl);
     },
   });
   return rest;
@@ -362,8 +362,8 @@ function readNetworkError(error: unknown): { readonly message: string; readonly 
     return { message: code, wasSent: !unsentCauses.includes(code) };
   }
   // "fetch failed" says less than why.
-  const told = causes.findLast((cause) => cause instanceof Error);
-  return { message: told?.message ?? String(error), wasSent: true };
+  const innermost = causes.findLast((cause) => cause instanceof Error);
+  return { message: innermost?.message ?? String(error), wasSent: true };
 }
 
 function aborted({ mayHaveHappened }: Retries): Aborted {

@@ -1037,6 +1037,7 @@ export const document: Record<string, unknown> = {
                 "example": {
                   "leaseId": "l44",
                   "ttlMs": 15000,
+                  "remainingMs": 14998,
                   "revision": 44
                 }
               }
@@ -1640,6 +1641,7 @@ export const document: Record<string, unknown> = {
                   "storeId": "926a1b0dabd4396d",
                   "leaseId": "l44",
                   "ttlMs": 15000,
+                  "remainingMs": 14998,
                   "ticket": null
                 }
               }
@@ -1678,6 +1680,7 @@ export const document: Record<string, unknown> = {
                   "position": 1,
                   "leaseId": "l46",
                   "ttlMs": 15000,
+                  "remainingMs": 14998,
                   "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
                 }
               }
@@ -2410,6 +2413,7 @@ export const document: Record<string, unknown> = {
                         "storeId": "0b8b3a52-6c0e-4f5e-9f57-6a3c1d2e4f50",
                         "leaseId": "l53",
                         "ttlMs": 15000,
+                        "remainingMs": 14998,
                         "ticket": null
                       }
                     },
@@ -3456,7 +3460,8 @@ export const document: Record<string, unknown> = {
                   ],
                   "storeId": "926a1b0dabd4396d",
                   "leaseId": "l44",
-                  "ttlMs": 15000
+                  "ttlMs": 15000,
+                  "remainingMs": 14998
                 }
               }
             }
@@ -3794,6 +3799,7 @@ export const document: Record<string, unknown> = {
                   "storeId": "926a1b0dabd4396d",
                   "leaseId": "l44",
                   "ttlMs": 15000,
+                  "remainingMs": 14998,
                   "ticket": null
                 }
               }
@@ -3832,6 +3838,7 @@ export const document: Record<string, unknown> = {
                   "position": 1,
                   "leaseId": "l46",
                   "ttlMs": 15000,
+                  "remainingMs": 14998,
                   "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
                 }
               }
@@ -4311,6 +4318,7 @@ export const document: Record<string, unknown> = {
                   "storeId": "926a1b0dabd4396d",
                   "leaseId": "l44",
                   "ttlMs": 15000,
+                  "remainingMs": 14998,
                   "ticket": null
                 }
               }
@@ -10400,6 +10408,11 @@ export const document: Record<string, unknown> = {
         ],
         "default": "linearizable"
       },
+      "GrantRemainingMs": {
+        "description": "What the lease has left as this answer is made; count it from when the request was sent. Less than `ttlMs` on a lease that was there before, after a wait,\nand in the answer to a repeat, of which it is the one field that is not remembered. 0 when the lease or the hold has ended since. Nodes of older versions leave it out.\n",
+        "type": "integer",
+        "minimum": 0
+      },
       "TtlMs": {
         "type": "integer",
         "minimum": 500,
@@ -10902,6 +10915,9 @@ export const document: Record<string, unknown> = {
           },
           "ttlMs": {
             "$ref": "#/components/schemas/TtlMs"
+          },
+          "remainingMs": {
+            "$ref": "#/components/schemas/GrantRemainingMs"
           },
           "revision": {
             "$ref": "#/components/schemas/Revision"
@@ -11742,6 +11758,9 @@ export const document: Record<string, unknown> = {
           "ttlMs": {
             "$ref": "#/components/schemas/TtlMs"
           },
+          "remainingMs": {
+            "$ref": "#/components/schemas/GrantRemainingMs"
+          },
           "ticket": {
             "description": "The ticket under which it waited; null when the lock was free.",
             "oneOf": [
@@ -11782,6 +11801,9 @@ export const document: Record<string, unknown> = {
           },
           "ttlMs": {
             "$ref": "#/components/schemas/TtlMs"
+          },
+          "remainingMs": {
+            "$ref": "#/components/schemas/GrantRemainingMs"
           },
           "idempotencyKey": {
             "$ref": "#/components/schemas/IdempotencyKey"
@@ -12189,6 +12211,9 @@ export const document: Record<string, unknown> = {
           },
           "ttlMs": {
             "$ref": "#/components/schemas/TtlMs"
+          },
+          "remainingMs": {
+            "$ref": "#/components/schemas/GrantRemainingMs"
           },
           "leaseId": {
             "$ref": "#/components/schemas/LeaseId"

@@ -1509,6 +1509,11 @@ export interface components {
          */
         readonly Consistency: "linearizable" | "stale";
         /**
+         * @description What the lease has left as this answer is made; count it from when the request was sent. Less than `ttlMs` on a lease that was there before, after a wait,
+         *     and in the answer to a repeat, of which it is the one field that is not remembered. 0 when the lease or the hold has ended since. Nodes of older versions leave it out.
+         */
+        readonly GrantRemainingMs: number;
+        /**
          * @description 500 ms to 24 h.
          * @example 15000
          */
@@ -1672,6 +1677,7 @@ export interface components {
         readonly LeaseGranted: {
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly ttlMs: components["schemas"]["TtlMs"];
+            readonly remainingMs?: components["schemas"]["GrantRemainingMs"];
             readonly revision: components["schemas"]["Revision"];
         };
         readonly LeaseRenewed: {
@@ -1903,6 +1909,7 @@ export interface components {
             readonly storeId: components["schemas"]["StoreId"];
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly ttlMs: components["schemas"]["TtlMs"];
+            readonly remainingMs?: components["schemas"]["GrantRemainingMs"];
             /** @description The ticket under which it waited; null when the lock was free. */
             readonly ticket: components["schemas"]["Ticket"] | null;
         };
@@ -1913,6 +1920,7 @@ export interface components {
             readonly position: number;
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly ttlMs: components["schemas"]["TtlMs"];
+            readonly remainingMs?: components["schemas"]["GrantRemainingMs"];
             readonly idempotencyKey: components["schemas"]["IdempotencyKey"];
         };
         readonly ReleaseRequest: {
@@ -2023,6 +2031,7 @@ export interface components {
             readonly locks: readonly components["schemas"]["LockFence"][];
             readonly storeId: components["schemas"]["StoreId"];
             readonly ttlMs: components["schemas"]["TtlMs"];
+            readonly remainingMs?: components["schemas"]["GrantRemainingMs"];
             readonly leaseId: components["schemas"]["LeaseId"];
         };
         readonly LeaseRenewal: {
@@ -4614,6 +4623,7 @@ export type IdempotencyKey = components['schemas']['IdempotencyKey'];
 export type Position = components['schemas']['Position'];
 export type EntityTag = components['schemas']['EntityTag'];
 export type Consistency = components['schemas']['Consistency'];
+export type GrantRemainingMs = components['schemas']['GrantRemainingMs'];
 export type TtlMs = components['schemas']['TtlMs'];
 export type WaitMs = components['schemas']['WaitMs'];
 export type Owner = components['schemas']['Owner'];
@@ -5545,6 +5555,7 @@ export interface operations {
                      * @example {
                      *       "leaseId": "l44",
                      *       "ttlMs": 15000,
+                     *       "remainingMs": 14998,
                      *       "revision": 44
                      *     }
                      */
@@ -5921,6 +5932,7 @@ export interface operations {
                      *       "storeId": "926a1b0dabd4396d",
                      *       "leaseId": "l44",
                      *       "ttlMs": 15000,
+                     *       "remainingMs": 14998,
                      *       "ticket": null
                      *     }
                      */
@@ -5946,6 +5958,7 @@ export interface operations {
                      *       "position": 1,
                      *       "leaseId": "l46",
                      *       "ttlMs": 15000,
+                     *       "remainingMs": 14998,
                      *       "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
                      *     }
                      */
@@ -6426,6 +6439,7 @@ export interface operations {
                      *             "storeId": "0b8b3a52-6c0e-4f5e-9f57-6a3c1d2e4f50",
                      *             "leaseId": "l53",
                      *             "ttlMs": 15000,
+                     *             "remainingMs": 14998,
                      *             "ticket": null
                      *           }
                      *         },
@@ -7077,7 +7091,8 @@ export interface operations {
                      *       ],
                      *       "storeId": "926a1b0dabd4396d",
                      *       "leaseId": "l44",
-                     *       "ttlMs": 15000
+                     *       "ttlMs": 15000,
+                     *       "remainingMs": 14998
                      *     }
                      */
                     readonly "application/json": components["schemas"]["LocksGranted"];
@@ -7296,6 +7311,7 @@ export interface operations {
                      *       "storeId": "926a1b0dabd4396d",
                      *       "leaseId": "l44",
                      *       "ttlMs": 15000,
+                     *       "remainingMs": 14998,
                      *       "ticket": null
                      *     }
                      */
@@ -7321,6 +7337,7 @@ export interface operations {
                      *       "position": 1,
                      *       "leaseId": "l46",
                      *       "ttlMs": 15000,
+                     *       "remainingMs": 14998,
                      *       "idempotencyKey": "3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10"
                      *     }
                      */
@@ -7636,6 +7653,7 @@ export interface operations {
                      *       "storeId": "926a1b0dabd4396d",
                      *       "leaseId": "l44",
                      *       "ttlMs": 15000,
+                     *       "remainingMs": 14998,
                      *       "ticket": null
                      *     }
                      */

@@ -130,8 +130,8 @@ export class UncountedRuns {
     if (wanted === 0) return true;
     const all = new Set([...members.voters, ...members.votersOutgoing, ...members.learners, ...members.learnersNext]);
     const others = [...all].filter((id) => id !== of && id !== this.#self);
-    const told = others.filter((id) => this.#reportedBy.has(id)).length;
-    return told > others.length - wanted;
+    const reporters = others.filter((id) => this.#reportedBy.has(id)).length;
+    return reporters > others.length - wanted;
   }
 
   #add(nodeId: NodeId, start: KnownStart): void {

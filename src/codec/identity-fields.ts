@@ -142,20 +142,20 @@ export function takeIdentityBody(reader: ByteReader, kind: IdentityBody["kind"])
       return { kind, name };
     case "tokenCreate": {
       const principal = takeIdentityName(reader, "body.principal");
-      const sum = takeBoundedText(reader, "body.digest", digest);
+      const tokenDigest = takeBoundedText(reader, "body.digest", digest);
       const expiresAtMs = takeFlag(reader) ? takeBounded(reader, "body.expiresAtMs", anyCount) : null;
-      return { kind, id: name, principal, digest: sum, expiresAtMs, label: takeTextOrNull(reader, "body.label", label) };
+      return { kind, id: name, principal, digest: tokenDigest, expiresAtMs, label: takeTextOrNull(reader, "body.label", label) };
     }
     case "tokenRevoke":
       return { kind, id: name };
     case "identityBegin": {
-      const sum = takeBoundedText(reader, "body.digest", digest);
-      return { kind, id: name, digest: sum, label: takeBoundedText(reader, "body.label", label) };
+      const tokenDigest = takeBoundedText(reader, "body.digest", digest);
+      return { kind, id: name, digest: tokenDigest, label: takeBoundedText(reader, "body.label", label) };
     }
     case "identityRecover": {
       const principal = takeIdentityName(reader, "body.principal");
-      const sum = takeBoundedText(reader, "body.digest", digest);
-      return { kind, id: name, principal, digest: sum, member: nodeId(takeName(reader, "body.member", nameBytesMax)) };
+      const tokenDigest = takeBoundedText(reader, "body.digest", digest);
+      return { kind, id: name, principal, digest: tokenDigest, member: nodeId(takeName(reader, "body.member", nameBytesMax)) };
     }
   }
 }

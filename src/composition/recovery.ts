@@ -95,10 +95,10 @@ export async function bringApproval({ service, nodeId, dataDir, logger, signal }
     if (outcome.ok) {
       const { approvedBy, recovered } = outcome.value;
       const { principal, id } = wanted;
-      const told = recovered
+      const message = recovered
         ? "a new token of an admin counts, as most members approved"
         : `a new token of an admin is approved, and counts once most members approve it: keyhold recover --approve ${approvalText(wanted)}`;
-      logger.warn({ principal, tokenId: id, approvedBy }, told);
+      logger.warn({ principal, tokenId: id, approvedBy }, message);
       return removeRecovery(dataDir);
     }
     await delay(retryMs, undefined, { signal }).catch(() => undefined);

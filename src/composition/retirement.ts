@@ -13,10 +13,10 @@ export type Retire = (kind: NodeRetired["kind"], advice?: string) => void;
 
 /** Reports to the host, once, that the node may not take part any more, with advice for the operator. */
 export function retirement(nodeId: string, host: Pick<NodeHost, "onRetired">): Retire {
-  let told = false;
+  let isRetired = false;
   return (kind, advice) => {
-    if (told) return;
-    told = true;
+    if (isRetired) return;
+    isRetired = true;
     host.onRetired({ kind, message: retiredText(nodeId, kind, advice) });
   };
 }

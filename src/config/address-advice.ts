@@ -116,10 +116,10 @@ export function addressWatch(
   settings: Settings,
   warn: (message: string) => void,
 ): (membership: Pick<Membership, "addresses">) => void {
-  let told: string | undefined;
+  let lastAdvice: string | undefined;
   return ({ addresses }) => {
     const advice = adviceFor(settings, { addresses });
-    if (advice !== undefined && advice !== told) warn(advice);
-    told = advice;
+    if (advice !== undefined && advice !== lastAdvice) warn(advice);
+    lastAdvice = advice;
   };
 }

@@ -55,7 +55,7 @@ export type ProtocolFault = Extract<Effect, { readonly kind: "messageRefused" | 
 export type DriverEvents = {
   /** What an applied entry changed, in revision order. */
   readonly onBatches: (batches: readonly ChangeBatch[]) => void;
-  readonly onRoleChanged: (told: { readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null }) => void;
+  readonly onRoleChanged: (change: { readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null }) => void;
   /** A snapshot replaced the whole state: changes were skipped, and watches cannot go on from memory. */
   readonly onStateReplaced: () => void;
   /** This node was removed from the cluster, and the removal is committed. */

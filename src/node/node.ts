@@ -81,7 +81,7 @@ export type NodePorts = Pick<DriverPorts, "disk" | "network" | "clock" | "turns"
 
 /** What a node reports to the process that runs it. Called at most once each: `onRemoved`, `onForeignInstance`, `onFatal`. */
 export type NodeEvents = {
-  readonly onRoleChanged: (told: { readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null }) => void;
+  readonly onRoleChanged: (change: { readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null }) => void;
   readonly onRemoved: () => void;
   /** This node's id belongs to another data folder, so this one replaced one that was lost. It must stop. */
   readonly onForeignInstance: () => void;
@@ -322,6 +322,8 @@ export class KeyholdNode implements KeyholdService {
     const deadlineMs = this.#nowMs() + options.timeoutMs;
     return new Promise((settled) => this.#driver.whenRevision({ revision, deadlineMs, settle: leaving(counted.value, settled) }));
   }
+
+  readonly remainingMs: KeyholdService["remainingMs"] = (leaseId, holds = []) => this.#present.remainingMs(leaseId, holds);
 
   position(): Position {
     const { revision, storeId, appliedIndex } = this.#present.meta;

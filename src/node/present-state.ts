@@ -1,15 +1,19 @@
 /**
  * This file answers queries from the newest state of a node, and tells the answer queue what each cost.
  */
+
 import { ok, type Result } from "../base/result.ts";
 import { type Caller, isTrusted } from "../machine/caller.ts";
 import type { ChangeBatch } from "../machine/change.ts";
+import type { Guard } from "../machine/command.ts";
 import { queryTouches } from "../machine/identity/touches.ts";
 import type { ConfigEntry, Query, QueryAnswers, QueryRefusal } from "../machine/query.ts";
 import { measuredAnswer } from "../machine/reads/answer.ts";
+import { leaseLeftMs } from "../machine/reads/lookups.ts";
 import { readMeta } from "../machine/state/meta.ts";
 import type { MetaRecord } from "../machine/state/records.ts";
 import type { TableReader } from "../machine/state/tables.ts";
+import type { LeaseId } from "../machine/types.ts";
 import type { LogIndex } from "../raft/types.ts";
 import type { Access } from "./access.ts";
 import type { Clock } from "./ports.ts";
@@ -66,6 +70,12 @@ export class PresentState {
     answers.charge(cost);
     if (key !== null && result.ok && result.value !== null) this.#hot.keep(result.value as ConfigEntry);
     return result;
+  }
+
+  /** See `KeyholdService.remainingMs`. */
+  remainingMs(leaseId: LeaseId, holds: readonly Guard[]): number {
+    const { tables, appliedAtMs } = this.#newest;
+    return Math.max(0, Math.floor(leaseLeftMs(tables, leaseId, holds) - (this.#ports.clock.monotonicMs() - appliedAtMs)));
   }
 
   publish(batches: readonly ChangeBatch[]): void {

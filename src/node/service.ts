@@ -6,9 +6,9 @@ import type { Result } from "../base/result.ts";
 import type { Origin } from "../machine/audit.ts";
 import type { AccessRefusal, Caller } from "../machine/caller.ts";
 import type { ChangeBatch, WatchTarget } from "../machine/change.ts";
-import type { Answers, CommandBody, Refusal, StorePosition } from "../machine/command.ts";
+import type { Answers, CommandBody, Guard, Refusal, StorePosition } from "../machine/command.ts";
 import type { ConfigEntry, LeaseView, LockView, Query, QueryAnswers, QueryRefusal } from "../machine/query.ts";
-import type { Revision } from "../machine/types.ts";
+import type { LeaseId, Revision } from "../machine/types.ts";
 import type { LogIndex, MemberAddress, MembershipChange, NodeId, Role, Term } from "../raft/types.ts";
 import type { ChangeEnd } from "./members/membership-changes.ts";
 import type { TransferEnd } from "./members/transfers.ts";
@@ -30,8 +30,12 @@ export type {
   StorePosition,
   Write,
 } from "../machine/command.ts";
+export { arrivalAt, hasReached, roundOf } from "../machine/config/barriers.ts";
 export type { PastVersion } from "../machine/config/history.ts";
+export { isRolledBack } from "../machine/config/rollbacks.ts";
+export { hasUnreachableStep } from "../machine/config/rollouts.ts";
 export {
+  commentBytesMax,
   conditionsMax,
   labelBytesMax,
   leaseTtlMsMax,
@@ -303,6 +307,11 @@ export interface KeyholdService {
   whenReached(revision: Revision, options: { readonly timeoutMs: number }): Promise<boolean>;
   /** How far the node is: part of every answer, and nothing of what it holds. */
   position(): Position;
+  /**
+   * Whole milliseconds that a lease has left by this node's state; 0 when it has ended, or one of `holds` has. No right is asked for: it is for the
+   * answer to a command that has just named that lease.
+   */
+  remainingMs(leaseId: LeaseId, holds?: readonly Guard[]): number;
   /** As `look`, for the API's own decisions. What of it is shown to a caller comes from `look`. */
   status(): NodeStatus;
 }

@@ -8,6 +8,7 @@
  * answers take longer than that. Neither rule touches terms or votes, which make elections safe: a node that gives way just stops
  * asking, and another try is an election like any other, PreVote first.
  */
+import { unreachable } from "../base/assert.ts";
 import { logIndexMax, termMax } from "./ceilings.ts";
 import { lastIndex, lastTerm } from "./log.ts";
 import { send, sendDurably, sendInTerm } from "./outbox.ts";
@@ -114,7 +115,8 @@ export function countOwnVote(raft: Raft, term: Term): void {
 }
 
 function decide(raft: Raft, kind: "candidate" | "preCandidate", votes: ReadonlyMap<NodeId, boolean>): void {
-  switch (voteResult(membershipOf(raft), votes)) {
+  const result = voteResult(membershipOf(raft), votes);
+  switch (result) {
     case "pending":
       return;
     case "lost":
@@ -123,6 +125,9 @@ function decide(raft: Raft, kind: "candidate" | "preCandidate", votes: ReadonlyM
     case "won":
       if (kind === "candidate") becomeLeader(raft);
       else runForLeader(raft, false);
+      return;
+    default:
+      unreachable(result);
   }
 }
 

@@ -51,7 +51,7 @@ export function putTlsBefore(server: Server, options: TlsPortOptions): void {
   const handshakes = createServer(tlsOptions(options.credentials.current, options));
   options.credentials.onChange((next) => handshakes.setSecureContext(tlsOptions(next, options)));
   handshakes.on("secureConnection", (socket) => {
-    arriving.get(originOf(socket))?.();
+    arriving.get(remoteOf(socket))?.();
     // A caller of TLS 1.2 could change its certificate by it.
     socket.disableRenegotiation();
     const judged = judge(socket, options);
@@ -75,15 +75,15 @@ export function putTlsBefore(server: Server, options: TlsPortOptions): void {
       options.onFailed(address, "no handshake in time");
       socket.destroy();
     }, options.handshakeMsMax);
-    const origin = originOf(socket);
+    const remote = remoteOf(socket);
     let endHandshake = ignore;
     const arrived = () => {
       clearTimeout(deadline);
-      arriving.delete(origin);
+      arriving.delete(remote);
       waiting.proven(socket);
       endHandshake();
     };
-    arriving.set(origin, arrived);
+    arriving.set(remote, arrived);
     socket.once("close", arrived);
     socket.on("error", ignore);
     readOpening(socket, (spoken, giveBack) => {
@@ -136,7 +136,7 @@ function judge(socket: TLSSocket, { certificates, refuse }: TlsPortOptions): rea
 }
 
 /** The other end of a connection, which no other one has at the same time. */
-function originOf({ remoteAddress, remotePort }: Socket): string {
+function remoteOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }
 

@@ -26,7 +26,7 @@ export type IncomingOptions = {
   readonly response: ServerResponse;
   readonly onMessage: OnMessage;
   /** The sender reports which starts of other nodes it has seen. */
-  readonly onStarts: (told: StartsReport) => void;
+  readonly onStarts: (report: StartsReport) => void;
   /** The stream is over; called once, never for `destroy`. */
   readonly onClosed: (reason: string) => void;
 };

@@ -47,7 +47,7 @@ export type PeerServerOptions = {
   readonly ownUrl: () => string | null;
   readonly onMessage: OnMessage;
   /** A peer reports which starts of other nodes it has seen; default: ignored. */
-  readonly onStarts?: (from: NodeId, told: StartsReport) => void;
+  readonly onStarts?: (from: NodeId, report: StartsReport) => void;
   readonly onSnapshotChunk: OnSnapshotChunk;
   /** Whether a caller was removed from the cluster; it is answered so. */
   readonly isRemoved: (caller: NodeId) => boolean;
@@ -294,8 +294,8 @@ export class PeerServer {
       request,
       response,
       onMessage: (message) => (this.#closed ? null : this.#options.onMessage(message)),
-      onStarts: (told) => {
-        if (!this.#closed) this.#options.onStarts?.(sender, told);
+      onStarts: (report) => {
+        if (!this.#closed) this.#options.onStarts?.(sender, report);
       },
       onClosed: (reason) => {
         this.#streams.delete(sender);

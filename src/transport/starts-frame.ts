@@ -41,8 +41,8 @@ export type StartsReport = {
 
 /** Encodes a whole frame with its header. */
 export function encodeStarts(starts: ReadonlyMap<NodeId, SelfClaim>, counts: boolean): Buffer {
-  const told = [...starts].slice(0, startsMax);
-  const room = told.reduce(
+  const reported = [...starts].slice(0, startsMax);
+  const room = reported.reduce(
     (sum, [id, { instanceId, runId, ancestors }]) =>
       [id, instanceId, runId, ...ancestors].reduce((room, text) => room + textRoom(text), sum + fixedRoom),
     2 + integerBytesMax,
@@ -51,8 +51,8 @@ export function encodeStarts(starts: ReadonlyMap<NodeId, SelfClaim>, counts: boo
   writer.offset = frameHeaderBytes;
   putByte(writer, startsKind);
   putByte(writer, counts ? 1 : 0);
-  putInteger(writer, told.length);
-  for (const [id, { instanceId, start, runId, ancestors, forgotten }] of told) {
+  putInteger(writer, reported.length);
+  for (const [id, { instanceId, start, runId, ancestors, forgotten }] of reported) {
     putText(writer, id);
     putText(writer, instanceId);
     putInteger(writer, start);

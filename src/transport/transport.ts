@@ -148,7 +148,7 @@ export class HttpTransport implements AsyncDisposable {
       headersTimeoutMs: Math.ceil(peerTimeoutMs),
       ownUrl: options.ownUrl ?? (() => null),
       onMessage: options.onMessage,
-      onStarts: (from, told) => transport.#starts.receive(from, told),
+      onStarts: (from, report) => transport.#starts.receive(from, report),
       onSnapshotChunk: options.onSnapshotChunk ?? refuseChunk,
       isRemoved: options.isRemoved ?? (() => false),
       admit: (claim, situation) => {

@@ -117,6 +117,8 @@ export class FaultyService implements KeyholdService {
 
   whenReached: KeyholdService["whenReached"] = (revision, options) => this.#service.whenReached(revision, options);
 
+  remainingMs: KeyholdService["remainingMs"] = (leaseId, holds) => this.#service.remainingMs(leaseId, holds);
+
   position: KeyholdService["position"] = () => this.#service.position();
 
   status: KeyholdService["status"] = () => {

@@ -7,14 +7,14 @@ import ts from "typescript";
 const tags = new Set(["kind", "code", "reason", "check"]);
 
 /**
- * The switches over the tag of a union in `text`, as `line: what is wrong`, that neither end in `default: unreachable(...)` nor, without a default,
+ * The switches in `text` that are over the tag of a union or have no default, as `line: what is wrong`, that neither end in `default: unreachable(...)` nor, without a default,
  * in a function that must return a value after them: there the compiler names the case that is missing.
  */
 export function openSwitches(path: string, text: string): readonly string[] {
   const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
   const found: string[] = [];
   const visit = (node: ts.Node): void => {
-    if (ts.isSwitchStatement(node) && isTag(node.expression)) {
+    if (ts.isSwitchStatement(node) && (isTag(node.expression) || !node.caseBlock.clauses.some(ts.isDefaultClause))) {
       const fault = faultOf(node);
       const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
       if (fault !== undefined) found.push(`${line}: ${fault}`);

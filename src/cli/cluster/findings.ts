@@ -16,9 +16,9 @@ const certificateDaysMin = 14;
 
 /** All findings, in the order in which one would look. */
 export function findingsOf(view: ClusterView, endpoints: readonly string[]): readonly Finding[] {
-  const { told, members, leaderId, voters } = view;
+  const { reported, members, leaderId, voters } = view;
   const left = failuresLeft(view);
-  const full = told.stateBytes / told.stateBytesMax;
+  const full = reported.stateBytes / reported.stateBytesMax;
   const silent = members.filter(({ own }) => own === undefined);
   const recovering = members.filter(({ own }) => own?.quarantined === true);
   const lagging = members.filter(({ own, lagEntries }) => own !== undefined && (lagEntries ?? 0) > lagMax);
@@ -57,7 +57,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       help: "replace its files, which needs no restart",
     })),
     ...judge(learners.length > 0, `${names(learners)} have no vote yet`, "keyhold member promote"),
-    ...judge(told.joint, "a change of the voters is under way", "it ends by itself when majorities of both sides answer"),
+    ...judge(reported.joint, "a change of the voters is under way", "it ends by itself when majorities of both sides answer"),
     ...judge(
       full >= fullMax,
       `the store is ${Math.round(100 * full)} % full`,

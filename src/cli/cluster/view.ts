@@ -10,7 +10,7 @@ export type MemberView = ClusterStatus["members"][number] & { readonly own: Clus
 /** A cluster at about one moment. */
 export type ClusterView = {
   /** The answer that names the members: the leader's, if one answers. */
-  readonly told: ClusterStatus;
+  readonly reported: ClusterStatus;
   readonly members: readonly MemberView[];
   readonly leaderId: string | null;
   /** Voters that answer, of all voters. */
@@ -35,13 +35,13 @@ export async function viewOf(client: KeyholdClient): Promise<Result<ClusterView,
     }),
   );
   const leaders = [...answers.values()].filter(({ role }) => role === "leader").toSorted((a, b) => b.term - a.term);
-  const told = leaders[0] ?? first.value;
-  const members = told.members.map((member) => ({ ...member, own: answers.get(member.id) }));
+  const reported = leaders[0] ?? first.value;
+  const members = reported.members.map((member) => ({ ...member, own: answers.get(member.id) }));
   const voters = members.filter(({ kind }) => kind !== "learner");
   return {
     ok: true,
     value: {
-      told,
+      reported,
       members,
       leaderId: leaders[0]?.nodeId ?? null,
       voters: voters.length,

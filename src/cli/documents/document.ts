@@ -10,7 +10,7 @@ import { reasonOf, type Typed } from "./values.ts";
 /** Config in a file. */
 export type Document = {
   /** What the file was made from; undefined for one that was written by hand. */
-  readonly origin: { readonly storeId: string; readonly revision: number; readonly prefix: string } | undefined;
+  readonly exportedFrom: { readonly storeId: string; readonly revision: number; readonly prefix: string } | undefined;
   readonly entries: ReadonlyMap<string, Typed>;
 };
 
@@ -20,7 +20,7 @@ const heading = [
 ].join("\n");
 
 /** The text of a file with `items`. Values that are not JSON stand under `other`, with their content type. */
-export function documentText(origin: NonNullable<Document["origin"]>, items: readonly ConfigItem[]): string {
+export function documentText(exportedFrom: NonNullable<Document["exportedFrom"]>, items: readonly ConfigItem[]): string {
   const isPlain = ({ contentType }: ConfigItem) => contentType === "application/json";
   const config = Object.fromEntries(items.filter(isPlain).map(({ key, value }) => [key, value]));
   const other = Object.fromEntries(
@@ -31,7 +31,7 @@ export function documentText(origin: NonNullable<Document["origin"]>, items: rea
         value instanceof Uint8Array ? { contentType, base64: Buffer.from(value).toString("base64") } : { contentType, value },
       ]),
   );
-  const { storeId, revision, prefix } = origin;
+  const { storeId, revision, prefix } = exportedFrom;
   const body = { store: storeId, revision, prefix, config, ...(Object.keys(other).length === 0 ? {} : { other }) };
   return `#${heading.replaceAll("\n", "\n#")}\n${exactYaml.stringify(body)}`;
 }
@@ -47,7 +47,7 @@ export function readDocument(text: string): Result<Document, string> {
   if (!isObject(parsed)) return err("holds no keys: it must be an object such as {app/theme: dark}");
   const { store, revision, prefix, config, other } = parsed;
   if (!isExport(parsed)) {
-    return ok({ origin: undefined, entries: new Map(Object.entries(parsed).map(([key, value]) => [key, { value }])) });
+    return ok({ exportedFrom: undefined, entries: new Map(Object.entries(parsed).map(([key, value]) => [key, { value }])) });
   }
   // Without its prefix, --prune would delete what the export never had.
   if (typeof store !== "string" || typeof revision !== "number" || typeof prefix !== "string") {
@@ -60,7 +60,7 @@ export function readDocument(text: string): Result<Document, string> {
     const { contentType, base64, value } = typed;
     entries.set(key, { contentType, value: typeof base64 === "string" ? Buffer.from(base64, "base64") : value });
   }
-  return ok({ origin: { storeId: store, revision, prefix }, entries });
+  return ok({ exportedFrom: { storeId: store, revision, prefix }, entries });
 }
 
 /** Reads `NAME=value` lines, as programs and containers take them. Every value is a string; quotes around it are not part of it. */
@@ -72,7 +72,7 @@ export function readEnvironmentFile(text: string): Result<Document, string> {
     if (name === undefined) return err(`has no NAME=value in line ${index + 1}`);
     entries.set(name, { value: /^(["']).*\1$/.test(value) ? value.slice(1, -1) : value });
   }
-  return ok({ origin: undefined, entries });
+  return ok({ exportedFrom: undefined, entries });
 }
 
 /** Also one from which somebody deleted a line of the heading, or all keys: its own names must never be taken for keys. */

@@ -25,8 +25,8 @@ export type Plan = { readonly steps: readonly Step[]; readonly conflicts: readon
 export type Base = { readonly value: unknown } | null | undefined;
 
 /** What all keys begin with that the file is compared with: its own, which need not be under the prefix of the export, and those under that. */
-export function prefixToRead({ origin, entries }: Document): string {
-  const [first = "", ...others] = [...(origin === undefined ? [] : [origin.prefix]), ...entries.keys()];
+export function prefixToRead({ exportedFrom, entries }: Document): string {
+  const [first = "", ...others] = [...(exportedFrom === undefined ? [] : [exportedFrom.prefix]), ...entries.keys()];
   let length = first.length;
   for (const key of others) while (!key.startsWith(first.slice(0, length))) length--;
   // Half of a character is in no URL.
@@ -34,12 +34,12 @@ export function prefixToRead({ origin, entries }: Document): string {
 }
 
 /** The keys of the file whose value at the file's revision decides: those that are not now as they were then, or that are gone. */
-export function keysToCompare({ origin, entries }: Document, present: ReadonlyMap<string, ConfigItem>): readonly string[] {
-  if (origin === undefined) return [];
+export function keysToCompare({ exportedFrom, entries }: Document, present: ReadonlyMap<string, ConfigItem>): readonly string[] {
+  if (exportedFrom === undefined) return [];
   return [...entries]
     .filter(([key, typed]) => {
       const item = present.get(key);
-      return item === undefined || (item.modRevision > origin.revision && !isSame(item, typed));
+      return item === undefined || (item.modRevision > exportedFrom.revision && !isSame(item, typed));
     })
     .map(([key]) => key);
 }
@@ -49,7 +49,7 @@ export function keysToCompare({ origin, entries }: Document, present: ReadonlyMa
  * it does not have, unless they changed after it was made; `force` writes the file's values over those of others.
  */
 export function planOf(
-  { origin, entries }: Document,
+  { exportedFrom, entries }: Document,
   present: ReadonlyMap<string, ConfigItem>,
   options: { readonly bases: ReadonlyMap<string, Base>; readonly prune: boolean; readonly force: boolean },
 ): Plan {
@@ -66,10 +66,10 @@ export function planOf(
     else if (base && isDeepStrictEqual(base.value, after.value)) kept.push(key);
     else conflicts.push({ key, base: base?.value, theirs: before?.value, yours: after.value });
   }
-  if (options.prune && origin !== undefined) {
+  if (options.prune && exportedFrom !== undefined) {
     for (const [key, before] of present) {
-      if (entries.has(key) || before.leaseId !== null || !key.startsWith(origin.prefix)) continue;
-      if (before.modRevision > origin.revision && !options.force) kept.push(key);
+      if (entries.has(key) || before.leaseId !== null || !key.startsWith(exportedFrom.prefix)) continue;
+      if (before.modRevision > exportedFrom.revision && !options.force) kept.push(key);
       else steps.push({ key, before, after: undefined, expect: { revision: before.modRevision } });
     }
   }

@@ -21,7 +21,7 @@ export function define(command: Command): void {
       onCluster<Flags, [string]>(async ({ client, flags, print }, path) => {
         const document = documentAt(path);
         if (!document.ok) return fail("usage", document.error);
-        if (flags.prune === true && document.value.origin === undefined) {
+        if (flags.prune === true && document.value.exportedFrom === undefined) {
           return fail("usage", "--prune needs a file from keyhold export: another one does not say what it leaves out");
         }
         const planned = await planFor(client, document.value, { prune: flags.prune === true, force: flags.force === true });

@@ -63,9 +63,9 @@ export function define(command: Command): void {
 async function proclaim({ client, print }: Session<object>, value: string): Promise<Exit> {
   const { KEYHOLD_LOCK: name, KEYHOLD_LEASE: leaseId, KEYHOLD_FENCE: fence, KEYHOLD_STORE: storeId } = process.env;
   if (!name || !leaseId || !fence || !storeId) return fail("usage", "only a program under keyhold elect run can proclaim");
-  const told = await client.elections.proclaim({ name, leaseId, storeId, fence: Number(fence) }, value);
-  if (!told.ok) return failWith(name, told.error);
-  await print({ data: told.value, raw: value, people: `${value} leads ${name}` });
+  const proclaimed = await client.elections.proclaim({ name, leaseId, storeId, fence: Number(fence) }, value);
+  if (!proclaimed.ok) return failWith(name, proclaimed.error);
+  await print({ data: proclaimed.value, raw: value, people: `${value} leads ${name}` });
   return "ok";
 }
 

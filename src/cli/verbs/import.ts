@@ -59,8 +59,8 @@ function withImportFlags(command: Command): Command {
 
 async function create({ client, flags, print }: Session<Flags>, given: Document["entries"]): Promise<Exit | number> {
   const entries = new Map([...given].map(([key, typed]) => [flags.prefix + key, typed]));
-  // Without its origin, so that no revision is compared: only what exists counts.
-  const document: Document = { origin: undefined, entries };
+  // Without where it was exported from, so that no revision is compared: only what exists counts.
+  const document: Document = { exportedFrom: undefined, entries };
   const planned = await planFor(client, document, { prune: false, force: false });
   if ("exit" in planned) return planned.exit;
   const steps = planned.plan.steps.filter(({ before }) => before === undefined);

@@ -40,16 +40,16 @@ export async function planFor(
   const cluster = await client.cluster.status();
   if (!cluster.ok) return { exit: failWith("the cluster", cluster.error) };
   // The revision of another store says nothing about this one.
-  const isOfThisStore = document.origin?.storeId === cluster.value.storeId;
+  const isOfThisStore = document.exportedFrom?.storeId === cluster.value.storeId;
   const { entries } = document;
-  const known: Document = { entries, origin: isOfThisStore ? document.origin : undefined };
+  const known: Document = { entries, exportedFrom: isOfThisStore ? document.exportedFrom : undefined };
   const prefix = prefixToRead(known);
   const read = await allItems((next) => client.config.list({ prefix, limit: 1000, ...next }));
   if (!read.ok) return { exit: failWith("the keys", read.error) };
   const present = new Map<string, ConfigItem>(read.value.items.map((item) => [item.key, item]));
   const bases = new Map<string, Base>();
   for (const key of options.force ? [] : keysToCompare(known, present)) {
-    const base = await client.config.get(key, { revision: known.origin?.revision ?? 0 });
+    const base = await client.config.get(key, { revision: known.exportedFrom?.revision ?? 0 });
     if (base.ok) bases.set(key, { value: base.value.value });
     else if (base.error.code === "key_not_found") bases.set(key, null);
     else if (base.error.code === "compacted") bases.set(key, undefined);

@@ -41,7 +41,7 @@ async function repeat({ client, print, format, flags, place }: Session<Flags>): 
       const text = view.ok
         ? `${textOf(reportOf(view.value).people)}\n${healthOf(view.value)}`
         : `no node answers at ${place.endpoints}`;
-      // To the upper left, every line cleared behind its text, and what is below.
+      // To the upper left, every line cleared after its text, and what is below.
       process.stdout.write(`\u001b[H${text.replaceAll("\n", "\u001b[K\n")}\u001b[K\n\u001b[J`);
     } else if (view.ok) await print(reportOf(view.value));
     else failWith(place.endpoints.join(", "), view.error);
@@ -51,15 +51,15 @@ async function repeat({ client, print, format, flags, place }: Session<Flags>): 
 }
 
 function reportOf(view: ClusterView): Report {
-  const { told, members, leaderId } = view;
+  const { reported, members, leaderId } = view;
   const heads = ["NODE", "ROLE", "TERM", "APPLIED", "LAG", "STATE", "FULL", "VERSION", "URL"];
   return {
     data: {
-      clusterId: told.clusterId,
-      storeId: told.storeId,
+      clusterId: reported.clusterId,
+      storeId: reported.storeId,
       leaderId,
-      revision: told.revision,
-      compactRevision: told.compactRevision,
+      revision: reported.revision,
+      compactRevision: reported.compactRevision,
       failuresLeft: failuresLeft(view),
       members: members.map(({ own, ...member }) => ({ ...member, answers: own !== undefined, status: own ?? null })),
     },

@@ -1,6 +1,6 @@
 /**
  * This file keeps versions that leave the window of old revisions, where a policy asks for it. They are in the history of their key, and nowhere else:
- * no read at a revision and no watch goes back behind the window for them. Each entry looks at a few, the newest of a key first, and drops
+ * no read at a revision and no watch reaches beyond the window for them. Each entry looks at a few, the newest of a key first, and drops
  * what no policy keeps any more. So a policy may change at any time, and for a while there is more than it says.
  */
 

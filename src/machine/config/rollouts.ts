@@ -5,7 +5,7 @@
 import { at } from "../../base/at.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import type { Draft } from "../state/draft.ts";
-import type { ConfigRecord } from "../types.ts";
+import type { ConfigRecord, Rollout } from "../types.ts";
 import type { KeyChange } from "./key-change.ts";
 
 /** Bytes of `true` with some white space around it. */
@@ -15,6 +15,11 @@ const healthyBytesMax = 16;
 export function isHealthy(version: Pick<ConfigRecord, "value"> | undefined): boolean {
   if (version === undefined || version.value.byteLength > healthyBytesMax) return false;
   return /^[ \t\r\n]*true[ \t\r\n]*$/.test(String.fromCharCode(...version.value));
+}
+
+/** Whether a step comes after one without an end. */
+export function hasUnreachableStep(steps: Rollout["steps"]): boolean {
+  return steps.slice(0, -1).some(({ forMs }) => forMs === null);
 }
 
 /** To be called with each change of a key. */

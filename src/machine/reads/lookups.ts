@@ -3,11 +3,15 @@
  */
 
 import type { ClusterTimeMs } from "../../raft/types.ts";
-import { hasDeadlines } from "../leases/due.ts";
+import type { Guard } from "../command.ts";
+import { hasDeadlines, liveLease } from "../leases/due.ts";
+import { remainingMs } from "../leases/leases.ts";
+import { readLock } from "../locks/locks.ts";
 import { deadlinesAfter, parseDeadlineKey } from "../state/keys.ts";
 import { readMeta } from "../state/meta.ts";
 import type { MetaRecord } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
+import type { LeaseId } from "../types.ts";
 
 /**
  * The earliest time at which an entry has something to do by itself, such as to end a lease or a wait. With `until`, only if it is
@@ -39,4 +43,12 @@ function nextEnding(tables: TableReader, meta: MetaRecord, until: ClusterTimeMs 
 /** Whether something is due at the last applied time and was not ended: another entry should go on with it. */
 export function hasBacklog(tables: TableReader): boolean {
   return nextDeadline(tables, readMeta(tables).clusterTimeMs) !== undefined;
+}
+
+/** Milliseconds that a lease has left at the last applied time; 0 when it has ended, or one of `holds` has. */
+export function leaseLeftMs(tables: TableReader, leaseId: LeaseId, holds: readonly Guard[]): number {
+  const { clusterTimeMs } = readMeta(tables);
+  const lease = liveLease(tables, leaseId, clusterTimeMs);
+  const areHeld = holds.every(({ name, fence }) => readLock(tables, name).holders.some((holder) => holder.fence === fence));
+  return lease !== undefined && areHeld ? remainingMs(lease, clusterTimeMs) : 0;
 }

@@ -61,9 +61,9 @@ export class Transfers {
     return to;
   }
 
-  roleChanged(told: { readonly term: Term; readonly leaderId: NodeId | null }): void {
-    if (this.#pending === undefined || told.leaderId === null || told.term <= this.#pending.term) return;
-    this.#end({ kind: "transferred", leaderId: told.leaderId, term: told.term });
+  roleChanged(change: { readonly term: Term; readonly leaderId: NodeId | null }): void {
+    if (this.#pending === undefined || change.leaderId === null || change.term <= this.#pending.term) return;
+    this.#end({ kind: "transferred", leaderId: change.leaderId, term: change.term });
   }
 
   expire(nowMs: number): void {

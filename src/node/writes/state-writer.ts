@@ -17,7 +17,7 @@ export type StateWriteLimits = {
   readonly rowsMax: number;
   readonly valueBytesMax: number;
 };
-/** And when so many entries led to them: the log can be cut only behind a state on disk. */
+/** And when so many entries led to them: the log can be cut only up to a state on disk. */
 export type StateEntriesMax = { readonly entriesMax: number };
 
 /** Of production. */

@@ -68,7 +68,7 @@ describe("the picture of a cluster", () => {
       stateBytesMax: 100,
     }) as ClusterStatus;
   const view = (up: readonly boolean[], leaderId: string | null = "n1"): ClusterView => ({
-    told: { ...status("n1"), joint: false },
+    reported: { ...status("n1"), joint: false },
     leaderId,
     voters: up.length,
     votersUp: up.filter((is) => is).length,
@@ -103,7 +103,7 @@ describe("the picture of a cluster", () => {
     const [majority, silent, ...others] = findingsOf(view([true, true, false]), ["http://n1"]);
     expect([majority?.level, silent?.what, others]).toEqual(["warning", "n3 does not answer at http://n3", []]);
     const full = view([true, true, true]);
-    const nearly = { ...full, told: { ...full.told, stateBytes: 85 } };
+    const nearly = { ...full, reported: { ...full.reported, stateBytes: 85 } };
     const expiring = {
       ...full,
       members: full.members.map((one) => ({ ...one, own: { ...status(one.id), certificateDaysLeft: one.id === "n2" ? 3 : 14 } })),

@@ -67,12 +67,12 @@ describe("an export", () => {
       item("a/text", "20", "text/plain"),
       item("a/bytes", Uint8Array.of(0, 255), "application/octet-stream"),
     ];
-    const origin = { storeId: "5e1", revision: 7, prefix: "a/" };
-    const read = readDocument(documentText(origin, items));
+    const exportedFrom = { storeId: "5e1", revision: 7, prefix: "a/" };
+    const read = readDocument(documentText(exportedFrom, items));
     expect(read).toEqual({
       ok: true,
       value: {
-        origin,
+        exportedFrom,
         entries: new Map<string, object>([
           ["a/yes", { value: "yes" }],
           ["a/number", { value: "0123" }],
@@ -103,7 +103,10 @@ describe("an export", () => {
       expect(read, name).toEqual({ ok: false, error: expect.stringContaining("export again") });
     }
     const emptied = readDocument(text.replace(/^ +a\/b.*\n/m, ""));
-    expect(emptied).toEqual({ ok: true, value: { origin: { storeId: "5e1", revision: 7, prefix: "a/" }, entries: new Map() } });
+    expect(emptied).toEqual({
+      ok: true,
+      value: { exportedFrom: { storeId: "5e1", revision: 7, prefix: "a/" }, entries: new Map() },
+    });
     const own = readDocument("{store: berlin, config: {a: 1}}");
     expect(own.ok && [...own.value.entries.keys()], "keys that only sound alike").toEqual(["store", "config"]);
   });
@@ -119,7 +122,7 @@ describe("an export", () => {
   test("any other object is keys and values; a list or broken YAML is refused", () => {
     expect(readDocument('{"a/b": {"c": 1}}')).toEqual({
       ok: true,
-      value: { origin: undefined, entries: new Map([["a/b", { value: { c: 1 } }]]) },
+      value: { exportedFrom: undefined, entries: new Map([["a/b", { value: { c: 1 } }]]) },
     });
     for (const text of ["[1]", "text", "a: b: c", ""]) expect(readDocument(text).ok, text).toBe(false);
   });

@@ -6,7 +6,7 @@ import type { ConfigItem } from "../../../openapi/client/index.ts";
 import type { Document } from "../../../src/cli/documents/document.ts";
 import { type Base, keysToCompare, planOf, prefixToRead } from "../../../src/cli/documents/plan.ts";
 
-const origin = { storeId: "s", revision: 10, prefix: "" };
+const exportedFrom = { storeId: "s", revision: 10, prefix: "" };
 const item = (value: unknown, modRevision: number, leaseId: string | null = null): ConfigItem => ({
   ...{ key: "k", value, contentType: "application/json", version: 1, createRevision: 1, modRevision, leaseId },
   ...{ author: null, comment: null, updatedAt: "2026-12-18T00:00:00.000Z" },
@@ -18,7 +18,7 @@ function fateOf(
   options: { readonly prune?: true; readonly force?: true } = {},
 ): string {
   const document: Document = {
-    origin: given.isHandWritten === true ? undefined : origin,
+    exportedFrom: given.isHandWritten === true ? undefined : exportedFrom,
     entries: new Map("file" in given ? [["k", { value: given.file }]] : []),
   };
   const present = new Map(given.now === undefined ? [] : [["k", given.now]]);
@@ -56,7 +56,7 @@ test("--prune deletes what the file left out, but not what is newer than the fil
 });
 
 test("--prune deletes only what is under the prefix of the export", () => {
-  const document = { origin: { ...origin, prefix: "a/" }, entries: new Map([["b", { value: 1 }]]) };
+  const document = { exportedFrom: { ...exportedFrom, prefix: "a/" }, entries: new Map([["b", { value: 1 }]]) };
   const present = new Map(["a/x", "b", "c"].map((key) => [key, { ...item(1, 5), key }]));
   const { steps } = planOf(document, present, { bases: new Map(), prune: true, force: false });
   expect(steps.map(({ key }) => key)).toEqual(["a/x"]);
@@ -65,7 +65,7 @@ test("--prune deletes only what is under the prefix of the export", () => {
 test("the file is compared with all keys that it names, in whole characters, and with those under its prefix", () => {
   const prefixOf = (keys: readonly string[], prefix?: string) =>
     prefixToRead({
-      origin: prefix === undefined ? undefined : { ...origin, prefix },
+      exportedFrom: prefix === undefined ? undefined : { ...exportedFrom, prefix },
       entries: new Map(keys.map((key) => [key, { value: 1 }])),
     });
   expect(prefixOf(["app/pool", "app/port"])).toBe("app/po");

@@ -40,7 +40,7 @@ export const routeMutants: readonly Mutant[] = [
   {
     name: "barrier-opens-at-any-arrival",
     why: "a party goes on before all are there",
-    edits: [edit("api/rest/barrier-route", 'change.kind !== "configPut" || isReached(change.record)', "true")],
+    edits: [edit("api/rest/barrier-route", 'change.kind !== "configPut" || hasReached(change.record, goal)', "true")],
   },
   {
     name: "waiting-party-arrives-again",

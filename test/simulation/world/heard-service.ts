@@ -30,6 +30,7 @@ export function heardService(service: KeyholdService, touched: () => void): Keyh
     visibleTargets: (targets, options) => heard(service.visibleTargets(targets, options)),
     identify: (token, options) => heard(service.identify(token, options)),
     look: (options) => service.look(options),
+    remainingMs: (leaseId, holds) => service.remainingMs(leaseId, holds),
     position: () => service.position(),
     status: () => service.status(),
   };
