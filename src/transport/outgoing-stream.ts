@@ -208,8 +208,9 @@ export class OutgoingStream {
   #fits(frame: Buffer, attempt: Attempt): boolean {
     const frames = this.#outbox.length + attempt.inFlightFrames;
     const bytes = this.#outboxBytes + attempt.inFlightBytes;
-    // A frame that is larger than the whole buffer may pass alone; it would never pass otherwise.
-    return frames === 0 || (frames < bufferFramesMax && bytes + frame.byteLength <= this.#options.bufferBytesMax);
+    // A frame that is larger than the whole buffer may pass alone; it would never pass otherwise. Those that wait for company do not count.
+    const isAlone = attempt.inFlightFrames === 0 && !this.#flushComing;
+    return frames < bufferFramesMax && (isAlone || bytes + frame.byteLength <= this.#options.bufferBytesMax);
   }
 
   #connect(): void {
