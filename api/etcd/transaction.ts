@@ -32,32 +32,36 @@ export async function transact(transaction: Transaction, call: Call): Promise<Re
   const fault = checkTransaction(transaction) ?? (await checkRights(transaction, call));
   if (fault !== undefined) return fault;
   const { comparisons, success, failure } = transaction;
-  if (Math.max(comparisons.length, success.length, failure.length) <= narrowKeysMax) return carryOut(transaction, call);
-  const turn = await call.context.wideTransactions(call.leftMs(), async () => ok(await carryOut(transaction, call)));
-  return turn.ok ? turn.value : refuseWith(turn.error);
+  const isWide = Math.max(comparisons.length, success.length, failure.length) > narrowKeysMax;
+  const round = async () => ok(await tryOnce(transaction, call));
+  for (;;) {
+    // A turn for each round: one that loses again and again must not keep others out.
+    const turn = await (isWide ? call.context.wideTransactions(call.leftMs(), round) : round());
+    if (!turn.ok) return refuseWith(turn.error);
+    if (turn.value !== null) return turn.value;
+  }
 }
 
-async function carryOut(transaction: Transaction, call: Call): Promise<Result<Transacted, Fault>> {
-  for (;;) {
-    const seen = await look(transaction, call);
-    if (!seen.ok) return seen;
-    const succeeded = transaction.comparisons.every((one) => holds(one, seen.value.records.get(one.key) ?? null));
-    const operations = succeeded ? transaction.success : transaction.failure;
-    const revision = await write(operations, seen.value, call);
-    if (!revision.ok) return revision;
-    if (revision.value === null) continue;
-    const done = { operations, seen: seen.value, revision: revision.value };
-    const answers = await answersOf(done, call);
-    if (!answers.ok) return answers;
-    const writes = operations.filter(isWrite);
-    return ok({
-      succeeded,
-      revision: revision.value,
-      answers: answers.value,
-      previous: writes.flatMap((write) => previousOf(write, done)),
-      deleted: writes.filter((write) => isDeleted(write, done)).length,
-    });
-  }
+/** Null when something that it depends on has changed before it was written. */
+async function tryOnce(transaction: Transaction, call: Call): Promise<Result<Transacted, Fault> | null> {
+  const seen = await look(transaction, call);
+  if (!seen.ok) return seen;
+  const succeeded = transaction.comparisons.every((one) => holds(one, seen.value.records.get(one.key) ?? null));
+  const operations = succeeded ? transaction.success : transaction.failure;
+  const revision = await write(operations, seen.value, call);
+  if (!revision.ok) return revision;
+  if (revision.value === null) return null;
+  const done = { operations, seen: seen.value, revision: revision.value };
+  const answers = await answersOf(done, call);
+  if (!answers.ok) return answers;
+  const writes = operations.filter(isWrite);
+  return ok({
+    succeeded,
+    revision: revision.value,
+    answers: answers.value,
+    previous: writes.flatMap((write) => previousOf(write, done)),
+    deleted: writes.filter((write) => isDeleted(write, done)).length,
+  });
 }
 
 /** What the keys had at a revision on which a transaction depends. */
