@@ -15,26 +15,38 @@ export const routedKeys = ["a", "b"].map((name) => routedPrefix + name);
 /** The one barrier of a run. */
 export const barrier = { key: "barrier", parties: 3 };
 
+/** Its one election. */
+export const election = "election";
+/** Its one group. */
+export const group = "group";
+
 /** What a client asks for. */
 export type RouteAsk =
   | { readonly kind: "put" | "patch"; readonly key: string; readonly value: object }
   | {
-      readonly kind: "delete" | "rollback" | "approve" | "diff" | "poll" | "dump";
+      readonly kind: "delete" | "rollback" | "approve" | "diff" | "poll" | "dump" | "swap" | "transact";
       readonly key: string;
       readonly revision: number;
     }
   /** A dry run without `fromRevision`. */
   | { readonly kind: "rollbackAll"; readonly toRevision: number; readonly fromRevision?: number }
-  | { readonly kind: "resolve" }
+  | { readonly kind: "resolve" | "leader" | "members" }
+  | { readonly kind: "campaign" | "join"; readonly who: string }
   | { readonly kind: "arrive"; readonly ticket?: string };
 
 /** A request with its answer, which may be a refusal. */
-export type RouteRecord = RestAnswer & { readonly ask: RouteAsk; readonly calledAtMs: number };
+export type RouteRecord = RestAnswer & { readonly ask: RouteAsk; readonly calledAtMs: number; readonly lastSentAtMs: number };
 
 /** A key at a revision; both fields are null where it did not exist. */
 type Lookup = (key: string, revision: unknown) => { readonly modRevision: number | null; readonly value: object | number | null };
-/** `before` was committed when the request was sent; at `after` its node stood when it answered. */
-type Truth = { readonly at: Lookup; readonly before: number; readonly after: number };
+/** `before` was committed when the request was first sent, `beforeLast` at its last attempt; at `after` its node stood when it answered. */
+type Truth = {
+  readonly at: Lookup;
+  readonly fencesAt: (prefix: string, revision: number) => readonly number[];
+  readonly before: number;
+  readonly beforeLast: number;
+  readonly after: number;
+};
 /** By name: what is so, and what it should be. */
 type Claims = Readonly<Record<string, readonly [found: unknown, expected: unknown]>>;
 
@@ -46,10 +58,25 @@ export function checkRoutes(facts: readonly CommittedFact[], records: readonly R
     const write = writes.findLast((one) => one.revision <= Number(revision) && one.key === key);
     return write?.value ? { modRevision: write.revision, value: JSON.parse(write.value) } : { modRevision: null, value: null };
   };
+  const holds = facts
+    .flatMap(({ batches }) => batches)
+    .flatMap(({ revision, changes }) =>
+      changes.flatMap((change) =>
+        change.kind === "lockGranted" || change.kind === "lockReleased" ? { revision, ...change } : [],
+      ),
+    );
+  const fencesAt: Truth["fencesAt"] = (prefix, revision) => {
+    const fences = new Set<number>();
+    for (const { kind, fence } of holds.filter((one) => one.revision <= revision && one.name.startsWith(prefix)))
+      fences[kind === "lockGranted" ? "add" : "delete"](fence);
+    return [...fences];
+  };
+  const committedBy = (ms: number) =>
+    facts.findLast(({ committedAtMs, batches }) => committedAtMs < ms && batches.length > 0)?.batches.at(-1)?.revision ?? 0;
   return records.flatMap((record) => {
     if (record.status >= 400) return [];
-    const last = facts.findLast(({ committedAtMs, batches }) => committedAtMs < record.calledAtMs && batches.length > 0);
-    const truth = { at, before: last?.batches.at(-1)?.revision ?? 0, after: positionIn(record.headers)?.revision ?? 0 };
+    const [before, beforeLast] = [committedBy(record.calledAtMs), committedBy(record.lastSentAtMs)];
+    const truth = { at, fencesAt, before, beforeLast, after: positionIn(record.headers)?.revision ?? 0 };
     return Object.entries(claimsOf(record, truth))
       .filter(([, [found, expected]]) => !isDeepStrictEqual(found, expected))
       .map(([name, [found, expected]]) => ({
@@ -62,36 +89,62 @@ export function checkRoutes(facts: readonly CommittedFact[], records: readonly R
 function claimsOf({ ask, body, status }: RouteRecord, truth: Truth): Claims {
   const { at, before, after } = truth;
   const revision = Number(body["modRevision"] ?? body["revision"]);
-  const written = (key: string, value: unknown) => [at(key, revision), { modRevision: revision, value }] as const;
-  const recent = [revision >= before, true] as const;
+  const version = (key: string, value: unknown) => [at(key, revision), { modRevision: revision, value }] as const;
+  const [recent, isNew] = [[revision >= before, true] as const, [revision > before, true] as const];
+  /** Whether the key had this version at some time during the call. */
+  const current = (key: string, modRevision: unknown) =>
+    [during(truth).some((when) => at(key, when).modRevision === modRevision), true] as const;
   switch (ask.kind) {
     case "put":
-      return { version: written(ask.key, ask.value) };
+      return { version: version(ask.key, ask.value), isNew };
     case "delete":
-      return { value: [at(ask.key, revision).value, null] };
-    case "patch": {
-      // One that says nothing new is answered with the version that it met.
-      const met = at(ask.key, revision > before ? revision - 1 : revision).value;
-      return { version: written(ask.key, Object.assign({}, met, ask.value)) };
-    }
+      return { wasThere: [[revision - 1, revision].map((when) => at(ask.key, when).value !== null), [true, false]], isNew };
+    case "patch":
+      return { version: version(ask.key, Object.assign({}, at(ask.key, revision - 1).value, ask.value)), isNew };
     case "rollback":
-      return { version: written(ask.key, at(ask.key, ask.revision).value) };
+      return { version: version(ask.key, at(ask.key, ask.revision).value), isNew };
     case "rollbackAll":
-      return rollbackClaims(ask.toRevision, body, truth);
+      return rollbackClaims(ask, body, truth);
     case "approve": {
       const staged = (when: number) => at(`_staged/${ask.key}`, when);
       const stage = [staged(revision - 1).modRevision, staged(revision).modRevision];
-      return { version: written(ask.key, staged(ask.revision).value), stage: [stage, [ask.revision, null]] };
+      return { version: version(ask.key, staged(ask.revision).value), stage: [stage, [ask.revision, null]] };
     }
     case "diff": {
       const [from, to] = [at(ask.key, ask.revision), at(ask.key, body["to"])];
       const isEmpty = [isDeepStrictEqual(body["changes"], []), isDeepStrictEqual(from.value, to.value)] as const;
-      const isRecent = to.modRevision === null || to.modRevision >= (at(ask.key, before).modRevision ?? 0);
-      return { from: [body["from"], from.modRevision], to: [body["to"], to.modRevision], isEmpty, recent: [isRecent, true] };
+      return { from: [body["from"], from.modRevision], to: current(ask.key, body["to"]), isEmpty };
     }
     case "poll":
       if (status === 304) return { unchanged: [at(ask.key, Math.max(before, after)).modRevision, ask.revision] };
-      return { version: written(ask.key, body["value"]), isNews: [revision > ask.revision, true] };
+      return {
+        version: version(ask.key, body["value"]),
+        current: current(ask.key, revision),
+        isNews: [revision > ask.revision, true],
+      };
+    case "swap": {
+      const when = Number((body["header"] as RestAnswer["body"])["revision"]);
+      if (body["succeeded"] !== true) return { isSame: [at(ask.key, when).modRevision === ask.revision, false] };
+      return {
+        replaced: [at(ask.key, when - 1).modRevision, ask.revision],
+        version: [at(ask.key, when), { modRevision: when, value: {} }],
+      };
+    }
+    case "transact": {
+      const found = (body["reads"] as RestAnswer[]).map((read) => (read.status === 404 ? null : read.body["modRevision"]));
+      // Each read may fail alone.
+      const reads = [
+        found,
+        routedKeys.map((key, i) => (found[i] === undefined ? undefined : at(key, revision).modRevision)),
+      ] as const;
+      const compared = at(ask.key, body["succeeded"] === true ? revision - 1 : revision).modRevision;
+      return { reads, succeeded: [body["succeeded"], compared === ask.revision], recent };
+    }
+    case "campaign":
+    case "join":
+    case "leader":
+    case "members":
+      return holdClaims(ask.kind, body, truth);
     case "dump": {
       const lines = (body["lines"] as RestAnswer["body"][]).map(({ key, modRevision, value }) => ({ key, modRevision, value }));
       const entries = routedKeys.map((key) => ({ key, ...at(key, revision) })).filter(({ value }) => value !== null);
@@ -106,14 +159,40 @@ function claimsOf({ ask, body, status }: RouteRecord, truth: Truth): Claims {
   }
 }
 
-function rollbackClaims(toRevision: number, body: RestAnswer["body"], { at }: Truth): Claims {
-  const { fromRevision, revision } = body;
+/** The revisions at which a linearizable read may have been served. */
+function during({ before, after }: Truth): readonly number[] {
+  return Array.from({ length: after - before + 1 }, (_, i) => before + i);
+}
+
+function holdClaims(kind: "campaign" | "join" | "leader" | "members", body: RestAnswer["body"], truth: Truth): Claims {
+  const prefix = kind === "campaign" || kind === "leader" ? election : `${group}/`;
+  const states = during(truth).map((when) => truth.fencesAt(prefix, when));
+  if (kind === "campaign" || kind === "join") {
+    const fence = Number(body["fence"]);
+    // What had ended before the last attempt was sent has no time left.
+    const mayLast = truth.fencesAt(prefix, Math.max(fence, truth.beforeLast)).includes(fence);
+    return {
+      granted: [truth.fencesAt(prefix, fence).includes(fence), true],
+      remainingMs: [body["remainingMs"], mayLast ? body["remainingMs"] : 0],
+    };
+  }
+  const shown = ([body["items"] ?? body["leader"] ?? []].flat() as RestAnswer["body"][]).map(({ fence }) => Number(fence));
+  // Holds that are due are hidden before an entry has ended them, so fewer may be shown.
+  return { held: [states.some((fences) => shown.every((fence) => fences.includes(fence))), true] };
+}
+
+function rollbackClaims(
+  ask: Extract<RouteAsk, { readonly kind: "rollbackAll" }>,
+  body: RestAnswer["body"],
+  { at }: Truth,
+): Claims {
+  const [{ toRevision, fromRevision = body["fromRevision"] }, { revision }] = [ask, body];
   const keys = routedKeys.filter((key) => !isDeepStrictEqual(at(key, toRevision).value, at(key, fromRevision).value));
   const plan: Claims = {
     restored: [body["restored"], keys.filter((key) => at(key, toRevision).value !== null)],
     deleted: [body["deleted"], keys.filter((key) => at(key, toRevision).value === null)],
   };
-  if (revision === null) return plan;
+  if (ask.fromRevision === undefined) return plan;
   const versions = (when: unknown) => keys.map((key) => at(key, when));
   const values = (when: unknown) => versions(when).map(({ value }) => value);
   return {

@@ -78,6 +78,7 @@ export class RestPort {
   /** Sends any request. Replies with the whole answer, also of a refusal, unless it is one after which a client tries again. */
   request(node: SimNode, call: RestCall, reply: Reply<RestAnswer>): void {
     this.#fetch(node, call, { signal: null, unanswered: () => reply({ kind: "unknown" }) }, (said) => {
+      if (call.path.startsWith("/v3/")) return reply({ kind: "ok", value: said });
       // A repeat is made of the same commands as the first attempt, whatever was written between them.
       assert(said.status < 400 || !["invalid_request", "request_mismatch"].includes(codeOf(said)), JSON.stringify(said.body));
       reply(said.status < 500 || said.status === 507 ? { kind: "ok", value: said } : problemAnswer(null, said));

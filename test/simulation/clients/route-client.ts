@@ -1,9 +1,10 @@
 /**
  * This file is a client of the routes that a node composes of several reads and commands, between which anything may happen: patches, rollbacks,
- * approvals, dumps, long polls, references and barriers. `checks/route-checks.ts` holds each answer against the log.
+ * approvals, dumps, long polls, references, barriers, elections, groups, and the transactions of both faces.
+ * `checks/route-checks.ts` holds each answer against the log.
  */
 import { unreachable } from "../../../src/base/assert.ts";
-import { barrier, type RouteAsk, routedKeys, routedPrefix } from "../checks/route-checks.ts";
+import { barrier, election, group, type RouteAsk, routedKeys, routedPrefix } from "../checks/route-checks.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { RestAnswer, RestCall } from "./rest-form.ts";
 import type { Client, Workload } from "./workload.ts";
@@ -21,17 +22,20 @@ export function useRoutes(
   random: RandomStream,
   done: () => void,
 ): void {
-  const story = random.chance(0.35) ? atBarrier() : withKeys(random);
+  const story = random.pick([atBarrier, atBarrier, withHolds, withKeys, withKeys, withKeys, withKeys])(random);
   const send = (ask: RouteAsk, then: (answer: RestAnswer | null) => void): void => {
     const [call, calledAtMs] = [callOf(ask), port.nowMs];
-    const requestId = call.method === "GET" || ask.kind === "patch" ? null : client.nextRequestId();
+    const requestId = call.method === "GET" || ask.kind === "patch" || ask.kind === "swap" ? null : client.nextRequestId();
+    let lastSentAtMs = calledAtMs;
     client.send<RestAnswer>(
-      // Reads go to any node: the one that has just answered does not lag.
-      (options, reply) =>
-        port.request(call, call.method === "GET" ? { ...options, node: random.integer(0, port.nodeCount - 1) } : options, reply),
+      (options, reply) => {
+        lastSentAtMs = port.nowMs;
+        // Reads go to any node: the one that has just answered does not lag.
+        port.request(call, call.method === "GET" ? { ...options, node: random.integer(0, port.nodeCount - 1) } : options, reply);
+      },
       { random, requestId, timeoutMs: holdMs + random.magnitude(100, 1000) },
       (end) => {
-        if (end.kind === "ok") records.routes.push({ ask, calledAtMs, ...end.value });
+        if (end.kind === "ok") records.routes.push({ ask, calledAtMs, lastSentAtMs, ...end.value });
         then(end.kind === "ok" && end.value.status < 400 ? end.value : null);
       },
     );
@@ -61,10 +65,17 @@ function* atBarrier(): Story {
     answer = yield { kind: "arrive", ticket: String(answer["ticket"]) };
 }
 
+function* withHolds(random: RandomStream): Story {
+  const isGroup = random.chance(0.5);
+  yield { kind: isGroup ? "members" : "leader" };
+  yield { kind: isGroup ? "join" : "campaign", who: random.pick(["ann", "bob"]) };
+  yield { kind: isGroup ? "members" : "leader" };
+}
+
 function* withKeys(random: RandomStream): Story {
   const key = random.pick(routedKeys);
   const revision = Number((yield putOf(key, random))["modRevision"]);
-  if (random.chance(0.6)) yield { kind: random.pick(["poll", "dump"] as const), key, revision };
+  yield { kind: random.pick(["poll", "dump", "swap", "transact"] as const), key, revision };
   for (let left = 3; left > 0; left--) {
     const kind = random.pick([
       "patch",
@@ -87,7 +98,7 @@ function* withKeys(random: RandomStream): Story {
     } else if (kind === "resolve") {
       yield { kind: "put", key: referring, value: routedKeys.map((one) => ({ $ref: `keyhold:${one}` })) };
       yield { kind };
-    } else yield kind === "patch" ? { kind, key, value: { z: random.integer(0, 999) } } : { kind, key, revision };
+    } else yield kind === "patch" ? { kind, key, value: { z: random.integer(0, 0x7fff_ffff) } } : { kind, key, revision };
   }
 }
 
@@ -119,6 +130,23 @@ function callOf(ask: RouteAsk): RestCall {
       return bare("GET", `dump?prefix=${routedPrefix}`);
     case "resolve":
       return bare("GET", `resolve/${referring}`);
+    case "transact": {
+      const { key, revision } = ask;
+      return json("POST", "txn", { conditions: [{ key, expect: revision }], writes: [{ key, value: {} }], reads: routedKeys });
+    }
+    case "swap": {
+      const compare = [{ key: btoa(ask.key), target: "MOD", mod_revision: ask.revision }];
+      const success = [{ request_put: { key: btoa(ask.key), value: btoa("{}") } }];
+      return { ...json("POST", "", { compare, success }), path: "/v3/kv/txn" };
+    }
+    case "campaign":
+      return json("POST", `elections/${election}/campaign`, { ttlMs: 500, waitMs: 0, value: ask.who });
+    case "leader":
+      return bare("GET", `elections/${election}`);
+    case "join":
+      return json("POST", `groups/${group}/join`, { ttlMs: 500, member: ask.who });
+    case "members":
+      return bare("GET", `groups/${group}`);
     case "arrive":
       return json("POST", `barriers/${barrier.key}?holdMs=${holdMs}`, { parties: barrier.parties, ticket: ask.ticket });
     default:

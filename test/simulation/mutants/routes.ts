@@ -43,6 +43,16 @@ export const routeMutants: readonly Mutant[] = [
     edits: [edit("api/rest/barrier-route", 'change.kind !== "configPut" || hasReached(change.record, goal)', "true")],
   },
   {
+    name: "etcd-transaction-trusts-its-read",
+    why: "what it compared has changed before it writes",
+    edits: [edit("api/etcd/transaction", 'kind: "transaction", conditions,', 'kind: "transaction", conditions: [],')],
+  },
+  {
+    name: "repeated-grant-has-its-whole-time",
+    why: "its holder counts on a lock that has ended",
+    edits: [edit("api/rest/lock-routes", "context.service.remainingMs(leaseId, [{ name, fence }])", "ttlMs")],
+  },
+  {
     name: "waiting-party-arrives-again",
     why: "one party counts as several",
     edits: [edit("api/rest/barrier-route", "const arrived = ticket === undefined", "const arrived = true")],

@@ -179,6 +179,7 @@ export class SimApi {
       logger: noLogger,
       limits: simApiLimits,
       auth: "off",
+      etcdFace: true,
       hostNames: [hostName],
       noLeaderAdvice: () => undefined,
       certificateDaysLeft: () => null,
