@@ -110,8 +110,8 @@ export function replay(
     const opened = snapshotsAt.get(entry.index);
     if (opened !== undefined) snapshotFindings.push(...checkSnapshots(tables, opened));
     const isNew = id === undefined || (executed && !isPassedOver(outcome));
-    quota.applied(entry, { command, outcome, executed: isNew });
     const changes = applied.batches.flatMap((batch) => batch.changes);
+    quota.applied(entry, { command, outcome, executed: isNew, puts: changes.filter(({ kind }) => kind === "configPut").length });
     const judged = { nowMs: entry.clusterTimeMs, body: isNew ? (command?.body ?? null) : null, outcome, changes };
     meaning.applied(judged);
     rules.applied(judged, command?.caller ?? null);

@@ -37,12 +37,12 @@ const done: Outcome = { ok: true, value: { revision: toRevision(1) } };
 const full = (used: number, limit: number): Outcome => ({ ok: false, error: { kind: "quotaExceeded", used, limit } });
 
 /** What is found when a command leaves the counters like that. */
-function audit(body: CommandBody, outcome: Outcome, left: Partial<MetaRecord>): readonly string[] {
+function audit(body: CommandBody, outcome: Outcome, left: Partial<MetaRecord>, puts = 0): readonly string[] {
   const tables = newTables();
   const checks = new QuotaAudit(tables, [n1]);
   tables.put("meta", metaKey, { ...readMeta(tables), ...left });
   const command: Command = { request: null, caller: null, body };
-  checks.applied(entry, { command, outcome, executed: true });
+  checks.applied(entry, { command, outcome, executed: true, puts });
   return checks.findings.map(findingText);
 }
 
@@ -69,6 +69,11 @@ describe("the checks of room", () => {
     const kept = { usedBytes: limit, pastBytes: limit, revision: toRevision(5) };
     expect(audit(put, full(limit, limit), kept).join()).toMatch(/the past from 0 on was kept/);
     expect(audit(put, done, kept).join()).toMatch(/the past holds/);
+  });
+
+  test("pass the step of a rollout after a refusal, and no older past", () => {
+    expect(audit(put, full(limit, limit), { usedBytes: limit, revision: toRevision(1) }, 1)).toEqual([]);
+    expect(audit(put, full(limit, limit), { usedBytes: limit, revision: toRevision(2) }, 1).join()).toMatch(/was kept/);
   });
 
   test("find a limit that no member has said", () => {

@@ -3,6 +3,7 @@
  * the smallest that a member has named; a write is refused when it does not fit and only then; nothing else is ever refused for
  * want of room, nor makes the present larger; and the past gives way. It counts by rules of its own, not by those of the machine.
  */
+
 import type { Command, CommandBody, Outcome, Refusal } from "../../../src/machine/command.ts";
 import type { ConfigVersion } from "../../../src/machine/config/entries.ts";
 import { compactedPerEntryMax, compactedPerRefusalMax, quotaBytesDefault } from "../../../src/machine/limits.ts";
@@ -11,6 +12,7 @@ import type { MetaRecord } from "../../../src/machine/state/records.ts";
 import { type TableReader, tableNames } from "../../../src/machine/state/tables.ts";
 import { requestShareBytes } from "../../../src/machine/state/usage.ts";
 import type { ConfigRecord } from "../../../src/machine/types.ts";
+import { toRevision } from "../../../src/machine/types.ts";
 import { membersOf } from "../../../src/raft/members.ts";
 import type { Entry, NodeId } from "../../../src/raft/types.ts";
 import { countState } from "../../machine/questions.ts";
@@ -34,6 +36,15 @@ const principalBytes = 500;
 /** More than anything weighs beside its value. */
 const besideValueBytes = 10_000;
 
+type Applied = {
+  readonly command: Command | null;
+  readonly outcome: Outcome | undefined;
+  /** Its command was carried out now, and not answered from memory. */
+  readonly executed: boolean;
+  /** Versions that the entry wrote. */
+  readonly puts: number;
+};
+
 /** Judges each entry's effect on the quota while the log is applied again. */
 export class QuotaAudit {
   readonly findings: Finding[] = [];
@@ -51,11 +62,8 @@ export class QuotaAudit {
     this.#before = readMeta(tables);
   }
 
-  /** After each entry, in order. `executed`: its command was carried out now, and not answered from memory. */
-  applied(
-    entry: Entry,
-    { command, outcome, executed }: { command: Command | null; outcome: Outcome | undefined; executed: boolean },
-  ): void {
+  /** After each entry, in order. */
+  applied(entry: Entry, { command, outcome, executed, puts }: Applied): void {
     const before = this.#before;
     const after = readMeta(this.#tables);
     this.#before = after;
@@ -66,7 +74,8 @@ export class QuotaAudit {
     if (body !== null && refusal?.kind === "quotaExceeded") {
       this.#wasRefused = true;
       this.counts.quotaRefusals++;
-      checkRefusal(refusal, { body, before, after, tell });
+      // Versions beside a refusal are steps of rollouts, which come after it, a revision each.
+      checkRefusal(refusal, { body, before, after: { ...after, revision: toRevision(after.revision - puts) }, tell });
       if (body.kind === "configPut" && isNoLarger(body, this.#tables.get("config", body.key)))
         tell(`a put was refused that makes ${JSON.stringify(body.key)} no larger`);
     } else if (body !== null && growing.includes(body.kind) && outcome?.ok === true) {
