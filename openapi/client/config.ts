@@ -21,7 +21,7 @@ import { type Check, createCheck, createSchemas, type SchemaClient } from "./sch
 import { createStaged, type StagedClient } from "./staged.ts";
 import { createTransact, type Expectation, type Guard, sentExpectation, type Transact } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
-import { createUpdate, typed } from "./update.ts";
+import { createPatch, createUpdate, type Patch, typed } from "./update.ts";
 import { type Body, type ConfigEntry, type ConfigItem, decodeEntry, encodeComment, encodeValue, isJson } from "./value.ts";
 
 /** Options of `config.put`. */
@@ -179,6 +179,15 @@ export type ConfigClient = {
    * ```
    */
   readonly diff: Diff;
+  /**
+   * Changes parts of a JSON value by a merge patch (RFC 7396), in which null removes a member; repeats as `update` does. `key_not_found` without a value.
+   *
+   * @example
+   * ```ts
+   * await client.config.patch("payments/pool", { size: 24, legacy: null }, { comment: "more load" });
+   * ```
+   */
+  readonly patch: Patch;
   /**
    * Writes the value that a key had at a revision once more, as a new version. `key_not_found` when it had none.
    *
@@ -343,6 +352,7 @@ export function createConfigClient(transport: Transport): ConfigClient {
     staged: createStaged(transport, { put, delete: remove, list }),
     transact: createTransact(transport),
     update: createUpdate(transport, get, put) as ConfigClient["update"],
+    patch: createPatch(transport, get),
     live: live as ConfigClient["live"],
   };
 }

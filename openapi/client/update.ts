@@ -1,15 +1,18 @@
 /**
- * This file changes a value by a function of the caller: it reads, computes, and writes only over what it has read.
+ * This file changes a value by a function of the caller, or by a merge patch: it reads, computes, and writes only over what it has read.
  */
+
 import type * as wire from "../generated/types.ts";
+import { mutate } from "./calls.ts";
 import type { ConfigClient, GetError, PlainGet, PutError, PutOptions, UpdateOptions } from "./config.ts";
 import { pause } from "./environment.ts";
+import type { ProblemOf } from "./errors.ts";
 import { callMsOf, present } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
 import { checkValue, type InvalidValue, type StandardSchema } from "./schema.ts";
 import type { Expectation } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
-import type { ConfigEntry } from "./value.ts";
+import { type ConfigEntry, encodeComment, encodeValue } from "./value.ts";
 
 /** The entry with the value that the schema returns for it. */
 export async function typed(
@@ -28,12 +31,8 @@ export function createUpdate(transport: Transport, get: PlainGet, put: ConfigCli
     compute: (current: ConfigEntry | null) => unknown,
     options: UpdateOptions & { readonly schema?: StandardSchema } = {},
   ): Promise<Result<wire.ConfigWritten, GetError | PutError | InvalidValue>> => {
-    const { roundsMax = 16, schema, ...rest } = options;
-    const { clock } = transport.settings.environment;
-    const deadlineMs = clock.monotonicMs() + callMsOf(transport.settings, options.timeoutMs);
-    // Computed for each call: the write has only the time that the read left.
-    const callOptions = () => present({ signal: options.signal, timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });
-    for (let round = 0; ; round++) {
+    const { schema, ...rest } = options;
+    return untilUnchanged<GetError | PutError | InvalidValue>(transport, options, async (callOptions) => {
       const read = await get(key, callOptions());
       if (!read.ok && read.error.code !== "key_not_found") return err(read.error);
       const current = read.ok ? read.value : null;
@@ -42,18 +41,58 @@ export function createUpdate(transport: Transport, get: PlainGet, put: ConfigCli
       const value = await compute(shown.ok ? shown.value : null);
       const checked = schema === undefined ? undefined : await checkValue(schema, value);
       if (checked?.ok === false) return checked;
-      const written = await put(key, value, {
-        ...keptOptions(current, value),
-        ...rest,
-        ...callOptions(),
-        expect: toExpectation(current),
-      });
-      if (written.ok || written.error.code !== "revision_mismatch" || round + 1 >= roundsMax) return written;
-      const pauseMs = transport.backoffMs(round);
-      if (clock.monotonicMs() + pauseMs >= deadlineMs) return written;
-      await pause(clock, pauseMs, options.signal, transport.closed);
-    }
+      return put(key, value, { ...keptOptions(current, value), ...rest, ...callOptions(), expect: toExpectation(current) });
+    });
   };
+}
+
+/** As `config.patch` is called. */
+export type Patch = (
+  key: string,
+  patch: unknown,
+  options?: Pick<UpdateOptions, "comment" | "roundsMax" | "signal" | "timeoutMs">,
+) => Promise<Result<wire.ConfigWritten, GetError | ProblemOf<"patchConfig">>>;
+
+/** Makes `config.patch`. The node merges, so numbers of any length keep their digits. */
+export function createPatch(transport: Transport, get: PlainGet): Patch {
+  return async (key, patch, options = {}) => {
+    const { bytes, contentType } = encodeValue(patch, "application/merge-patch+json", transport.settings.json);
+    const comment = present({ "Keyhold-Comment": options.comment === undefined ? undefined : encodeComment(options.comment) });
+    return untilUnchanged<GetError | ProblemOf<"patchConfig">>(transport, options, async (callOptions) => {
+      // Only a patch that names its version can be repeated after a lost answer.
+      const read = await get(key, callOptions());
+      if (!read.ok) return read;
+      const params = { path: { key }, header: { "If-Match": `"${read.value.modRevision}"`, ...comment } };
+      return mutate(transport, callOptions(), {
+        operation: "patchConfig",
+        send: (target) => {
+          const headers = { ...target.headers, "content-type": contentType };
+          return transport.rest.PATCH("/v1/config/{key}", { ...target, params, headers, body: {}, bodySerializer: () => bytes });
+        },
+      });
+    });
+  };
+}
+
+type Bounds = Pick<UpdateOptions, "signal" | "timeoutMs">;
+
+/** Repeats `readAndWrite` as long as somebody else writes between the two, within the rounds and the time of `options`. */
+async function untilUnchanged<Failure extends { readonly code: string }>(
+  transport: Transport,
+  { roundsMax = 16, signal, timeoutMs }: Bounds & Pick<UpdateOptions, "roundsMax">,
+  readAndWrite: (callOptions: () => Bounds) => Promise<Result<wire.ConfigWritten, Failure>>,
+): Promise<Result<wire.ConfigWritten, Failure>> {
+  const { clock } = transport.settings.environment;
+  const deadlineMs = clock.monotonicMs() + callMsOf(transport.settings, timeoutMs);
+  // Computed for each call: the write has only the time that the read left.
+  const callOptions = () => present({ signal, timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });
+  for (let round = 0; ; round++) {
+    const written = await readAndWrite(callOptions);
+    if (written.ok || written.error.code !== "revision_mismatch" || round + 1 >= roundsMax) return written;
+    const pauseMs = transport.backoffMs(round);
+    if (clock.monotonicMs() + pauseMs >= deadlineMs) return written;
+    await pause(clock, pauseMs, signal, transport.closed);
+  }
 }
 
 function toExpectation(current: ConfigEntry | null): Expectation {

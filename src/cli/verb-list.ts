@@ -11,6 +11,8 @@ export const verbs: readonly Verb[] = [
   ...verbsOf("Config:", [
     { name: "get", summary: "print a value", load: () => import("./verbs/get.ts") },
     { name: "put", summary: "write a value", load: () => import("./verbs/put.ts") },
+    { name: "patch", summary: "change parts of a JSON value", load: () => import("./verbs/patch.ts") },
+    { name: "txn", summary: "write several keys together, on conditions", load: () => import("./verbs/txn.ts") },
     { name: "add", summary: "count: add to a number", load: () => import("./verbs/add.ts") },
     { name: "del", summary: "delete keys", load: () => import("./verbs/del.ts") },
     { name: "ls", summary: "list keys and their values", load: () => import("./verbs/ls.ts") },

@@ -94,6 +94,25 @@ describe("values", () => {
     expect((await keyhold("del", "values/theme", "--ignore-missing")).status).toBe(0);
   });
 
+  test("are written together or not at all, and patched in parts", async () => {
+    const writes = ["--put", 'both/a={"id":12345678901234567890,"old":1}', "--put", "both/b=x=y"];
+    const first = (await outputOf("txn", "--if-absent", "both/a", ...writes, "-o", "raw")).trim();
+    await outputOf("patch", "both/a", '{"old":null,"new":2}', "-m", "früh");
+    expect((await keyhold("patch", "both/a", "new:3")).status).toBe(2);
+    expect((await outputOf("get", "both/a")).replaceAll(/\s/g, "")).toBe('{"id":12345678901234567890,"new":2}');
+    const deletes = ["txn", "--del", "both/a", "--del", "both/b", "--if-value", "both/b=x=y"];
+    expect(await keyhold(...deletes, "--if-revision", `both/a=${first}`)).toMatchObject({
+      status: 4,
+      stderr: expect.stringContaining("both/a"),
+    });
+    expect(await keyhold(...deletes, "--if-held", "none@1")).toMatchObject({
+      status: 4,
+      stderr: expect.stringContaining("none"),
+    });
+    await outputOf(...deletes);
+    expect((await keyhold("patch", "both/a", "{}")).status).toBe(3);
+  });
+
   test("count, and say when there is no more", async () => {
     expect(await outputOf("add", "values/left")).toBe("1\n");
     expect(await outputOf("add", "values/left", "--by", "-1", "--min", "0")).toBe("0\n");
