@@ -1,5 +1,6 @@
 /**
- * This file shows who holds which lock, until when, and who waits for it; and lets an operator end a hold.
+ * This file shows who holds which lock, until when, and who waits for it; and lets an operator ask for a lock or end a hold. Leaders of elections and
+ * members of groups are holders like any other.
  */
 import { useState } from "preact/hooks";
 import type { Lock } from "../../openapi/client/index.ts";
@@ -54,7 +55,7 @@ export function LocksView() {
                 <th scope="col">Ends, unless renewed</th>
                 <th scope="col">Waiting</th>
                 <th scope="col">
-                  <span class="hidden">Break it</span>
+                  <span class="hidden">Ask for it, or break it</span>
                 </th>
               </tr>
             </thead>
@@ -115,15 +116,26 @@ function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; r
       <tr data-testid={`lock-${name}`}>
         <th scope="row">{name}</th>
         <td data-label="Holder">
-          {holder === undefined ? (
+          {holder === undefined && (
             <span class="soft">{lock.delayMs === undefined ? "nobody" : "nobody, during its lock-delay"}</span>
-          ) : (
-            <span title={`since ${moment(holder.grantedAt)}`}>{holder.owner ?? holder.leaseId}</span>
           )}
+          {holders.map(({ fence, grantedAt, owner, leaseId }) => (
+            <div key={fence} title={`since ${moment(grantedAt)}`}>
+              {owner ?? leaseId}
+            </div>
+          ))}
         </td>
-        <td data-label="Fence">{holder?.fence}</td>
+        <td data-label="Fence">
+          {holders.map(({ fence }) => (
+            <div key={fence}>{fence}</div>
+          ))}
+        </td>
         <td data-label="Ends">
-          {holder !== undefined && <Remaining remainingMs={holder.remainingMs} ttlMs={holder.ttlMs} heardAtMs={heard.atMs} />}
+          {holders.map(({ fence, remainingMs, ttlMs }) => (
+            <div key={fence}>
+              <Remaining remainingMs={remainingMs} ttlMs={ttlMs} heardAtMs={heard.atMs} />
+            </div>
+          ))}
           {holder === undefined && lock.delayMs !== undefined && <Remaining remainingMs={lock.delayMs} heardAtMs={heard.atMs} />}
         </td>
         <td data-label="Waiting">
@@ -136,6 +148,7 @@ function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; r
           )}
         </td>
         <td>
+          {holder !== undefined && <Ask lock={lock} />}{" "}
           {holder !== undefined && (
             <button type="button" class="plain quiet" aria-label={`Break ${name}`} onClick={onBreak}>
               break
@@ -150,6 +163,24 @@ function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; r
           </td>
         </tr>
       )}
+    </>
+  );
+}
+
+/** The polite way: holders hear of it at their next renewal. */
+function Ask({ lock: { name, holders } }: { readonly lock: Lock }) {
+  const [problem, setProblem] = useState<string>();
+  if (holders.every(({ releaseAsked }) => releaseAsked !== undefined)) return <span class="soft">asked to let go</span>;
+  const ask = async () => {
+    const asked = await client.locks.askForRelease(name);
+    setProblem(asked.ok ? undefined : `Nobody was asked: ${asked.error.code}.`);
+  };
+  return (
+    <>
+      <button type="button" class="plain quiet" aria-label={`Ask for ${name}`} onClick={() => void ask()}>
+        ask
+      </button>
+      <Problem text={problem} />
     </>
   );
 }

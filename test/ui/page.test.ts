@@ -124,6 +124,17 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await page.context().close();
   });
 
+  test("shows all holders of a shared lock, and asks them to let go", async () => {
+    for (const owner of ["first reader", "second reader"])
+      await call(node.apiUrl, { method: "POST", path: "/v1/locks/report/acquire", json: { ttlMs: 60_000, owner, limit: 2 } });
+    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#locks`);
+    await see(page, "second reader");
+    await page.getByRole("button", { name: "Ask for report" }).click();
+    await see(page, "asked to let go");
+    expect(objections).toEqual([]);
+    await page.context().close();
+  });
+
   test("has nothing that axe objects to, in light and in dark, wide and narrow; nor have the references", async () => {
     await call(node.apiUrl, { method: "POST", path: "/v1/locks/axe/acquire", json: { ttlMs: 60_000, owner: "me" } });
     for (const { seen, ...look } of [
