@@ -6,6 +6,7 @@
 import type { IncomingMessage } from "node:http";
 import express from "express";
 import type { KeyholdService } from "../src/node/service.ts";
+import { createApp } from "./app.ts";
 import type { Authentication } from "./callers.ts";
 import type { ApiContext, ApiLimits, Logger } from "./context.ts";
 import type { Contract } from "./contract/contract.ts";
@@ -22,7 +23,6 @@ import type { ApiPorts } from "./ports.ts";
 import { PrincipalBudgets } from "./principal-budgets.ts";
 import { createAdmission } from "./refusals.ts";
 import { Answers } from "./rest/answers.ts";
-import { createApp } from "./rest/app.ts";
 import { BodyBudget } from "./rest/body-budget.ts";
 import { createBulkTurns } from "./rest/bulk-turns.ts";
 import { fewAtOnce } from "./rest/few-at-once.ts";

@@ -534,6 +534,7 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LockPage" }
+              example: { items: [{ name: orders/42, holders: [{ fence: 44, leaseId: l44, owner: worker-1, limit: 1, grantedAt: "2026-11-21T08:00:00.000Z", ttlMs: 15000, remainingMs: 9000 }], queueLength: 0, queue: [] }], cursor: null, revision: 44 }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -2086,6 +2087,7 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ClusterNodes" }
+              example: { nodes: [{ id: n3, kind: voter, apiUrl: "http://10.0.0.3:7001", status: null }] }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -2381,6 +2383,7 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/RolePage" }
+              example: { items: [{ name: payments, grants: [{ kind: config, verbs: [read, write], prefix: payments/ }] }], cursor: null, revision: 44 }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -2480,6 +2483,7 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/PrincipalPage" }
+              example: { items: [{ name: billing, roles: [payments] }], cursor: null, revision: 44 }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -2593,6 +2597,7 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/TokenPage" }
+              example: { items: [{ id: 3f0c5f1e6a574a43, principal: billing, label: staging, expiresAt: null, createdAt: "2026-11-21T08:00:00.000Z" }], cursor: null, revision: 44 }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }
@@ -2626,6 +2631,7 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/TokenCreated" }
+              example: { id: 3f0c5f1e6a574a43, token: "khk_3f0c5f1e6a574a43_...", principal: billing, expiresAt: null }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/PermissionDenied" }

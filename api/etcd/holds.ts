@@ -6,7 +6,7 @@ import { ok, type Result } from "../../src/base/result.ts";
 import { type Fence, type LeaseId, type LockHold, type ServiceError, toFence, waitMsMax } from "../../src/node/service.ts";
 import { keyFault } from "../contract/key-path.ts";
 import { tooManyOpen } from "../contract/refused-request.ts";
-import { signalOf } from "../rest/lock-routes.ts";
+import { signalOf } from "../rest/locks/lock-routes.ts";
 import { type Call, headerOf, readOptions, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse, refuseWith } from "./faults.ts";
 import { base64, leaseOf, numberOf } from "./keys.ts";

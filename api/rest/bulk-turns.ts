@@ -8,6 +8,8 @@ import type { ApiPorts } from "../ports.ts";
 
 /** Bytes of bodies after which a lane begins nothing more in this turn: some hundred operations. */
 const turnBytesMax = 8 * 1024;
+/** Bytes of a batch, as of the largest value. */
+export const batchBytesMax = 1024 * 1024;
 /** Smaller bodies have a lane of their own, so that a batch of a few renewals does not wait behind full ones. */
 const smallBytesMax = 4 * 1024;
 const waitingBytesMax = 64 * 1024 * 1024;

@@ -10,9 +10,9 @@ import type { Contract, ContractFault, Schemas } from "../contract/contract.ts";
 import { keyOf } from "../contract/labels.ts";
 import { invalidByContract, problemShape } from "../contract/problem.ts";
 import { rateLimited, storeChanged, tooManyOpen } from "../contract/refused-request.ts";
-import { proclaim } from "../rest/election-routes.ts";
 import { readPosition, refuse } from "../rest/exchange-options.ts";
-import { acquire, release } from "../rest/lock-routes.ts";
+import { proclaim } from "../rest/locks/election-routes.ts";
+import { acquire, release } from "../rest/locks/lock-routes.ts";
 import type { Answer } from "../rest/routing.ts";
 
 type Named = Pick<Schemas["LockReleaseMessage"], "name" | "idempotencyKey" | "requestSince" | "storeId">;

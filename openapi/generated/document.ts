@@ -1406,6 +1406,28 @@ export const document: Record<string, unknown> = {
               "application/json": {
                 "schema": {
                   "$ref": "#/components/schemas/LockPage"
+                },
+                "example": {
+                  "items": [
+                    {
+                      "name": "orders/42",
+                      "holders": [
+                        {
+                          "fence": 44,
+                          "leaseId": "l44",
+                          "owner": "worker-1",
+                          "limit": 1,
+                          "grantedAt": "2026-11-21T08:00:00.000Z",
+                          "ttlMs": 15000,
+                          "remainingMs": 9000
+                        }
+                      ],
+                      "queueLength": 0,
+                      "queue": []
+                    }
+                  ],
+                  "cursor": null,
+                  "revision": 44
                 }
               }
             }
@@ -5890,6 +5912,16 @@ export const document: Record<string, unknown> = {
               "application/json": {
                 "schema": {
                   "$ref": "#/components/schemas/ClusterNodes"
+                },
+                "example": {
+                  "nodes": [
+                    {
+                      "id": "n3",
+                      "kind": "voter",
+                      "apiUrl": "http://10.0.0.3:7001",
+                      "status": null
+                    }
+                  ]
                 }
               }
             }
@@ -6762,6 +6794,25 @@ export const document: Record<string, unknown> = {
               "application/json": {
                 "schema": {
                   "$ref": "#/components/schemas/RolePage"
+                },
+                "example": {
+                  "items": [
+                    {
+                      "name": "payments",
+                      "grants": [
+                        {
+                          "kind": "config",
+                          "verbs": [
+                            "read",
+                            "write"
+                          ],
+                          "prefix": "payments/"
+                        }
+                      ]
+                    }
+                  ],
+                  "cursor": null,
+                  "revision": 44
                 }
               }
             }
@@ -7066,6 +7117,18 @@ export const document: Record<string, unknown> = {
               "application/json": {
                 "schema": {
                   "$ref": "#/components/schemas/PrincipalPage"
+                },
+                "example": {
+                  "items": [
+                    {
+                      "name": "billing",
+                      "roles": [
+                        "payments"
+                      ]
+                    }
+                  ],
+                  "cursor": null,
+                  "revision": 44
                 }
               }
             }
@@ -7476,6 +7539,19 @@ export const document: Record<string, unknown> = {
               "application/json": {
                 "schema": {
                   "$ref": "#/components/schemas/TokenPage"
+                },
+                "example": {
+                  "items": [
+                    {
+                      "id": "3f0c5f1e6a574a43",
+                      "principal": "billing",
+                      "label": "staging",
+                      "expiresAt": null,
+                      "createdAt": "2026-11-21T08:00:00.000Z"
+                    }
+                  ],
+                  "cursor": null,
+                  "revision": 44
                 }
               }
             }
@@ -7564,6 +7640,12 @@ export const document: Record<string, unknown> = {
               "application/json": {
                 "schema": {
                   "$ref": "#/components/schemas/TokenCreated"
+                },
+                "example": {
+                  "id": "3f0c5f1e6a574a43",
+                  "token": "khk_3f0c5f1e6a574a43_...",
+                  "principal": "billing",
+                  "expiresAt": null
                 }
               }
             }

@@ -5785,6 +5785,30 @@ export interface operations {
                     readonly [name: string]: unknown;
                 };
                 content: {
+                    /**
+                     * @example {
+                     *       "items": [
+                     *         {
+                     *           "name": "orders/42",
+                     *           "holders": [
+                     *             {
+                     *               "fence": 44,
+                     *               "leaseId": "l44",
+                     *               "owner": "worker-1",
+                     *               "limit": 1,
+                     *               "grantedAt": "2026-11-21T08:00:00.000Z",
+                     *               "ttlMs": 15000,
+                     *               "remainingMs": 9000
+                     *             }
+                     *           ],
+                     *           "queueLength": 0,
+                     *           "queue": []
+                     *         }
+                     *       ],
+                     *       "cursor": null,
+                     *       "revision": 44
+                     *     }
+                     */
                     readonly "application/json": components["schemas"]["LockPage"];
                 };
             };
@@ -8623,6 +8647,18 @@ export interface operations {
                     readonly [name: string]: unknown;
                 };
                 content: {
+                    /**
+                     * @example {
+                     *       "nodes": [
+                     *         {
+                     *           "id": "n3",
+                     *           "kind": "voter",
+                     *           "apiUrl": "http://10.0.0.3:7001",
+                     *           "status": null
+                     *         }
+                     *       ]
+                     *     }
+                     */
                     readonly "application/json": components["schemas"]["ClusterNodes"];
                 };
             };
@@ -9096,6 +9132,27 @@ export interface operations {
                     readonly [name: string]: unknown;
                 };
                 content: {
+                    /**
+                     * @example {
+                     *       "items": [
+                     *         {
+                     *           "name": "payments",
+                     *           "grants": [
+                     *             {
+                     *               "kind": "config",
+                     *               "verbs": [
+                     *                 "read",
+                     *                 "write"
+                     *               ],
+                     *               "prefix": "payments/"
+                     *             }
+                     *           ]
+                     *         }
+                     *       ],
+                     *       "cursor": null,
+                     *       "revision": 44
+                     *     }
+                     */
                     readonly "application/json": components["schemas"]["RolePage"];
                 };
             };
@@ -9291,6 +9348,20 @@ export interface operations {
                     readonly [name: string]: unknown;
                 };
                 content: {
+                    /**
+                     * @example {
+                     *       "items": [
+                     *         {
+                     *           "name": "billing",
+                     *           "roles": [
+                     *             "payments"
+                     *           ]
+                     *         }
+                     *       ],
+                     *       "cursor": null,
+                     *       "revision": 44
+                     *     }
+                     */
                     readonly "application/json": components["schemas"]["PrincipalPage"];
                 };
             };
@@ -9543,6 +9614,21 @@ export interface operations {
                     readonly [name: string]: unknown;
                 };
                 content: {
+                    /**
+                     * @example {
+                     *       "items": [
+                     *         {
+                     *           "id": "3f0c5f1e6a574a43",
+                     *           "principal": "billing",
+                     *           "label": "staging",
+                     *           "expiresAt": null,
+                     *           "createdAt": "2026-11-21T08:00:00.000Z"
+                     *         }
+                     *       ],
+                     *       "cursor": null,
+                     *       "revision": 44
+                     *     }
+                     */
                     readonly "application/json": components["schemas"]["TokenPage"];
                 };
             };
@@ -9602,6 +9688,14 @@ export interface operations {
                     readonly [name: string]: unknown;
                 };
                 content: {
+                    /**
+                     * @example {
+                     *       "id": "3f0c5f1e6a574a43",
+                     *       "token": "khk_3f0c5f1e6a574a43_...",
+                     *       "principal": "billing",
+                     *       "expiresAt": null
+                     *     }
+                     */
                     readonly "application/json": components["schemas"]["TokenCreated"];
                 };
             };

@@ -1,11 +1,13 @@
 /**
- * This file compares every number that the document repeats to the constant that decides: who reads the contract, or generates a client
+ * This file compares the bounds that the document repeats to the constant that decides: who reads the contract, or generates a client
  * from it, is told the bounds that the service keeps.
  */
+
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createContract } from "../../api/contract/contract.ts";
-import { batchBytesMax, batchOperationsMax } from "../../api/rest/batch-routes.ts";
+import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
+import { batchBytesMax } from "../../api/rest/bulk-turns.ts";
 import { targetsMax, watchIdLengthMax } from "../../api/watch/watch-requests.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { options } from "../../src/config/options.ts";
@@ -65,6 +67,20 @@ const cases: readonly (readonly [what: string, inDocument: unknown, decides: unk
   ["its other writes", schema("TransactionRequest", "properties", "otherwise", "maxItems"), machine.transactionWritesMax],
   ["a comment in a transaction", schema("TransactionWrite", "properties", "comment", "maxLength"), machine.commentBytesMax],
   ["holders of a lock", schema("HolderLimit", "maximum"), machine.holdersMax],
+  ["locks that are acquired together", schema("LocksRequest", "properties", "names", "maxItems"), machine.locksTogetherMax],
+  ["a lock-delay", schema("LockDelayMs", "maximum"), machine.lockDelayMsMax],
+  ["the wait of a candidate", schema("CampaignRequest", "properties", "waitMs", "maximum"), machine.waitMsMax],
+  ["steps of a rollout", schema("RolloutRequest", "properties", "steps", "maxItems"), machine.rolloutStepsMax],
+  ["one of them", schema("RolloutStep", "properties", "forMs", "maximum"), machine.rolloutStepMsMax],
+  ["its labels", schema("RolloutLabels", "maxProperties"), machine.rolloutLabelsMax],
+  ["the value of a label", schema("RolloutLabels", "additionalProperties", "maxLength"), machine.labelBytesMax],
+  ["grants of a role", schema("RoleRequest", "properties", "grants", "maxItems"), machine.grantsPerRoleMax],
+  ["roles of a principal", schema("PrincipalRequest", "properties", "roles", "maxItems"), machine.rolesPerPrincipalMax],
+  ["its leases", schema("PrincipalLimits", "properties", "leasesMax", "maximum"), machine.leasesMax],
+  ["the label of a token", schema("TokenRequest", "properties", "label", "maxLength"), machine.labelBytesMax],
+  ...["AddRequest", "AddConfigOperation", "RollbackRequest", "PrefixRollbackRequest", "RolloutRequest"].map(
+    (name) => [`the comment of ${name}`, schema(name, "properties", "comment", "maxLength"), machine.commentBytesMax] as const,
+  ),
   ["the id of a node", schema("NodeId", "pattern"), nodeIdPattern.source],
   ["an address", schema("NodeUrl", "maxLength"), addressLengthMax],
   ["a revision", schema("Revision", "maximum"), largestRevision],
@@ -110,4 +126,17 @@ test("the check of a request fills in the defaults of the document", () => {
     const read = contract.operation(id).parameters({ url, headers: {} } as never, { name: "a" });
     expect(read).toMatchObject({ ok: true, value: { query: filled } });
   }
+});
+
+test("every operation that answers with JSON shows an example of that", () => {
+  const without = createContract(document).operations.filter(({ template, method }) => {
+    const answers = ["paths", template, method.toLowerCase(), "responses"];
+    const content = [...answers, Object.keys(at(...answers) as object)[0] ?? "", "content"];
+    if (at(...content) === undefined || at(...content, "application/json") === undefined || !template.startsWith("/v1"))
+      return false;
+    return [["example"], ["examples"], ["schema", "example"]].every(
+      (where) => at(...content, "application/json", ...where) === undefined,
+    );
+  });
+  expect(without.map(({ id }) => id)).toEqual([]);
 });

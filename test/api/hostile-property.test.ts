@@ -3,13 +3,16 @@
  * sends: texts that are not Unicode or have a meaning in some system, numbers at the edge of their range, shapes that fit
  * nothing. The node lives, says what was wrong, and serves the next one. HOSTILE_CASES sends more, SEED others.
  */
+
 import { Agent, request as httpRequest, type IncomingMessage } from "node:http";
 import fc from "fast-check";
 import { io, type Socket } from "socket.io-client";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { gatewayCalls } from "../../api/etcd/gateway.ts";
 import { document } from "../../openapi/generated/document.ts";
+import { encoded } from "./etcd-calls.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
-import { jsonText, text } from "./hostile-values.ts";
+import { jsonText, spoiled, text } from "./hostile-values.ts";
 
 type Json = Readonly<Record<string, unknown>>;
 type Parameter = { readonly name: string; readonly in: "path" | "query" | "header"; readonly schema: Json };
@@ -19,6 +22,7 @@ type Operation = {
   readonly template: string;
   readonly parameters: readonly Parameter[];
   readonly body: Json | null;
+  readonly examples: readonly unknown[];
 };
 
 const cases = Number(process.env["HOSTILE_CASES"] ?? 3_000);
@@ -28,7 +32,7 @@ const agent = new Agent({ keepAlive: true, maxSockets: 16 });
 let api: TestApi;
 beforeAll(async () => {
   // Those that would wait for something end soon.
-  api = await startApi({ limits: { requestTimeoutMs: 500, acquireHoldMsMax: 5 }, watch: { futureWaitMs: 5 } });
+  api = await startApi({ limits: { requestTimeoutMs: 500, acquireHoldMsMax: 5 }, watch: { futureWaitMs: 5 }, etcdFace: true });
 });
 afterAll(async () => {
   agent.destroy();
@@ -46,7 +50,7 @@ test(`every operation survives ${cases} hostile requests`, { timeout: 600_000 },
       hostile: fc.array(fc.nat({ max: Math.max(0, operation.parameters.length) }), { minLength: 1, maxLength: 2 }),
       texts: fc.array(text, { minLength: operation.parameters.length, maxLength: operation.parameters.length }),
       escaped: fc.boolean(),
-      body: bodyOf(operation.body),
+      body: fc.oneof(bodyOf(operation.body), ...operation.examples.map(spoiled)),
     }),
   );
   const codes = new Map<string, number>();
@@ -82,6 +86,41 @@ test("every Socket.IO message survives hostile payloads", { timeout: 600_000 }, 
     (socket.io.engine as unknown as { write(packet: string): void }).write(packet);
   }
   socket.disconnect();
+  await servesOn();
+});
+
+test("every call of /v3 survives hostile fields, however deep", { timeout: 600_000 }, async () => {
+  const [range, put] = [
+    { key: "<k>", range_end: "<l>", limit: 1, revision: 0, sort_order: "NONE" },
+    { key: "<k>", value: "<1>", lease: 0 },
+  ];
+  const byName: Json = {
+    range,
+    put,
+    deleterange: range,
+    txn: {
+      compare: [{ key: "<k>", target: "MOD", result: "GREATER", mod_revision: 0 }],
+      success: [{ request_put: put }, { request_range: range }],
+      failure: [{ request_delete_range: { key: "<k>" } }],
+    },
+    watch: { create_request: { key: "<k>", range_end: "<l>", start_revision: 1, filters: ["NOPUT"] } },
+  };
+  // With a lease that there is not, so that nobody waits for a lock. A call ignores the fields of the others.
+  const hold = { name: "<k>", key: "<k/1>", lease: 999_999, rev: 1 };
+  const any = { ...hold, leader: hold, value: "<1>", ID: 0, TTL: 1, revision: 1 };
+  const call = fc.constantFrom(...Object.keys(gatewayCalls)).chain((path) => {
+    const fit = encoded(JSON.stringify(byName[path.split("/").at(-1) ?? ""] ?? any));
+    return fc.record({ path: fc.constant(path), body: spoiled(JSON.parse(fit)) });
+  });
+  const statuses = new Set<number>();
+  await inParallel(16, fc.sample(call, { numRuns: Math.ceil(cases / 3), seed }), async ({ path, body }) => {
+    const response = await fetch(`${api.url}/v3${path}`, { method: "POST", body });
+    statuses.add(response.status);
+    // Streams have no end. As etcd does, an election without a leader answers 500 with the gRPC code 2; an error of ours has 13.
+    if (response.status !== 500) await response.body?.cancel();
+    else expect(await response.json(), `${path} ${body.slice(0, 2_000)}`).toMatchObject({ code: 2 });
+  });
+  expect([...statuses]).toEqual(expect.arrayContaining([200, 400]));
   await servesOn();
 });
 
@@ -188,7 +227,12 @@ function bodyOf(schema: Json | null): fc.Arbitrary<string> {
       .map((name) => `${JSON.stringify(name)}:${fitting(resolve(properties[name] as Json))}`);
     return `{${[...right, ...wrong.map(([name, value]) => `${JSON.stringify(name)}:${value}`)].join(",")}}`;
   });
-  return fc.oneof({ weight: 6, arbitrary: near }, jsonText, text);
+  return fc.oneof(
+    { weight: 6, arbitrary: near },
+    { weight: 3, arbitrary: spoiled(JSON.parse(fitting(resolved))) },
+    jsonText,
+    text,
+  );
 }
 
 function propertiesOf(schema: Json): Json {
@@ -232,7 +276,7 @@ function resolve(schema: Json): Json {
 
 function operationsOf(root: Json): readonly Operation[] {
   return Object.entries(root["paths"] as Record<string, Json>).flatMap(([template, item]) =>
-    ["get", "put", "post", "delete"].flatMap((method) => {
+    ["get", "put", "patch", "post", "delete"].flatMap((method) => {
       const found = item[method] as Json | undefined;
       if (found === undefined) return [];
       const parameters = [
@@ -246,7 +290,8 @@ function operationsOf(root: Json): readonly Operation[] {
         content === undefined
           ? null
           : (((content["application/json"] as Json | undefined)?.["schema"] as Json | undefined) ?? {});
-      return [{ id: String(found["operationId"]), method: method.toUpperCase(), template, parameters, body }];
+      const examples = Object.values(content ?? {}).flatMap((media) => (media as Json)["example"] ?? []);
+      return [{ id: String(found["operationId"]), method: method.toUpperCase(), template, parameters, body, examples }];
     }),
   );
 }

@@ -158,3 +158,13 @@ function cursorOf(content: unknown): string {
   checksum.writeUInt32BE(crc32(bytes));
   return Buffer.concat([checksum, bytes]).toString("base64url");
 }
+
+/** The JSON of `fit`, with something hostile in one place of it, at any depth. */
+export function spoiled(fit: unknown): fc.Arbitrary<string> {
+  if (typeof fit !== "object" || fit === null || Object.keys(fit).length === 0) return jsonText;
+  const places = Object.entries(fit).map(([name, inner]) => {
+    const around = JSON.stringify(Object.assign(structuredClone(fit), { [name]: "the place" }));
+    return { weight: 4, arbitrary: spoiled(inner).map((hostile) => around.replace('"the place"', () => hostile)) };
+  });
+  return fc.oneof(jsonText, ...places);
+}

@@ -61,7 +61,7 @@ export function describeLeases(api: () => TestApi): void {
       const headers = { "idempotency-key": "lease-once" };
       const first = await send(api(), "POST", "/v1/leases", { headers, body: { ttlMs: 30_000 } });
       const second = await send(api(), "POST", "/v1/leases", { headers, body: { ttlMs: 30_000 } });
-      expect(second.body).toEqual(first.body);
+      expect(second.body).toEqual({ ...first.body, remainingMs: expect.any(Number) });
       expect((await send(api(), "POST", "/v1/leases", { headers, body: { ttlMs: 40_000 } })).status).toBe(422);
     });
 

@@ -31,7 +31,9 @@ async function twice(request: Request): Promise<Answer> {
   const first = await ask(named);
   expect(first.status, first.text).toBeLessThan(300);
   const second = await ask(named);
-  expect([second.status, second.text]).toEqual([first.status, first.text]);
+  // The time that a grant has left is that of now (`remaining-time.test.ts`).
+  const remembered = ({ status, text }: typeof first) => [status, text.replace(/"remainingMs":\d+/, "")];
+  expect(remembered(second)).toEqual(remembered(first));
   expect(second.headers["keyhold-revision"]).toBe(first.headers["keyhold-revision"]);
   return first;
 }

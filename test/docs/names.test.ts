@@ -2,13 +2,15 @@
  * This file compares what the pages of the documentation name with the code: settings, error codes, limits, exit codes, and the
  * commands of the measurements.
  */
+
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { defaultApiLimits } from "../../api/context.ts";
-import { batchBytesMax, batchOperationsMax } from "../../api/rest/batch-routes.ts";
+import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
+import { batchBytesMax } from "../../api/rest/bulk-turns.ts";
 import { targetsMax } from "../../api/watch/watch-requests.ts";
 import { problems, watchErrorCodes } from "../../openapi/generated/problems.ts";
 import { exits } from "../../src/cli/terminal/exit-codes.ts";

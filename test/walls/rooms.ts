@@ -28,6 +28,8 @@ const aboveState = [...machineState, "src/machine/state"];
 const node = "src/node";
 const service = "src/node/service.ts";
 
+const route = [service, "src/base", "api", "api/contract", "api/rest"];
+
 /** All rooms. */
 export const rooms: readonly Room[] = [
   { room: "src/base", world: "pure", imports: [], packages: [] },
@@ -299,7 +301,7 @@ export const rooms: readonly Room[] = [
     room: "src/cli/verbs",
     world: "free",
     imports: [
-      ...["openapi/client/index.ts", "src/base/exact-json.ts", "src/base/result.ts"],
+      ...["openapi/client/index.ts", "src/base/at.ts", "src/base/exact-json.ts", "src/base/result.ts"],
       ...["src/cli/cluster", "src/cli/documents", "src/cli/programs", "src/cli/redis", "src/cli/terminal"],
     ],
     packages: [...["commander", "node:child_process", "node:events", "node:fs", "node:os", "node:path", "node:timers/promises"]],
@@ -311,6 +313,7 @@ export const rooms: readonly Room[] = [
     imports: [
       ...[service, "src/base", "src/intake", "src/tls/tls-port.ts", "src/tls/verified-callers.ts"],
       ...["api/contract", "api/etcd", "api/rest", "api/watch"],
+      ...["batches", "cluster", "config", "events", "locks"].map((subject) => `api/rest/${subject}`),
     ],
     packages: ["express", "prom-client", "types of node:http", "types of node:net", "types of node:stream"],
     ports: {
@@ -329,16 +332,22 @@ export const rooms: readonly Room[] = [
     room: "api/rest",
     world: "played",
     imports: [service, "src/base", "src/intake", "src/tls/verified-callers.ts", "api", "api/contract"],
-    packages: [
-      ...["express", "helmet"],
-      ...["isUtf8 of node:buffer", "createHash of node:crypto"],
-      ...["types of node:http", "STATUS_CODES of node:http", "types of node:stream"],
-    ],
+    packages: [...["express", "helmet"], ...["types of node:http", "STATUS_CODES of node:http", "types of node:stream"]],
   },
+  { room: "api/rest/config", world: "played", imports: route, packages: ["isUtf8 of node:buffer"] },
+  { room: "api/rest/locks", world: "played", imports: route, packages: ["types of node:http"] },
+  { room: "api/rest/batches", world: "played", imports: [...route, "api/rest/config", "api/rest/locks"], packages: [] },
+  {
+    room: "api/rest/cluster",
+    world: "played",
+    imports: route,
+    packages: ["express", "createHash of node:crypto", "types of node:http"],
+  },
+  { room: "api/rest/events", world: "played", imports: route, packages: [] },
   {
     room: "api/etcd",
     world: "played",
-    imports: [service, "src/base", "openapi/generated", "api", "api/contract", "api/rest"],
+    imports: [service, "src/base", "openapi/generated", "api", "api/contract", "api/rest", "api/rest/locks"],
     packages: ["express", "isUtf8 of node:buffer", "createHash of node:crypto"],
   },
   {
@@ -347,7 +356,7 @@ export const rooms: readonly Room[] = [
     imports: [
       ...[service, "src/base", "api", "api/contract"],
       // A lock means the same over a socket.
-      ...["api/rest/election-routes.ts", "api/rest/exchange-options.ts", "api/rest/lock-routes.ts", "api/rest/routing.ts"],
+      ...["api/rest/locks", "api/rest/exchange-options.ts", "api/rest/routing.ts"],
     ],
     packages: ["socket.io", "types of node:http", "types of node:stream"],
     // A server that listens to nothing: requests are handed to it.

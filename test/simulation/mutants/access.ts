@@ -34,7 +34,7 @@ export const accessMutants: readonly Mutant[] = [
       edit(
         authorize,
         'found.push("exact" in grant ? { exact: grant.exact } : { prefix: grant.prefix });',
-        "found.push({ prefix: nameOf(grant) });",
+        "found.push({ prefix: nameOfScope(grant) });",
       ),
     ],
     suite: oracle,

@@ -94,14 +94,14 @@ const planted: readonly Planted[] = [
   {
     name: "if-match-is-not-looked-at",
     why: "a write that compares overwrites what it did not see",
-    file: "api/rest/config-routes.ts",
+    file: "api/rest/config/config-routes.ts",
     find: 'return ok({ kind: "modRevision", revision: toRevision(revision) });',
     replace: 'return ok({ kind: "exists" });',
   },
   {
     name: "etag-of-the-creation",
     why: "the next comparison is with the wrong revision",
-    file: "api/rest/config-routes.ts",
+    file: "api/rest/config/config-routes.ts",
     find: 'headers: ["ETag", `"${modRevision}"`] }',
     replace: 'headers: ["ETag", `"${createRevision}"`] }',
   },

@@ -9,38 +9,46 @@ export const routeMutants: readonly Mutant[] = [
     name: "patch-overwrites",
     why: "what was written between its read and its write is lost",
     edits: [
-      edit("api/rest/patch-route", 'wanted ?? ({ kind: "modRevision", revision: modRevision } as const)', '{ kind: "none" }'),
+      edit(
+        "api/rest/config/patch-route",
+        'wanted ?? ({ kind: "modRevision", revision: modRevision } as const)',
+        '{ kind: "none" }',
+      ),
     ],
   },
   {
     name: "rollback-overwrites",
     why: "it undoes a write that its dry run has not shown",
-    edits: [edit("api/rest/prefix-rollback", 'preconditionOf(modRevision ?? "absent")', "preconditionOf(undefined)")],
+    edits: [edit("api/rest/config/prefix-rollback", 'preconditionOf(modRevision ?? "absent")', "preconditionOf(undefined)")],
   },
   {
     name: "rollback-one-too-far",
     why: "the key gets the version before the one that was named",
-    edits: [edit("api/rest/history-routes", "revision: body.toRevision", "revision: body.toRevision - 1")],
+    edits: [edit("api/rest/config/history-routes", "revision: body.toRevision", "revision: body.toRevision - 1")],
   },
   {
     name: "withdrawn-change-approved",
     why: "its author has staged another one since",
-    edits: [edit("api/rest/approve-route", '{ kind: "modRevision", revision: found.value.modRevision }', '{ kind: "none" }')],
+    edits: [
+      edit("api/rest/config/approve-route", '{ kind: "modRevision", revision: found.value.modRevision }', '{ kind: "none" }'),
+    ],
   },
   {
     name: "dump-of-a-lagging-node",
     why: "it lacks writes that were acknowledged",
-    edits: [edit("api/rest/dump-route", '{ kind: "self" }, options', '{ kind: "self" }, { ...options, consistency: "stale" }')],
+    edits: [
+      edit("api/rest/config/dump-route", '{ kind: "self" }, options', '{ kind: "self" }, { ...options, consistency: "stale" }'),
+    ],
   },
   {
     name: "long-poll-skips-a-revision",
     why: "a change right after the read wakes nobody",
-    edits: [edit("api/rest/key-wait", "toRevision(wait.after + 1)", "toRevision(wait.after + 2)")],
+    edits: [edit("api/rest/config/key-wait", "toRevision(wait.after + 1)", "toRevision(wait.after + 2)")],
   },
   {
     name: "barrier-opens-at-any-arrival",
     why: "a party goes on before all are there",
-    edits: [edit("api/rest/barrier-route", 'change.kind !== "configPut" || hasReached(change.record, goal)', "true")],
+    edits: [edit("api/rest/config/barrier-route", 'change.kind !== "configPut" || hasReached(change.record, goal)', "true")],
   },
   {
     name: "etcd-transaction-trusts-its-read",
@@ -50,11 +58,11 @@ export const routeMutants: readonly Mutant[] = [
   {
     name: "repeated-grant-has-its-whole-time",
     why: "its holder counts on a lock that has ended",
-    edits: [edit("api/rest/lock-routes", "context.service.remainingMs(leaseId, [{ name, fence }])", "ttlMs")],
+    edits: [edit("api/rest/locks/lock-routes", "context.service.remainingMs(leaseId, [{ name, fence }])", "ttlMs")],
   },
   {
     name: "waiting-party-arrives-again",
     why: "one party counts as several",
-    edits: [edit("api/rest/barrier-route", "const arrived = ticket === undefined", "const arrived = true")],
+    edits: [edit("api/rest/config/barrier-route", "const arrived = ticket === undefined", "const arrived = true")],
   },
 ];

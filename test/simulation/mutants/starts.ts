@@ -54,7 +54,11 @@ export const startMutants: readonly Mutant[] = [
     name: "newcomer-counts-what-one-member-knows",
     why: "an older copy speaks that one member and a newcomer let in which has heard of that one only",
     edits: [
-      edit("src/bootstrap/uncounted-runs", "return told > others.length - wanted;", "return told >= others.length - wanted;"),
+      edit(
+        "src/bootstrap/uncounted-runs",
+        "return reporters > others.length - wanted;",
+        "return reporters >= others.length - wanted;",
+      ),
     ],
     suite: fixed("bootstrap/newcomer"),
   },

@@ -1,0 +1,132 @@
+/**
+ * This file carries out one operation of a batch: it translates its JSON to what the routes of single requests call, so that
+ * both have the same answers.
+ */
+
+import { unreachable } from "../../../src/base/assert.ts";
+import { extended } from "../../../src/base/extended.ts";
+import { err, type Result } from "../../../src/base/result.ts";
+import { type CallOptions, type ReadOptions, toRevision, type WriteOptions } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { Contract, Schemas } from "../../contract/contract.ts";
+import { keyFault } from "../../contract/key-path.ts";
+import { invalidByContract, invalidRequest, type Problem } from "../../contract/problem.ts";
+import { hotEntryJson } from "../../contract/wire-format.ts";
+import { add } from "../config/add-route.ts";
+import { deleteEntry, readEntry, writeEntry } from "../config/config-routes.ts";
+import { preconditionOf, versionOf } from "../config/json-values.ts";
+import { jsonText, readPosition } from "../exchange-options.ts";
+import { grant, renew, revoke } from "../locks/lease-routes.ts";
+import { acquire, neverAborted, release, verify } from "../locks/lock-routes.ts";
+import type { Answer } from "../routing.ts";
+
+/** An operation that satisfies the document. */
+export type BatchOperation = Schemas["BatchOperation"];
+
+/** Checks one operation against the document. */
+export type OperationCheck = (operation: unknown) => Result<BatchOperation, Problem>;
+
+const schemaNames = {
+  getConfig: "GetConfigOperation",
+  putConfig: "PutConfigOperation",
+  deleteConfig: "DeleteConfigOperation",
+  addConfig: "AddConfigOperation",
+  acquireLock: "AcquireLockOperation",
+  releaseLock: "ReleaseLockOperation",
+  verifyLock: "VerifyLockOperation",
+  grantLease: "GrantLeaseOperation",
+  keepAliveLease: "KeepAliveLeaseOperation",
+  revokeLease: "RevokeLeaseOperation",
+} as const satisfies Record<BatchOperation["operation"], keyof Schemas>;
+
+/** Compiles the check; the name of an operation decides which schema it must satisfy. */
+export function compileOperationCheck(contract: Contract): OperationCheck {
+  const checks = new Map(Object.entries(schemaNames).map(([name, schema]) => [name, contract.part(schema)]));
+  const names = Object.keys(schemaNames).join(", ");
+  return (operation) => {
+    const name =
+      typeof operation === "object" && operation !== null && "operation" in operation ? operation.operation : undefined;
+    const check = typeof name === "string" ? checks.get(name) : undefined;
+    if (check === undefined) return err(invalidRequest(`\`operation\` is one of ${names}.`, "body/operation"));
+    const checked = check(operation);
+    if (!checked.ok) return err(invalidByContract(checked.error));
+    const fault = nameFaultIn(checked.value);
+    return fault === null ? checked : err(invalidRequest(fault, "body"));
+  };
+}
+
+/** What is wrong with the key or the lock name; the document bounds its characters, and the service its bytes. */
+function nameFaultIn(operation: BatchOperation): string | null {
+  if ("key" in operation) return keyFault(operation.key);
+  return "name" in operation ? keyFault(operation.name) : null;
+}
+
+/** What an operation is about: two with the same place are carried out in order. Null when there can be no other. */
+export function placeOf(operation: BatchOperation): string | null {
+  if ("key" in operation) return `config ${operation.key}`;
+  if ("name" in operation) return `lock ${operation.name}`;
+  return "leaseId" in operation ? `lease ${operation.leaseId}` : null;
+}
+
+/** Whether an operation changes nothing. */
+export function readsOnly({ operation }: BatchOperation): boolean {
+  return operation === "getConfig" || operation === "verifyLock";
+}
+
+/** The answer that a request of its own would have had. Rejects for unexpected errors only. */
+export function carryOut(
+  operation: BatchOperation,
+  asked: Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">>,
+  context: ApiContext,
+): Promise<Answer> {
+  const reads: ReadOptions = { consistency: "linearizable", minRevision: null, ...asked };
+  switch (operation.operation) {
+    case "getConfig":
+      return getEntry(operation, reads, context);
+    case "putConfig":
+      return putEntry(operation, asked, context);
+    case "deleteConfig": {
+      const precondition = preconditionOf(operation.expect);
+      return deleteEntry({ key: operation.key, precondition }, writeOptionsOf(operation, asked), context);
+    }
+    case "addConfig":
+      return add(operation, writeOptionsOf(operation, asked), context);
+    case "acquireLock": {
+      const options = extended(writeOptionsOf(operation, asked), { holdMs: 0, signal: neverAborted });
+      return acquire({ name: operation.name, body: operation }, options, context);
+    }
+    case "releaseLock":
+      return release(operation, writeOptionsOf(operation, asked), context);
+    case "verifyLock":
+      return verify(operation, reads, context);
+    case "grantLease":
+      return grant(operation, writeOptionsOf(operation, asked), context);
+    case "keepAliveLease":
+      return renew(operation.leaseId, writeOptionsOf({}, asked), context);
+    case "revokeLease":
+      return revoke(operation.leaseId, writeOptionsOf(operation, asked), context);
+    default:
+      return unreachable(operation);
+  }
+}
+
+async function getEntry(operation: Schemas["GetConfigOperation"], reads: ReadOptions, context: ApiContext): Promise<Answer> {
+  const { key, revision, consistency = "linearizable", minRevision } = operation;
+  const options = { ...reads, consistency, minRevision: minRevision === undefined ? null : toRevision(minRevision) };
+  const found = await readEntry({ key, revision }, options, context);
+  return found.ok ? jsonText(hotEntryJson(found.value)) : found;
+}
+
+function putEntry(operation: Schemas["PutConfigOperation"], asked: CallOptions, context: ApiContext): Promise<Answer> {
+  const version = versionOf(operation, context);
+  if (!version.ok) return Promise.resolve(version);
+  const entry = extended(version.value, { precondition: preconditionOf(operation.expect) });
+  return writeEntry(entry, writeOptionsOf(operation, asked), context);
+}
+
+type Named = { readonly idempotencyKey?: string; readonly requestSince?: string };
+
+function writeOptionsOf({ idempotencyKey, requestSince }: Named, { caller, timeoutMs }: CallOptions): WriteOptions {
+  const since = requestSince === undefined ? null : readPosition(requestSince);
+  return { caller, timeoutMs, requestId: idempotencyKey ?? null, since };
+}

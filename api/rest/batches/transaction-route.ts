@@ -1,0 +1,128 @@
+/**
+ * This file answers /v1/txn: writes that happen together, if all conditions hold.
+ */
+
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import { type Condition, toFence, type Write } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { Schemas } from "../../contract/contract.ts";
+import { parseJson } from "../../contract/json-text.ts";
+import { keyFault } from "../../contract/key-path.ts";
+import { keyOf } from "../../contract/labels.ts";
+import { invalidByContract, invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
+import { eachItem } from "../body-items.ts";
+import { batchBytesMax } from "../bulk-turns.ts";
+import { preconditionOf, versionOf } from "../config/json-values.ts";
+import { jsonText, refuse, writeOptionsOf } from "../exchange-options.ts";
+import { narrowKeysMax } from "../few-at-once.ts";
+import { type Answer, checkJsonType, type Exchange, type Router } from "../routing.ts";
+import { BatchAnswers } from "./batch-routes.ts";
+
+/** A value may nest as deep as in a request of its own; around it are three more arrays and objects. */
+const nestingAroundValues = 3;
+const size = { bytesMax: batchBytesMax, what: "A transaction", wayOut: "Keep large data in a blob store and its address here." };
+
+/** Binds the operation on transactions. */
+export function bindTransactionRoute(router: Router, context: ApiContext): void {
+  const check = context.contract.part("TransactionRequest");
+  router.bind(
+    "runTransaction",
+    async (exchange) => {
+      const wrongType = checkJsonType(exchange.request.headers["content-type"]);
+      if (wrongType !== null) return err(wrongType);
+      const parsed = parseJson(exchange.bytes, nestingAroundValues);
+      if (!parsed.ok) return parsed;
+      const checked = check(parsed.value);
+      if (!checked.ok) return err(invalidByContract(checked.error));
+      const { conditions = [], writes = [], otherwise = [] } = checked.value;
+      const run = (timeoutMs: number) => transact(checked.value, { ...exchange, timeoutMs }, context);
+      const isWide = Math.max(conditions.length, writes.length, otherwise.length) > narrowKeysMax;
+      return isWide ? context.wideTransactions(exchange.timeoutMs, run) : run(exchange.timeoutMs);
+    },
+    {
+      isBulk: true,
+      rawBody: size,
+    },
+  );
+}
+
+async function transact(
+  request: Schemas["TransactionRequest"],
+  exchange: Exchange<"runTransaction">,
+  context: ApiContext,
+): Promise<Answer> {
+  const conditions = eachItem(request.conditions ?? [], "conditions", (condition) => conditionOf(condition, context));
+  if (!conditions.ok) return conditions;
+  const writes = writesOf(request.writes, "writes", context);
+  if (!writes.ok) return writes;
+  const otherwise = writesOf(request.otherwise, "otherwise", context);
+  if (!otherwise.ok) return otherwise;
+  const reads = eachItem(request.reads ?? [], "reads", (key) => keyOf(key, "body"));
+  if (!reads.ok) return reads;
+  // Numbers may be longer as they are stored than as they were sent.
+  const values = [...conditions.value, ...writes.value, ...otherwise.value].map((one) =>
+    "value" in one ? one.value.byteLength : 0,
+  );
+  if (values.reduce((sum, bytes) => sum + bytes, 0) > size.bytesMax) return err(tooLarge(size));
+  const done = await context.service.execute<"transaction">(
+    { kind: "transaction", conditions: conditions.value, writes: writes.value, otherwise: otherwise.value },
+    writeOptionsOf(exchange),
+  );
+  if (!done.ok) return refuse(done.error, context);
+  const { unmet, revision } = done.value;
+  const read = reads.value.length === 0 ? "" : `,"reads":[${await readAll({ keys: reads.value, revision }, exchange, context)}]`;
+  return jsonText(`{"succeeded":${unmet === null},"unmet":${unmet},"revision":${revision}${read}}`);
+}
+
+/** The keys as they are at the revision of a transaction, which this node has applied. It has happened, so each read fails alone. */
+async function readAll(
+  { keys, revision }: { readonly keys: readonly string[]; readonly revision: number },
+  exchange: Exchange<"runTransaction">,
+  context: ApiContext,
+): Promise<string> {
+  const endsAtMs = context.ports.clock.monotonicMs() + exchange.timeoutMs;
+  const answers = new BatchAnswers(exchange, context);
+  const texts: string[] = [];
+  for (const key of keys)
+    texts.push(await answers.answerBefore(endsAtMs, { operation: "getConfig", key, revision, consistency: "stale" }));
+  return texts.join(",");
+}
+
+function conditionOf(condition: Schemas["TransactionCondition"], context: ApiContext): Result<Condition, Problem> {
+  const { key, expect, version, value, lock, fence } = condition;
+  const compared = [expect, version, value].filter((one) => one !== undefined).length;
+  const isOfBoth = (key !== undefined || compared > 0) && (lock ?? fence) !== undefined;
+  if (isOfBoth) return err(invalidRequest("A condition on a key and one on a lock are two conditions.", "body"));
+  if (lock !== undefined && fence !== undefined) {
+    const name = keyOf(lock, "body/lock");
+    return name.ok ? ok({ kind: "fence", name: lock, fence: toFence(fence) }) : name;
+  }
+  if (key === undefined || compared !== 1)
+    return err(
+      invalidRequest("A condition has `key` and one of `expect`, `version` and `value`; or `lock` and `fence`.", "body"),
+    );
+  const named = keyOf(key, "body/key");
+  if (!named.ok) return named;
+  if (expect !== undefined) return ok({ kind: "key", key, precondition: preconditionOf(expect) });
+  if (version !== undefined) return ok({ kind: "version", key, version });
+  const stored = versionOf({ ...condition, key, value }, context);
+  return stored.ok ? ok({ kind: "value", key, value: stored.value.value }) : stored;
+}
+
+function writesOf(
+  writes: readonly Schemas["TransactionWrite"][] = [],
+  name: string,
+  context: ApiContext,
+): Result<readonly Write[], Problem> {
+  const keys = new Set<string>();
+  return eachItem(writes, name, (write): Result<Write, Problem> => {
+    const { key } = write;
+    const fault = keyFault(key);
+    if (fault !== null) return err(invalidRequest(fault, "body/key"));
+    if (keys.has(key)) return err(invalidRequest("A transaction writes each key once.", "body/key"));
+    keys.add(key);
+    if (write.delete === true) return ok({ kind: "delete", key });
+    const version = versionOf({ ...write, value: write.value }, context);
+    return version.ok ? ok({ kind: "put", ...version.value }) : version;
+  });
+}

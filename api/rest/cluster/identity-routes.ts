@@ -1,0 +1,172 @@
+/**
+ * This file answers /v1/identity: roles, principals, their tokens, and what the caller itself may do.
+ */
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import {
+  type CommandBody,
+  digestOf,
+  type Grant,
+  labelFault,
+  type Page,
+  type Query,
+  type ReadOptions,
+  type TokenView,
+  tokenText,
+  type WriteOptions,
+} from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { Schemas } from "../../contract/contract.ts";
+import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { invalidRequest, type Problem } from "../../contract/problem.ts";
+import { isoTime } from "../../contract/wire-format.ts";
+import { eachItem } from "../body-items.ts";
+import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
+import { originOf } from "../origin.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+
+type ListKind = "roleList" | "principalList" | "tokenList";
+
+/** Binds the operations on identity. */
+export function bindIdentityRoutes(router: Router, context: ApiContext): void {
+  router.bind("getSelf", (exchange) => getSelf(exchange, context));
+  router.bind("getPermission", (exchange) => getPermission(exchange, context));
+  router.bind("listRoles", (exchange) => list("roleList", exchange, context));
+  router.bind("listPrincipals", (exchange) => list("principalList", exchange, context));
+  router.bind("listTokens", (exchange) => list("tokenList", exchange, context));
+  router.bind("putRole", (exchange) => {
+    const grants = eachItem(exchange.body.grants, "grants", (grant): Result<Grant, Problem> => {
+      const scope = scopeOf(grant);
+      return scope.ok ? ok({ kind: grant.kind, verbs: grant.verbs, ...scope.value }) : scope;
+    });
+    return grants.ok ? change({ kind: "rolePut", name: exchange.path.role, grants: grants.value }, exchange, context) : grants;
+  });
+  router.bind("deleteRole", (exchange) => change({ kind: "roleDelete", name: exchange.path.role }, exchange, context));
+  router.bind("putPrincipal", (exchange) => {
+    const { path, body } = exchange;
+    return change({ kind: "principalPut", name: path.principal, roles: body.roles }, exchange, context);
+  });
+  router.bind("limitPrincipal", (exchange) => {
+    const { path, body } = exchange;
+    return change({ kind: "principalLimit", name: path.principal, leasesMax: body.leasesMax }, exchange, context);
+  });
+  router.bind("deletePrincipal", (exchange) =>
+    change({ kind: "principalDelete", name: exchange.path.principal }, exchange, context),
+  );
+  router.bind("createToken", (exchange) => createToken(exchange, context));
+  router.bind("revokeToken", (exchange) => change({ kind: "tokenRevoke", id: exchange.path.token }, exchange, context));
+}
+
+type Asked = Pick<Exchange<"getSelf">, "caller" | "timeoutMs" | "response">;
+
+function readsOf(exchange: Asked): ReadOptions {
+  return readOptionsOf({ ...exchange, query: {} });
+}
+
+async function getSelf(exchange: Asked, context: ApiContext): Promise<Answer> {
+  const options = readsOf(exchange);
+  const found = await context.service.read({ kind: "self" }, options);
+  if (!found.ok) return refuse(found.error, context);
+  const { token, ...self } = found.value;
+  return json({ ...self, token: token && tokenShape(token) }, { headers: readHeaders(options, context) });
+}
+
+async function getPermission(exchange: Exchange<"getPermission">, context: ApiContext): Promise<Answer> {
+  const { verb, kind, name, prefix } = exchange.query;
+  const scope = scopeOf({ kind, ...(name === undefined ? {} : { exact: name }), ...(prefix === undefined ? {} : { prefix }) });
+  if (!scope.ok) return scope;
+  const options = readsOf(exchange);
+  const found = await context.service.read({ kind: "permission", touch: { kind, verb, ...scope.value } }, options);
+  return found.ok ? json(found.value, { headers: readHeaders(options, context) }) : refuse(found.error, context);
+}
+
+async function list(
+  kind: ListKind,
+  exchange: Exchange<"listRoles" | "listPrincipals" | "listTokens">,
+  context: ApiContext,
+): Promise<Answer> {
+  const cursor = decodeCursor(kind, exchange.query.cursor);
+  if (!cursor.ok) return cursor;
+  const options = readsOf(exchange);
+  const query: Extract<Query, { readonly kind: ListKind }> = {
+    kind,
+    after: cursor.value?.after ?? null,
+    limit: pageLimitOf(exchange.query),
+  };
+  const page = await context.service.read<ListKind>(query, options);
+  if (!page.ok) return refuse(page.error, context);
+  const { items, next, revision }: Page<object> = page.value;
+  const shown = items.map((item) => ("id" in item ? tokenShape(item as TokenView) : item));
+  const following = next === null ? null : encodeCursor(kind, { after: next, revision: null });
+  return json({ items: shown, cursor: following, revision }, { headers: readHeaders(options, context) });
+}
+
+type Change = Extract<
+  CommandBody,
+  { readonly kind: "rolePut" | "roleDelete" | "principalPut" | "principalLimit" | "principalDelete" | "tokenRevoke" }
+>;
+
+async function change(body: Change, exchange: Changing, context: ApiContext): Promise<Answer> {
+  const changed = await context.service.execute<Change["kind"]>(body, optionsOf(exchange, context));
+  if (!changed.ok) return refuse(changed.error, context);
+  context.logger.info({ change: body.kind, by: nameOf(exchange) }, "identity was changed");
+  const isGone = body.kind === "roleDelete" || body.kind === "principalDelete" || body.kind === "tokenRevoke";
+  return json(isGone ? { deleted: true } : changed.value);
+}
+
+async function createToken(exchange: Exchange<"createToken">, context: ApiContext): Promise<Answer> {
+  const { principal, expiresInMs, label = null } = exchange.body;
+  if (label !== null && labelFault(label) !== null) return err(invalidRequest("The label is too long.", "body/label"));
+  const { newId, newSecret, clock } = context.ports;
+  const options = optionsOf(exchange, context);
+  const { requestId } = options;
+  // Of a named request, the id can be told to whoever repeats it.
+  const id = (requestId === null ? newId() : digestOf(requestId).toLowerCase()).replaceAll(/[-_]/g, "").slice(0, 16);
+  const secret = newSecret();
+  const expiresAtMs = expiresInMs === undefined ? null : Math.trunc(clock.wallTimeMs()) + expiresInMs;
+  const body = { kind: "tokenCreate", id, principal, digest: digestOf(secret), expiresAtMs, label } as const;
+  const created = await context.service.execute<"tokenCreate">(body, options);
+  // Every attempt has a secret of its own, so a repeat is another request.
+  const isRepeat = created.ok ? !created.value.created : created.error.kind === "requestMismatch";
+  if (isRepeat && requestId !== null) return err(tokenIsOut(id));
+  if (!created.ok) return refuse(created.error, context);
+  // By chance there is a token with this id.
+  if (!created.value.created) return createToken(exchange, context);
+  context.logger.info({ change: body.kind, id, principal, by: nameOf(exchange) }, "identity was changed");
+  return json({ id, token: tokenText(id, secret), principal, expiresAt: timeText(expiresAtMs) }, { status: 201 });
+}
+
+function tokenIsOut(id: string): Problem {
+  const detail = `Nothing was created now. If the first request under this Idempotency-Key created a token, that is ${id}, and its secret cannot be shown again: revoke it, and create another one under a new key.`;
+  return { code: "request_mismatch", detail };
+}
+
+type Changing = Pick<Exchange<"putRole">, "caller" | "headers" | "timeoutMs" | "request">;
+
+function optionsOf(exchange: Changing, context: ApiContext): WriteOptions {
+  return { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) };
+}
+
+/** Who made a change, for the log. */
+function nameOf({ caller }: Pick<WriteOptions, "caller">): string {
+  return caller.kind === "principal" ? caller.name : caller.kind;
+}
+
+function tokenShape({ id, principal, label, expiresAtMs, createdAtMs }: TokenView): Schemas["Token"] {
+  return { id, principal, label, expiresAt: timeText(expiresAtMs), createdAt: isoTime(createdAtMs) };
+}
+
+function timeText(unixMs: number | null): string | null {
+  return unixMs === null ? null : isoTime(unixMs);
+}
+
+type Scope = { readonly exact: string } | { readonly prefix: string };
+
+/** The scope of a grant or a question; only keys and locks have names. */
+function scopeOf({ kind, exact, prefix }: Pick<Schemas["Grant"], "kind" | "exact" | "prefix">): Result<Scope, Problem> {
+  if (exact !== undefined && prefix !== undefined)
+    return err(invalidRequest("One name and a prefix exclude each other.", "prefix"));
+  const isNamed = kind === "config" || kind === "lock";
+  if (!isNamed && (exact !== undefined || (prefix ?? "") !== ""))
+    return err(invalidRequest(`Rights on ${kind} are for everything of its kind: leave out the name.`, "kind"));
+  return ok(exact === undefined ? { prefix: prefix ?? "" } : { exact });
+}

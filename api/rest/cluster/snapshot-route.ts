@@ -1,0 +1,57 @@
+/**
+ * This file answers /v1/snapshot: the whole store at one revision, made while it is sent. Memory holds one page of it.
+ */
+import { createHash } from "node:crypto";
+import { err, ok } from "../../../src/base/result.ts";
+import type { WatchSnapshot } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { BodyParts } from "../../contract/reply.ts";
+import { endLine, headLine, pageLines } from "../../contract/snapshot-lines.ts";
+import { readHeaders, readOptionsOf, refuse } from "../exchange-options.ts";
+import type { Router } from "../routing.ts";
+
+/** Bytes of a page: some milliseconds of work, and several pieces for the kernel. */
+const pageBytesMax = 256 * 1024;
+
+/** Binds the operation. */
+export function bindSnapshotRoute(router: Router, context: ApiContext): void {
+  const { service } = context;
+  router.bind(
+    "getSnapshot",
+    async (exchange) => {
+      const options = readOptionsOf(exchange);
+      // Any read that the cluster confirms says that this node has everything that was acknowledged before.
+      const confirmed = await service.read({ kind: "leaseList", after: null, limit: 1 }, options);
+      if (!confirmed.ok) return refuse(confirmed.error, context);
+      const status = service.status();
+      const everything = (["lock", "lease", "config"] as const).map((kind) => ({ kind, prefix: "" }));
+      const opened = service.openSnapshot(everything, exchange);
+      if (!opened.ok) return refuse(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+      const head = headLine(status, opened.value.revision);
+      const headers = ["Content-Type", "application/jsonl", ...readHeaders(options, context)];
+      return ok({ status: 200, headers, body: head, rest: linesAfter(head, opened.value) });
+    },
+    { waitsForRoom: "beforeMade" },
+  );
+}
+
+function linesAfter(head: string, snapshot: WatchSnapshot): BodyParts {
+  const hash = createHash("sha256").update(head);
+  let lines = 1;
+  let ended = false;
+  return {
+    next() {
+      if (ended) return ok(null);
+      const page = snapshot.next({ bytesMax: pageBytesMax });
+      if (!page.ok) return err("history was compacted before the client had read the snapshot");
+      const made = pageLines(page.value);
+      const text = made.join("");
+      hash.update(text);
+      lines += made.length;
+      if (!page.value.done) return ok(text);
+      ended = true;
+      return ok(text + endLine({ lines, sha256: hash.digest("hex") }));
+    },
+    close: () => snapshot.close(),
+  };
+}

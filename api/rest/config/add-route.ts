@@ -1,0 +1,41 @@
+/**
+ * This file answers POST /v1/add/{key}: a key whose value is a number, and counts.
+ */
+import { err, ok } from "../../../src/base/result.ts";
+import { commentFault, type WriteOptions } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { Schemas } from "../../contract/contract.ts";
+import { leaseIdOf } from "../../contract/lease-id.ts";
+import { invalidRequest } from "../../contract/problem.ts";
+import { json, refuse, writeOptionsOf } from "../exchange-options.ts";
+import type { Answer, Router } from "../routing.ts";
+import { preconditionOf } from "./json-values.ts";
+
+/** Binds the operation. */
+export function bindAddRoute(router: Router, context: ApiContext): void {
+  router.bind("addConfig", (exchange) => {
+    const { path, body } = exchange;
+    return add({ ...body, key: path.key }, writeOptionsOf(exchange), context);
+  });
+}
+
+/** Adds to the number that a key has, and answers what an addition answers. */
+export async function add(
+  asked: Schemas["AddRequest"] & { readonly key: string },
+  options: WriteOptions,
+  context: ApiContext,
+): Promise<Answer> {
+  const { key, by = 1, min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER, comment = null } = asked;
+  if (comment !== null && commentFault(comment) !== null) return err(invalidRequest("The comment is too long.", "body/comment"));
+  const leaseId = asked.leaseId === undefined ? ok(null) : leaseIdOf(asked.leaseId);
+  if (!leaseId.ok) return leaseId;
+  const precondition = preconditionOf(asked.expect);
+  const added = await context.service.execute<"configAdd">(
+    { kind: "configAdd", key, by, min, max, precondition, leaseId: leaseId.value, comment },
+    options,
+  );
+  if (!added.ok) return refuse(added.error, context);
+  const { value, created, version, createRevision, modRevision } = added.value;
+  const headers = ["ETag", `"${modRevision}"`];
+  return json({ key, value, created, version, createRevision, modRevision }, { status: created ? 201 : 200, headers });
+}

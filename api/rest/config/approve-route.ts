@@ -1,0 +1,48 @@
+/**
+ * This file approves a staged change: one transaction makes it and takes it from the stage (DECISIONS 117).
+ */
+
+import { type ConfigRecord, deletionType, stagedRoot, type Write } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import { keyOf } from "../../contract/labels.ts";
+import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+import { readEntry, refuseAsChanged } from "./config-routes.ts";
+import { readVersion } from "./history-routes.ts";
+
+/** Binds the operation. */
+export function bindApproveRoute(router: Router, context: ApiContext): void {
+  router.bind("approveChange", heavy(approve, context));
+}
+
+async function approve(exchange: Exchange<"approveChange">, context: ApiContext): Promise<Answer> {
+  const [{ key }, { revision }] = [exchange.path, exchange.body];
+  const staged = keyOf(stagedRoot + key, "path/key");
+  if (!staged.ok) return staged;
+  const leftMs = timeLeft(exchange.timeoutMs, context);
+  const reads = () => readOptionsOf({ ...exchange, query: {}, timeoutMs: leftMs() });
+  // As it was reviewed, and not as it is: so a repeat is the same transaction, though the first one has deleted it.
+  const found = await readVersion({ key: staged.value, revision }, reads(), context);
+  if (!found.ok && found.error.code !== "compacted" && found.error.code !== "future_revision") return found;
+  if (!found.ok || found.value?.modRevision !== revision) {
+    const newest = await readEntry({ key: staged.value, revision: undefined }, reads(), context);
+    return newest.ok ? refuse({ kind: "revisionMismatch", actual: newest.value.record.modRevision }, context) : newest;
+  }
+  const conditions = [
+    { kind: "key", key: staged.value, precondition: { kind: "modRevision", revision: found.value.modRevision } },
+    // What was reviewed counts as conditional, where a policy asks for that.
+    { kind: "key", key, precondition: { kind: "none" } },
+  ] as const;
+  const writes = [writeOf(key, found.value), { kind: "delete", key: staged.value } as const];
+  const options = { ...writeOptionsOf(exchange), timeoutMs: leftMs() };
+  const done = await context.service.execute<"transaction">({ kind: "transaction", conditions, writes, otherwise: [] }, options);
+  if (!done.ok) return refuse(done.error, context);
+  if (done.value.unmet !== null) return refuseAsChanged(staged.value, reads(), context);
+  return json({ key, stagedBy: found.value.author, revision: done.value.revision });
+}
+
+function writeOf(key: string, { value, contentType, comment }: ConfigRecord): Write {
+  return contentType === deletionType
+    ? { kind: "delete", key }
+    : { kind: "put", key, value, contentType, leaseId: null, comment };
+}

@@ -1,0 +1,369 @@
+/**
+ * This file answers /v1/config: entries with compare-and-set, and lists at one revision.
+ */
+
+import { isUtf8 } from "node:buffer";
+import { unreachable } from "../../../src/base/assert.ts";
+import { extended } from "../../../src/base/extended.ts";
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import {
+  type CommandBody,
+  type ConfigEntry,
+  type ConfigWritten,
+  type Guard,
+  labelBytesMax,
+  type Page,
+  type Precondition,
+  type ReadOptions,
+  toFence,
+  toRevision,
+  type WriteOptions,
+} from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { parseJson } from "../../contract/json-text.ts";
+import { keyOf } from "../../contract/labels.ts";
+import { leaseIdOf } from "../../contract/lease-id.ts";
+import { invalidRequest, type Problem, unsupportedMediaType } from "../../contract/problem.ts";
+import {
+  configEntryJson,
+  hotEntryJson,
+  isUtf8Charset,
+  mediaTypeOf,
+  pastVersionJson,
+  valueKindOf,
+} from "../../contract/wire-format.ts";
+import {
+  json,
+  jsonText,
+  pageLimitOf,
+  readHeaders,
+  readOptionsOf,
+  refuse,
+  timeLeft,
+  writeOptionsOf,
+} from "../exchange-options.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+import { awaitChange } from "./key-wait.ts";
+
+/** Binds the operations on config; get and put first, because they are the most frequent. */
+export function bindConfigRoutes(router: Router, context: ApiContext): void {
+  router.bind("getConfig", (exchange) => (exchange.query.waitMs === undefined ? getConfig : pollConfig)(exchange, context));
+  router.bind("putConfig", (exchange) => putConfig(exchange, context), { rawBody: valueSize(context) });
+  router.bind("checkConfig", (exchange) => checkConfig(exchange, context), { rawBody: valueSize(context) });
+  router.bind("getPolicies", (exchange) => getPolicies(exchange, context));
+  router.bind("deleteConfig", (exchange) => deleteConfig(exchange, context));
+  router.bind("listConfig", (exchange) => listConfig(exchange, context), { waitsForRoom: "beforeMade" });
+  router.bind("getConfigHistory", (exchange) => getConfigHistory(exchange, context), { waitsForRoom: "beforeMade" });
+}
+
+/** The size of a value at most, and what to say of a larger one. */
+export function valueSize({ limits }: ApiContext): { readonly bytesMax: number; readonly what: string; readonly wayOut: string } {
+  const wayOut = "Keep large data in a blob store and its address here.";
+  return { bytesMax: limits.valueBytesMax, what: "A value", wayOut };
+}
+
+async function getConfig(exchange: Exchange<"getConfig">, context: ApiContext): Promise<Answer> {
+  const { path, query, headers } = exchange;
+  const options = readOptionsOf(exchange);
+  const found = await readEntry({ key: path.key, revision: query.revision }, options, context);
+  if (!found.ok) return found;
+  const { record } = found.value;
+  const shared = ["ETag", `"${record.modRevision}"`, ...readHeaders(options, context)];
+  const known = headers["If-None-Match"];
+  if (known !== undefined && tagRevision(known) === record.modRevision) return ok({ status: 304, headers: shared, body: "" });
+  if (query.raw === true)
+    return ok({ status: 200, headers: ["Content-Type", record.contentType, ...shared], body: record.value });
+  return jsonText(hotEntryJson(found.value), { headers: shared });
+}
+
+/** A long poll: reads again after each change of the key, until the client would be told something new. */
+async function pollConfig(exchange: Exchange<"getConfig">, context: ApiContext): Promise<Answer> {
+  const { path, query, headers } = exchange;
+  if (query.revision !== undefined) return err(invalidRequest("A key at a revision never changes.", "query/waitMs"));
+  const leftMs = timeLeft(query.waitMs ?? 0, context);
+  for (;;) {
+    const after = context.service.position().revision;
+    const answer = await getConfig(exchange, context);
+    const isKnown = answer.ok
+      ? answer.value.status === 304
+      : answer.error.code === "key_not_found" && headers["If-None-Match"] === undefined;
+    if (!isKnown) return answer;
+    const changed = await awaitChange({ key: path.key, after, waitMs: leftMs(), isAwaited: () => true }, exchange, context);
+    if (changed.ok && changed.value === null) return answer;
+    if (!changed.ok && changed.error.code !== "compacted") return changed;
+    if (leftMs() <= 1) return getConfig(exchange, context);
+  }
+}
+
+/** The hold on which a write depends, as a field of its command. */
+function guardOf({
+  lock,
+  fence,
+}: {
+  readonly lock?: string;
+  readonly fence?: number;
+}): Result<{ readonly guard: Guard } | undefined, Problem> {
+  if (lock === undefined && fence === undefined) return ok(undefined);
+  if (lock === undefined || fence === undefined) return err(invalidRequest("`lock` and `fence` go together.", "query/lock"));
+  const name = keyOf(lock, "query/lock");
+  return name.ok ? ok({ guard: { name: lock, fence: toFence(fence) } }) : name;
+}
+
+/** The entry of a key, or why there is none. */
+export async function readEntry(
+  { key, revision }: { readonly key: string; readonly revision: number | undefined },
+  options: ReadOptions,
+  context: ApiContext,
+): Promise<Result<ConfigEntry, Problem>> {
+  const found = await context.service.read(
+    { kind: "config", key, revision: revision === undefined ? null : toRevision(revision) },
+    options,
+  );
+  if (!found.ok) return refuse(found.error, context);
+  return found.value === null ? refuse({ kind: "keyNotFound" }, context) : ok(found.value);
+}
+
+/** The answer to a write whose condition on `key` did not hold in a transaction: which version the key has now. */
+export async function refuseAsChanged(key: string, options: ReadOptions, context: ApiContext): Promise<Answer> {
+  const newest = await readEntry({ key, revision: undefined }, options, context);
+  return refuse({ kind: "revisionMismatch", actual: newest.ok ? newest.value.record.modRevision : null }, context);
+}
+
+/** Whether the caller may write the key at all, so that one who may not is not told first whether there is one. */
+export async function checkWrite(
+  { path, caller, timeoutMs }: Pick<Exchange<"putConfig">, "path" | "caller" | "timeoutMs">,
+  context: ApiContext,
+): Promise<Result<true, Problem>> {
+  const touch = { kind: "config", verb: "write", exact: path.key } as const;
+  const options = { caller, consistency: "stale", minRevision: null, timeoutMs } as const;
+  const found = await context.service.read({ kind: "permission", touch }, options);
+  if (!found.ok) return refuse(found.error, context);
+  const denied = { kind: "permissionDenied", verb: "write", resource: "config", name: path.key } as const;
+  return found.value.allowed ? ok(true) : refuse(denied, context);
+}
+
+async function putConfig(exchange: Exchange<"putConfig">, context: ApiContext): Promise<Answer> {
+  const { path, query, headers, bytes, request } = exchange;
+  const contentType = checkValue(request.headers["content-type"], bytes);
+  if (!contentType.ok) return contentType;
+  const precondition = preconditionOf(headers["If-Match"], headers["If-None-Match"]);
+  if (!precondition.ok) return precondition;
+  const comment = decodeComment(headers["Keyhold-Comment"]);
+  if (!comment.ok) return comment;
+  const leaseId = query.lease === undefined ? ok(null) : leaseIdOf(query.lease);
+  if (!leaseId.ok) return leaseId;
+  const guard = guardOf(query);
+  if (!guard.ok) return guard;
+  return writeEntry(
+    {
+      key: path.key,
+      value: bytes,
+      contentType: contentType.value,
+      precondition: precondition.value,
+      leaseId: leaseId.value,
+      comment: comment.value,
+      ...guard.value,
+    },
+    extended(writeOptionsOf(exchange), { force: query.force === true }),
+    context,
+  );
+}
+
+async function checkConfig(exchange: Exchange<"checkConfig">, context: ApiContext): Promise<Answer> {
+  const { path, bytes, request, caller, timeoutMs } = exchange;
+  const contentType = checkValue(request.headers["content-type"], bytes);
+  if (!contentType.ok) return contentType;
+  const unwritten = { precondition: { kind: "none" }, leaseId: null, author: null, comment: null } as const;
+  const put = { kind: "configPut", key: path.key, value: bytes, contentType: contentType.value, ...unwritten } as const;
+  const checked = await context.service.check(put, { caller, timeoutMs });
+  return checked.ok ? json({ key: path.key, valid: true }) : refuse(checked.error, context);
+}
+
+async function getPolicies(exchange: Exchange<"getPolicies">, context: ApiContext): Promise<Answer> {
+  const options = readOptionsOf(exchange);
+  const found = await context.service.read({ kind: "policies" }, options);
+  if (!found.ok) return refuse(found.error, context);
+  const items = found.value.map(({ countedTo, ...shown }) => ({ ...shown, counting: countedTo !== null }));
+  return json({ items }, { headers: readHeaders(options, context) });
+}
+
+/** What a put writes; all of it was checked. */
+export type WrittenEntry = Omit<Extract<CommandBody, { readonly kind: "configPut" }>, "kind" | "author">;
+
+/** Writes an entry, and answers what a put answers. */
+export async function writeEntry(entry: WrittenEntry, options: WriteOptions, context: ApiContext): Promise<Answer> {
+  const written = await context.service.execute<"configPut">({ kind: "configPut", ...entry, author: null }, options);
+  if (!written.ok) return refuse(written.error, context);
+  return writtenJson(entry.key, written.value);
+}
+
+/** What a write answers. */
+export function writtenJson(key: string, { created, version, createRevision, modRevision }: ConfigWritten): Answer {
+  return jsonText(
+    `{"key":${JSON.stringify(key)},"created":${created},"version":${version},"createRevision":${createRevision},"modRevision":${modRevision}}`,
+    { status: created ? 201 : 200, headers: ["ETag", `"${modRevision}"`] },
+  );
+}
+
+async function deleteConfig(exchange: Exchange<"deleteConfig">, context: ApiContext): Promise<Answer> {
+  const { path, headers } = exchange;
+  const precondition = preconditionOf(headers["If-Match"], undefined);
+  if (!precondition.ok) return precondition;
+  const guard = guardOf(exchange.query);
+  if (!guard.ok) return guard;
+  return deleteEntry({ key: path.key, precondition: precondition.value, ...guard.value }, writeOptionsOf(exchange), context);
+}
+
+/** Deletes an entry, and answers what a delete answers. */
+export async function deleteEntry(
+  entry: { readonly key: string; readonly precondition: Precondition; readonly guard?: Guard },
+  options: WriteOptions,
+  context: ApiContext,
+): Promise<Answer> {
+  const deleted = await context.service.execute<"configDelete">({ kind: "configDelete", ...entry }, options);
+  if (!deleted.ok) return refuse(deleted.error, context);
+  return jsonText(`{"key":${JSON.stringify(entry.key)},"revision":${deleted.value.revision}}`);
+}
+
+async function listConfig(exchange: Exchange<"listConfig">, context: ApiContext): Promise<Answer> {
+  const { query } = exchange;
+  const cursor = decodeCursor("config", query.cursor);
+  if (!cursor.ok) return cursor;
+  const options = readOptionsOf(exchange);
+  const page = await context.service.read(
+    {
+      kind: "configList",
+      prefix: query.prefix ?? "",
+      after: cursor.value?.after ?? null,
+      revision: cursor.value?.revision ?? (query.revision === undefined ? null : toRevision(query.revision)),
+      limit: pageLimitOf(query),
+      bytesMax: context.limits.pageBytesMax,
+    },
+    options,
+  );
+  if (!page.ok) return refuse(page.error, context);
+  const { revision } = page.value;
+  const keysOnly = query.keysOnly === true;
+  const { itemsJson, next } = pageJson(page.value, {
+    textOf: (entry) => configEntryJson(entry, { keysOnly }),
+    placeOf: ({ key }) => key,
+    bytesMax: context.limits.pageBytesMax,
+  });
+  const after = next === null ? null : encodeCursor("config", { after: next, revision });
+  return jsonText(`{"items":[${itemsJson}],"cursor":${JSON.stringify(after)},"revision":${revision}}`, {
+    headers: readHeaders(options, context),
+  });
+}
+
+async function getConfigHistory(exchange: Exchange<"getConfigHistory">, context: ApiContext): Promise<Answer> {
+  const { path, query } = exchange;
+  const cursor = decodeCursor("history", query.cursor);
+  if (!cursor.ok) return cursor;
+  const options = readOptionsOf(exchange);
+  const bytesMax = context.limits.pageBytesMax;
+  const before = cursor.value?.revision ?? null;
+  if (cursor.value !== null && (cursor.value.after !== path.key || before === null))
+    return err(invalidRequest("The cursor is one of another key.", "query/cursor"));
+  const page = await context.service.read(
+    { kind: "configHistory", key: path.key, before, limit: pageLimitOf(query), bytesMax },
+    options,
+  );
+  if (!page.ok) return refuse(page.error, context);
+  const { itemsJson, next } = pageJson(page.value, {
+    textOf: (version) => pastVersionJson(path.key, version),
+    placeOf: ({ record }) => String(record.modRevision),
+    bytesMax,
+  });
+  const after = next === null ? null : encodeCursor("history", { after: path.key, revision: toRevision(Number(next)) });
+  return jsonText(`{"items":[${itemsJson}],"cursor":${JSON.stringify(after)},"revision":${page.value.revision}}`, {
+    headers: readHeaders(options, context),
+  });
+}
+
+/** The items that fit, at least one. As text they may take six times the bytes by which the page was bounded. */
+function pageJson<Item>(
+  page: Page<Item>,
+  options: {
+    readonly textOf: (item: Item) => string;
+    readonly placeOf: (item: Item) => string;
+    readonly bytesMax: number;
+  },
+): { readonly itemsJson: string; readonly next: string | null } {
+  const texts: string[] = [];
+  let bytes = 0;
+  let last: string | null = null;
+  for (const item of page.items) {
+    const text = options.textOf(item);
+    bytes += Buffer.byteLength(text);
+    if (last !== null && bytes > options.bytesMax) return { itemsJson: texts.join(","), next: last };
+    texts.push(text);
+    last = options.placeOf(item);
+  }
+  return { itemsJson: texts.join(","), next: page.next };
+}
+
+/** A content type header, in the commonly used part of RFC 9110's grammar. */
+const contentTypeGrammar = /^[\w!#$&^.+-]{1,100}\/[\w!#$&^.+-]{1,100}(\s*;[\x20-\x7e]{0,250})?$/;
+const formTypes: ReadonlySet<string> = new Set(["application/x-www-form-urlencoded", "multipart/form-data"]);
+
+/** The content type to store with `bytes`, or the problem when they do not match it. */
+export function checkValue(header: string | undefined, bytes: Buffer): Result<string, Problem> {
+  const contentType = header?.trim() ?? "application/octet-stream";
+  // The grammar is ASCII, so characters are bytes.
+  if (!contentTypeGrammar.test(contentType) || contentType.length > labelBytesMax)
+    return err(unsupportedMediaType(`The Content-Type is not a media type of at most ${labelBytesMax} characters.`));
+  if (formTypes.has(mediaTypeOf(contentType))) {
+    return err(
+      unsupportedMediaType("A form is not a value: send the type of the value, for example Content-Type: application/json."),
+    );
+  }
+  const kind = valueKindOf(contentType);
+  if (kind !== "bytes" && !isUtf8Charset(contentType)) {
+    return err(unsupportedMediaType("JSON and text are UTF-8 here: name that charset, or none."));
+  }
+  switch (kind) {
+    case "json": {
+      const parsed = parseJson(bytes);
+      return parsed.ok ? ok(contentType) : parsed;
+    }
+    case "text":
+      return isUtf8(bytes) ? ok(contentType) : err(invalidRequest("Text values are UTF-8, and this body is not.", "body"));
+    case "bytes":
+      return ok(contentType);
+    default:
+      return unreachable(kind);
+  }
+}
+
+/** What `If-Match` or `If-None-Match` demands. */
+export function preconditionOf(ifMatch: string | undefined, ifNoneMatch: string | undefined): Result<Precondition, Problem> {
+  if (ifMatch !== undefined && ifNoneMatch !== undefined) {
+    return err(invalidRequest("If-Match and If-None-Match exclude each other.", "header/If-Match"));
+  }
+  if (ifNoneMatch !== undefined) return ok({ kind: "absent" });
+  if (ifMatch === undefined) return ok({ kind: "none" });
+  if (ifMatch === "*") return ok({ kind: "exists" });
+  const revision = tagRevision(ifMatch);
+  if (!Number.isSafeInteger(revision)) return err(invalidRequest("No revision is that large.", "header/If-Match"));
+  return ok({ kind: "modRevision", revision: toRevision(revision) });
+}
+
+/** The number in an ETag, whose quotes are optional. */
+function tagRevision(tag: string): number {
+  return Number(tag.replaceAll('"', ""));
+}
+
+/** The text of `Keyhold-Comment`. Node.js reads header bytes as Latin-1; here they are UTF-8, or percent-encoded. */
+export function decodeComment(header: string | undefined): Result<string | null, Problem> {
+  if (header === undefined) return ok(null);
+  const bytes = Buffer.from(header, "latin1");
+  if (isUtf8(bytes)) {
+    try {
+      return ok(decodeURIComponent(bytes.toString("utf8")));
+    } catch {
+      // Refused below.
+    }
+  }
+  return err(invalidRequest("Keyhold-Comment is not percent-encoded UTF-8 (a bare % is written %25).", "header/Keyhold-Comment"));
+}

@@ -1,0 +1,48 @@
+/**
+ * This file answers /v1/dump: the keys under a prefix at one revision, one on each line. Memory holds one page of them.
+ */
+import { err, ok } from "../../../src/base/result.ts";
+import type { WatchSnapshot } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { BodyParts } from "../../contract/reply.ts";
+import { configEntryJson } from "../../contract/wire-format.ts";
+import { readHeaders, readOptionsOf, refuse } from "../exchange-options.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+
+/** Binds the operation. */
+export function bindDumpRoute(router: Router, context: ApiContext): void {
+  router.bind("dumpConfig", (exchange) => dump(exchange, context), { waitsForRoom: "beforeMade" });
+}
+
+async function dump(exchange: Exchange<"dumpConfig">, context: ApiContext): Promise<Answer> {
+  const { service, limits } = context;
+  const options = readOptionsOf(exchange);
+  // Any read says that this node is as far as the client asks.
+  const confirmed = await service.read({ kind: "self" }, options);
+  if (!confirmed.ok) return refuse(confirmed.error, context);
+  const visible = await service.visibleTargets([{ kind: "config", prefix: exchange.query.prefix ?? "" }], options);
+  if (!visible.ok) return refuse(visible.error, context);
+  const opened = service.openSnapshot(visible.value, exchange);
+  if (!opened.ok) return refuse(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+  const headers = ["Content-Type", "application/x-ndjson", ...readHeaders(options, context)];
+  return ok({ status: 200, headers, body: "", rest: linesOf(opened.value, limits.watch.packetBytesMax) });
+}
+
+function linesOf(snapshot: WatchSnapshot, bytesMax: number): BodyParts {
+  let count = 0;
+  let ended = false;
+  return {
+    next() {
+      if (ended) return ok(null);
+      const page = snapshot.next({ bytesMax });
+      if (!page.ok) return err("history was compacted, or a right was taken away, before the client had read the dump");
+      // In JSON a line can end only between its parts, where a space means the same.
+      const lines = page.value.config.map((entry) => configEntryJson(entry).replaceAll(/[\r\n]/g, " "));
+      count += lines.length;
+      ended = page.value.done;
+      if (ended) lines.push(JSON.stringify({ revision: snapshot.revision, count }));
+      return ok(lines.map((line) => `${line}\n`).join(""));
+    },
+    close: () => snapshot.close(),
+  };
+}

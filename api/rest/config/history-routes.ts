@@ -1,0 +1,77 @@
+/**
+ * This file answers what is done with the past of one key, /v1/diff and /v1/rollback, and /v1/compact, which drops the past of all.
+ */
+
+import { ok, type Result } from "../../../src/base/result.ts";
+import { type ConfigRecord, type ReadOptions, toRevision } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { BodyOf } from "../../contract/contract.ts";
+import { patchJson } from "../../contract/json-patches.ts";
+import { commentOf } from "../../contract/labels.ts";
+import type { Problem } from "../../contract/problem.ts";
+import { shownJson } from "../../contract/wire-format.ts";
+import { heavy, json, jsonText, readHeaders, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+import { checkWrite, writeEntry } from "./config-routes.ts";
+import { preconditionOf } from "./json-values.ts";
+
+/** Binds the operations. */
+export function bindHistoryRoutes(router: Router, context: ApiContext): void {
+  router.bind("diffConfig", heavy(diff, context), { waitsForRoom: "beforeMade" });
+  router.bind("rollbackConfig", heavy(rollback, context));
+  router.bind("compactHistory", async ({ body, caller, timeoutMs }) => {
+    const command = { kind: "historyCompact", revision: toRevision(body.revision) } as const;
+    const begun = await context.service.execute<"historyCompact">(command, { caller, requestId: null, timeoutMs });
+    return begun.ok ? json(begun.value) : refuse(begun.error, context);
+  });
+}
+
+/** The version that a key had at a revision, as far as its history reaches; undefined when it had none. */
+export async function readVersion(
+  { key, revision }: { readonly key: string; readonly revision: number },
+  options: ReadOptions,
+  context: ApiContext,
+): Promise<Result<ConfigRecord | undefined, Problem>> {
+  const found = await context.service.read({ kind: "configVersion", key, revision: toRevision(revision) }, options);
+  return found.ok ? ok(found.value?.record) : refuse(found.error, context);
+}
+
+/** The comment of versions that a rollback writes. */
+export function rollbackComment({ comment, toRevision: revision }: BodyOf<"rollbackConfig">): Result<string | null, Problem> {
+  return commentOf(comment ?? `rollback to revision ${revision}`);
+}
+
+async function diff(exchange: Exchange<"diffConfig">, context: ApiContext): Promise<Answer> {
+  const [{ key }, { query }] = [exchange.path, exchange];
+  const options = readOptionsOf(exchange);
+  const from = await readVersion({ key, revision: query.from }, options, context);
+  if (!from.ok) return from;
+  // The node has everything that the first read had to see.
+  const revision = query.to ?? context.service.position().revision;
+  const to = await readVersion({ key, revision }, { ...options, consistency: "stale" }, context);
+  if (!to.ok) return to;
+  if (from.value === undefined && to.value === undefined) return refuse({ kind: "keyNotFound" }, context);
+  const bytes = (from.value?.value.byteLength ?? 0) + (to.value?.value.byteLength ?? 0);
+  const turn = await context.bulkTurns({ bytes, timeoutMs: exchange.timeoutMs });
+  if (!turn.ok) return turn;
+  const changes = patchJson(from.value && shownJson(from.value), to.value && shownJson(to.value));
+  const versions = { from: from.value?.modRevision ?? null, to: to.value?.modRevision ?? null };
+  return jsonText(`${JSON.stringify({ key, ...versions }).slice(0, -1)},"changes":${changes}}`, {
+    headers: readHeaders(options, context),
+  });
+}
+
+async function rollback(exchange: Exchange<"rollbackConfig">, context: ApiContext): Promise<Answer> {
+  const [{ key }, { body }] = [exchange.path, exchange];
+  const comment = rollbackComment(body);
+  if (!comment.ok) return comment;
+  const leftMs = timeLeft(exchange.timeoutMs, context);
+  const mayWrite = await checkWrite(exchange, context);
+  if (!mayWrite.ok) return mayWrite;
+  const old = await readVersion({ key, revision: body.toRevision }, readOptionsOf({ ...exchange, query: {} }), context);
+  if (!old.ok) return old;
+  if (old.value === undefined) return refuse({ kind: "keyNotFound" }, context);
+  const { value, contentType } = old.value;
+  const entry = { key, value, contentType, precondition: preconditionOf(body.expect), leaseId: null, comment: comment.value };
+  return writeEntry(entry, { ...writeOptionsOf(exchange), timeoutMs: leftMs() }, context);
+}

@@ -1,0 +1,64 @@
+/**
+ * This file turns values that stand in JSON, in a batch or a transaction, into the bytes that are stored.
+ */
+import { exactJson } from "../../../src/base/exact-json.ts";
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import { commentFault, type Precondition, toRevision } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { Schemas } from "../../contract/contract.ts";
+import { leaseIdOf } from "../../contract/lease-id.ts";
+import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
+import { valueKindOf } from "../../contract/wire-format.ts";
+import { checkValue, valueSize, type WrittenEntry } from "./config-routes.ts";
+
+/** How a value is written in JSON. */
+export type JsonVersion = Pick<
+  Schemas["PutConfigOperation"],
+  "key" | "value" | "encoding" | "contentType" | "leaseId" | "comment"
+>;
+
+/** The version to write, or what is wrong with it: the same that a put of its own would be refused for. */
+export function versionOf(asked: JsonVersion, context: ApiContext): Result<Omit<WrittenEntry, "precondition">, Problem> {
+  const { key, comment = null } = asked;
+  // As a header has it: the same put has the same name in a batch and alone, and its type can be the header of an answer.
+  const contentType = (asked.contentType ?? "application/json").trim();
+  const value = valueBytes(asked, contentType);
+  if (!value.ok) return value;
+  const size = valueSize(context);
+  if (value.value.length > size.bytesMax) return err(tooLarge(size));
+  if (comment !== null && commentFault(comment) !== null) return err(invalidRequest("The comment is too long.", "body/comment"));
+  const leaseId = asked.leaseId === undefined ? ok(null) : leaseIdOf(asked.leaseId);
+  if (!leaseId.ok) return leaseId;
+  return ok({ key, value: value.value, contentType, leaseId: leaseId.value, comment });
+}
+
+/** The bytes to store. They match `contentType`; a JSON value is as its sender's `JSON.stringify` wrote it, with every digit of its numbers. */
+function valueBytes({ value, encoding }: JsonVersion, contentType: string): Result<Buffer, Problem> {
+  if (encoding === undefined && contentType === "application/json") return ok(jsonBytes(value));
+  const bytes = encoding === undefined ? plainBytes(value, contentType) : base64Bytes(value);
+  if (!bytes.ok) return bytes;
+  const checked = checkValue(contentType, bytes.value);
+  return checked.ok ? bytes : checked;
+}
+
+function plainBytes(value: unknown, contentType: string): Result<Buffer, Problem> {
+  const kind = valueKindOf(contentType);
+  if (kind === "json") return ok(jsonBytes(value));
+  if (kind === "text" && typeof value === "string") return ok(Buffer.from(value));
+  return err(invalidRequest(`A value of type ${contentType} is ${kind === "text" ? "a string" : "in base64"}.`, "body/value"));
+}
+
+function jsonBytes(value: unknown): Buffer {
+  return Buffer.from(exactJson.stringify(value));
+}
+
+function base64Bytes(value: unknown): Result<Buffer, Problem> {
+  const isBase64 = typeof value === "string" && value.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(value);
+  return isBase64 ? ok(Buffer.from(value, "base64")) : err(invalidRequest("The value is not base64.", "body/value"));
+}
+
+/** What must hold for a key, from `expect`. */
+export function preconditionOf(expect: "absent" | "exists" | number | undefined): Precondition {
+  if (expect === undefined) return { kind: "none" };
+  return typeof expect === "number" ? { kind: "modRevision", revision: toRevision(expect) } : { kind: expect };
+}

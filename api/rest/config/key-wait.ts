@@ -1,0 +1,66 @@
+/**
+ * This file holds an answer back until a key changes. Such a wait is a watch: it counts as one, and misses nothing.
+ */
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import { type Caller, type Change, toRevision, type Watch } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { Problem } from "../../contract/problem.ts";
+import { tooManyOpen } from "../../contract/refused-request.ts";
+import type { AppResponse } from "../../native-classes.ts";
+import { refuse } from "../exchange-options.ts";
+
+/** What is waited for: a change of `key` after the revision `after` that `isAwaited` takes, for `waitMs` at most. */
+export type KeyWait = {
+  readonly key: string;
+  readonly after: number;
+  readonly waitMs: number;
+  readonly isAwaited: (change: Change) => boolean;
+};
+
+type Waiter = { readonly caller: Caller; readonly response: AppResponse };
+
+/** The first such change; null when the time is up, the client has gone, or the node stops. */
+export async function awaitChange(
+  wait: KeyWait,
+  { caller, response }: Waiter,
+  context: ApiContext,
+): Promise<Result<Change | null, Problem>> {
+  const { service, ports, endless } = context;
+  const place = context.watches.enter(caller);
+  if (!place.ok) return err(tooManyOpen(place.error));
+  let wake = (): void => undefined;
+  let isOver = context.closing() || response.destroyed;
+  const end = (): void => {
+    isOver = true;
+    wake();
+  };
+  const stopTimer = ports.timers.after(wait.waitMs, end);
+  endless.add(end);
+  response.once("close", end);
+  let watch: Watch | undefined;
+  try {
+    const targets = [{ kind: "config", key: wait.key }] as const;
+    const opened = service.openWatch({ caller, targets, from: toRevision(wait.after + 1), onReady: () => wake() });
+    if (!opened.ok) return refuse(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+    watch = opened.value;
+    for (;;) {
+      const found = nextAwaited(watch, wait, context);
+      if (!found.ok || found.value !== null || isOver) return found;
+      await new Promise<void>((resolve) => {
+        wake = resolve;
+      });
+    }
+  } finally {
+    watch?.close();
+    response.off("close", end);
+    endless.delete(end);
+    stopTimer();
+    place.value();
+  }
+}
+
+function nextAwaited(watch: Watch, { isAwaited }: KeyWait, context: ApiContext): Result<Change | null, Problem> {
+  const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax } = context.limits.watch;
+  const next = watch.next({ batchesMax, bytesMax });
+  return next.ok ? ok(next.value.flatMap(({ changes }) => changes).find(isAwaited) ?? null) : refuse(next.error, context);
+}

@@ -1,0 +1,111 @@
+/**
+ * This file answers /v1/resolve/{key}: the value of a key, with the values of other keys in the places that refer to them, all at one revision. A
+ * reference is an object with nothing but a `$ref`, which begins with `keyhold:`; the rest of it is the key.
+ */
+import { exactJson } from "../../../src/base/exact-json.ts";
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import { nameBytesMax, nameFault, type ReadOptions } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import { type Problem, referenceBroken } from "../../contract/problem.ts";
+import { valueKindOf } from "../../contract/wire-format.ts";
+import { jsonText, readHeaders, readOptionsOf } from "../exchange-options.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+import { readEntry } from "./config-routes.ts";
+
+/** References that are followed for one answer. */
+const referencesMax = 256;
+/** Keys on the way from the one that is asked for to the last one: a value nests deep enough by itself. */
+const stepsMax = 8;
+const scheme = "keyhold:";
+
+/** Binds the operation. */
+export function bindResolveRoute(router: Router, context: ApiContext): void {
+  router.bind("resolveConfig", (exchange) => resolveConfig(exchange, context), { waitsForRoom: "beforeMade" });
+}
+
+async function resolveConfig(exchange: Exchange<"resolveConfig">, context: ApiContext): Promise<Answer> {
+  const { path, query } = exchange;
+  const options = readOptionsOf(exchange);
+  const newest = await readEntry({ key: path.key, revision: query.revision }, options, context);
+  if (!newest.ok) return newest;
+  // The node has what that read has shown, and more perhaps: from here on everything is read as it is now.
+  const revision = query.revision ?? context.service.position().revision;
+  const resolution = new Resolution(revision, { ...options, consistency: "stale", minRevision: null }, context);
+  const value = await resolution.valueOf(path.key, []);
+  if (!value.ok) return value;
+  const { references } = resolution;
+  const json = exactJson.stringify({ key: path.key, value: value.value, revision, references: Object.fromEntries(references) });
+  return jsonText(json, { headers: readHeaders(options, context) });
+}
+
+/** A place that refers to another key; what is there is to be put in its place. */
+type Reference = { readonly holder: Record<string, unknown>; readonly name: string; readonly key: string };
+
+/** One answer in the making. */
+class Resolution {
+  /** The modRevision of each key that was referred to. */
+  readonly references = new Map<string, number>();
+  readonly #revision: number;
+  readonly #options: ReadOptions;
+  readonly #context: ApiContext;
+  #followed = 0;
+  #bytes = 0;
+
+  constructor(revision: number, options: ReadOptions, context: ApiContext) {
+    this.#revision = revision;
+    this.#options = options;
+    this.#context = context;
+  }
+
+  /** The value of a key without references; `way` are the keys that led to it. */
+  async valueOf(key: string, way: readonly string[]): Promise<Result<unknown, Problem>> {
+    const from = way.at(-1);
+    const found = await readEntry({ key, revision: this.#revision }, this.#options, this.#context);
+    if (!found.ok)
+      return from !== undefined && found.error.code === "key_not_found" ? broken(from, key, "does not exist") : found;
+    const { value, contentType, modRevision } = found.value.record;
+    if (from !== undefined) this.references.set(key, modRevision);
+    const { valueBytesMax } = this.#context.limits;
+    this.#bytes += value.byteLength;
+    if (this.#bytes > valueBytesMax) return broken(from ?? key, key, `makes more than ${valueBytesMax} bytes of it`);
+    const text = Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString();
+    const kind = valueKindOf(contentType);
+    if (kind === "text") return ok(text);
+    if (kind === "bytes") return broken(from ?? key, key, "is neither JSON nor text");
+    const top = { value: exactJson.parse(text) };
+    for (const reference of referencesIn(top)) {
+      // Nothing can have such a name, and the state is not asked for it.
+      if (nameFault(reference.key) !== null) return broken(key, reference.key.slice(0, nameBytesMax), "is no key");
+      const step = [...way, key];
+      if (step.includes(reference.key)) return broken(key, reference.key, "leads back to it");
+      if (step.length > stepsMax) return broken(key, reference.key, `is more than ${stepsMax} references away`);
+      if (++this.#followed > referencesMax)
+        return broken(key, reference.key, `is one reference too many: at most ${referencesMax}`);
+      const inner = await this.valueOf(reference.key, step);
+      if (!inner.ok) return inner;
+      reference.holder[reference.name] = inner.value;
+    }
+    return ok(top.value);
+  }
+}
+
+/** All references in a value, the top of which may be one itself. */
+function referencesIn(top: Record<string, unknown>): readonly Reference[] {
+  const found: Reference[] = [];
+  const left: Record<string, unknown>[] = [top];
+  for (let holder = left.pop(); holder !== undefined; holder = left.pop()) {
+    for (const [name, inner] of Object.entries(holder)) {
+      if (typeof inner !== "object" || inner === null) continue;
+      const fields = inner as Record<string, unknown>;
+      const { $ref: target } = fields;
+      const isReference = typeof target === "string" && target.startsWith(scheme) && Object.keys(fields).length === 1;
+      if (isReference) found.push({ holder, name, key: target.slice(scheme.length) });
+      else left.push(fields);
+    }
+  }
+  return found;
+}
+
+function broken(...reference: Parameters<typeof referenceBroken>): Result<never, Problem> {
+  return err(referenceBroken(...reference));
+}

@@ -1,0 +1,72 @@
+/**
+ * This file answers /v1/rollouts/{key}.
+ */
+
+import { exactJson } from "../../../src/base/exact-json.ts";
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import {
+  hasUnreachableStep,
+  isReserved,
+  labelBytesMax,
+  labelFault,
+  type Rollout,
+  rolloutBytesMax,
+} from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { BodyOf } from "../../contract/contract.ts";
+import { commentOf, keyOf } from "../../contract/labels.ts";
+import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
+import { heavy, refuse, writeOptionsOf } from "../exchange-options.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+import { writtenJson } from "./config-routes.ts";
+import { preconditionOf } from "./json-values.ts";
+
+/** Binds the operations on rollouts. */
+export function bindRolloutRoutes(router: Router, context: ApiContext): void {
+  router.bind("startRollout", heavy(start, context));
+  router.bind(
+    "promoteRollout",
+    heavy((exchange) => end(exchange, "promoted", context), context),
+  );
+  router.bind(
+    "abortRollout",
+    heavy((exchange) => end(exchange, "aborted", context), context),
+  );
+}
+
+async function start(exchange: Exchange<"startRollout">, context: ApiContext): Promise<Answer> {
+  const [{ key }, { body }] = [exchange.path, exchange];
+  if (isReserved(key))
+    return err(invalidRequest("Schemas, policies and staged changes are the same for all clients.", "path/key"));
+  const plan = planOf(body, context);
+  if (!plan.ok) return plan;
+  const comment = commentOf(body.comment);
+  if (!comment.ok) return comment;
+  const started = await context.service.execute<"rolloutStart">(
+    { kind: "rolloutStart", key, plan: plan.value, precondition: preconditionOf(body.expect), comment: comment.value },
+    writeOptionsOf(exchange),
+  );
+  return started.ok ? writtenJson(key, started.value) : refuse(started.error, context);
+}
+
+async function end(exchange: Exchange<"promoteRollout">, outcome: "promoted" | "aborted", context: ApiContext): Promise<Answer> {
+  const { key } = exchange.path;
+  const command = { kind: "rolloutEnd", key, outcome, precondition: preconditionOf(exchange.body.expect) } as const;
+  const ended = await context.service.execute<"rolloutEnd">(command, writeOptionsOf(exchange));
+  return ended.ok ? writtenJson(key, ended.value) : refuse(ended.error, context);
+}
+
+function planOf(body: BodyOf<"startRollout">, { limits }: ApiContext): Result<Omit<Rollout, "step">, Problem> {
+  const value = Buffer.from(exactJson.stringify(body.value));
+  const bytesMax = Math.min(rolloutBytesMax, limits.valueBytesMax);
+  if (value.length > bytesMax)
+    return err(tooLarge({ what: "The value of a rollout", bytesMax, wayOut: "Roll out the name of a key that has it." }));
+  const steps = body.steps.map(({ percent, forMs = null }) => ({ percent, forMs }));
+  if (hasUnreachableStep(steps))
+    return err(invalidRequest("Only the last step may be without `forMs`: those after it would never begin.", "body/steps"));
+  const labels = Object.entries(body.labels ?? {});
+  if (labels.flat().some((text) => labelFault(text) !== null))
+    return err(invalidRequest(`Names and values of labels are Unicode of at most ${labelBytesMax} bytes.`, "body/labels"));
+  const healthKey = body.healthKey === undefined ? ok(null) : keyOf(body.healthKey, "body/healthKey");
+  return healthKey.ok ? ok({ value, steps, labels, healthKey: healthKey.value }) : healthKey;
+}

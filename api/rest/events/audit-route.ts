@@ -1,0 +1,32 @@
+/**
+ * This file answers /v1/audit: who did what.
+ */
+import type { AuditView } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { Schemas } from "../../contract/contract.ts";
+import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { isoTime } from "../../contract/wire-format.ts";
+import { json, pageLimitOf, readHeaders, readOptionsOf, refuse } from "../exchange-options.ts";
+import type { Router } from "../routing.ts";
+
+/** Binds the operation. */
+export function bindAuditRoute(router: Router, context: ApiContext): void {
+  router.bind("listAudit", async (exchange) => {
+    const { principal = null, action = null, after = null, cursor: text } = exchange.query;
+    const cursor = decodeCursor("audit", text);
+    if (!cursor.ok) return cursor;
+    const before = cursor.value === null ? null : Number(cursor.value.after);
+    const options = readOptionsOf({ ...exchange, query: {} });
+    const limit = pageLimitOf(exchange.query);
+    const page = await context.service.read({ kind: "auditList", principal, action, after, before, limit }, options);
+    if (!page.ok) return refuse(page.error, context);
+    const { items, next, revision } = page.value;
+    const following = next === null ? null : encodeCursor("audit", { after: next, revision: null });
+    return json({ items: items.map(recordShape), cursor: following, revision }, { headers: readHeaders(options, context) });
+  });
+}
+
+/** A record as the document describes it. */
+export function recordShape({ number, wallTimeMs, ...record }: AuditView): Schemas["AuditRecord"] {
+  return { number, at: isoTime(wallTimeMs), ...record, about: [...record.about] };
+}

@@ -1,0 +1,129 @@
+/**
+ * This file sends the audit trail as server-sent events, oldest record first. Records have no revision and do not pass the watch hub, so a
+ * stream reads this node's state a few times a second, each time with the present rights of its caller.
+ */
+
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import type { Caller, ServiceError } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import { invalidRequest, type Problem } from "../../contract/problem.ts";
+import type { BodyStream } from "../../contract/reply.ts";
+import { endOf } from "../../contract/watch-end.ts";
+import { refuse } from "../exchange-options.ts";
+import { recordShape } from "./audit-route.ts";
+
+const lookMs = 250;
+/** Records that are read at a time. */
+const portion = 128;
+const wholeTrail = { kind: "auditList", principal: null, action: null, after: null, before: null } as const;
+
+/** `from`: the number of the first record, by default that of the next one. `waitMs`: it ends when there was none for so long. */
+export type AuditWatch = {
+  readonly caller: Caller;
+  readonly from: number | undefined;
+  readonly waitMs: number | undefined;
+  readonly timeoutMs: number;
+};
+
+/** Opens a stream that holds every record from `from` on that was committed before, and is still kept. */
+export async function openAuditStream(watch: AuditWatch, context: ApiContext): Promise<Result<BodyStream, Problem>> {
+  const { caller, timeoutMs, from } = watch;
+  const newest = await context.service.read<"auditList">(
+    { ...wholeTrail, limit: 1 },
+    { caller, timeoutMs, consistency: "linearizable", minRevision: null },
+  );
+  if (!newest.ok) return refuse(newest.error, context);
+  const last = newest.value.items[0]?.number ?? 0;
+  const after = from === undefined ? last : Math.max(0, from - 1);
+  if (after > last)
+    return err(invalidRequest(`The trail ends with record ${last}. That of a restored store begins with 1 again.`, "query/from"));
+  return ok(new AuditStream({ ...watch, after }, context));
+}
+
+class AuditStream implements BodyStream {
+  readonly #watch: AuditWatch;
+  readonly #context: ApiContext;
+  /** Up to this number the trail was read. */
+  #after: number;
+  #unsent: string;
+  #isOver = false;
+  #pauseMs = 0;
+  #heardAtMs: number;
+  #sentAtMs = 0;
+  #stopTimer: () => void = () => undefined;
+
+  constructor(watch: AuditWatch & { readonly after: number }, context: ApiContext) {
+    this.#watch = watch;
+    this.#context = context;
+    this.#after = watch.after;
+    // Where a client goes on that loses its connection before the first record.
+    this.#unsent = `id: ${watch.after}\n\n`;
+    this.#heardAtMs = context.ports.clock.monotonicMs();
+  }
+
+  next(): Uint8Array | "" | null {
+    const text = this.#unsent;
+    if (text === "") return this.#isOver || this.#context.closing() ? null : "";
+    this.#unsent = "";
+    this.#sentAtMs = this.#context.ports.clock.monotonicMs();
+    return Buffer.from(text);
+  }
+
+  whenReady(go: () => void): void {
+    const failed = (error: unknown): void => {
+      this.#isOver = true;
+      this.#context.onInternalError(error);
+    };
+    this.#stopTimer = this.#context.ports.timers.after(this.#pauseMs, () => void this.#look().catch(failed).then(go));
+  }
+
+  close(): void {
+    this.#isOver = true;
+    this.#stopTimer();
+  }
+
+  async #look(): Promise<void> {
+    const { ports, limits } = this.#context;
+    const found = await this.#readPortion();
+    const nowMs = ports.clock.monotonicMs();
+    this.#pauseMs = found.ok && found.value ? 0 : lookMs;
+    if (!found.ok) this.#fail(found.error);
+    else if (found.value) this.#heardAtMs = nowMs;
+    else if (nowMs - this.#heardAtMs >= (this.#watch.waitMs ?? Number.POSITIVE_INFINITY)) this.#isOver = true;
+    else if (nowMs - this.#sentAtMs >= limits.watch.progressIntervalMs) this.#unsent = ":\n\n";
+  }
+
+  /** Says whether the trail went on. The list has the newest first, so a portion is a range of numbers. */
+  async #readPortion(): Promise<Result<boolean, ServiceError>> {
+    const newest = await this.#read({ before: null, limit: 1 });
+    if (!newest.ok) return newest;
+    const last = Math.min(newest.value.items[0]?.number ?? 0, this.#after + portion);
+    if (last <= this.#after) return ok(false);
+    let events = "";
+    for (let before: number | null = last + 1; before !== null; ) {
+      const page = await this.#read({ before, limit: portion });
+      if (!page.ok) return page;
+      for (const record of page.value.items)
+        events = `id: ${record.number}\nevent: audit\ndata: ${JSON.stringify(recordShape(record))}\n\n${events}`;
+      before = page.value.next === null ? null : Number(page.value.next);
+    }
+    this.#unsent = events;
+    this.#after = last;
+    return ok(true);
+  }
+
+  #read(range: { readonly before: number | null; readonly limit: number }) {
+    const { caller, timeoutMs } = this.#watch;
+    return this.#context.service.read<"auditList">(
+      { ...wholeTrail, after: this.#after, ...range },
+      { caller, timeoutMs, consistency: "stale", minRevision: null },
+    );
+  }
+
+  #fail(error: ServiceError): void {
+    if (error.kind === "overloaded") return;
+    this.#isOver = true;
+    if (error.kind === "unauthenticated" || error.kind === "permissionDenied" || error.kind === "recovering")
+      this.#unsent = `event: end\ndata: ${JSON.stringify(endOf(error))}\n\n`;
+  }
+}

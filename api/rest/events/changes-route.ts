@@ -1,0 +1,212 @@
+/**
+ * This file answers /v1/watch: changes as server-sent events, for whoever has no more than HTTP.
+ */
+
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import { type ChangeBatch, type Revision, toRevision, type Watch, type WatchTarget } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import { batchJson } from "../../contract/change-json.ts";
+import { invalidRequest, type Problem } from "../../contract/problem.ts";
+import { tooManyOpen } from "../../contract/refused-request.ts";
+import type { BodyStream } from "../../contract/reply.ts";
+import { endOf } from "../../contract/watch-end.ts";
+import { targetOf } from "../../contract/watch-target.ts";
+import { openWhenReached } from "../../opened-watch.ts";
+import { openInPlace } from "../../places.ts";
+import type { TargetSet } from "../../target-sets.ts";
+import { refuse, timeLeft } from "../exchange-options.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+import { openAuditStream } from "./audit-stream.ts";
+
+/** Proxies such as nginx pass events on at once when they are told so. */
+const streamHeaders = ["Content-Type", "text/event-stream", "X-Accel-Buffering", "no"];
+
+/** Binds the operation. */
+export function bindChangesRoute(router: Router, context: ApiContext): void {
+  const check = context.contract.schema("WatchTarget");
+  router.bind(
+    "streamChanges",
+    (exchange) => {
+      const target = exchange.query.kind === "audit" ? ok(null) : check(askedTarget(exchange.query));
+      return target.ok ? streamInPlace({ ...exchange, target: target.value && targetOf(target.value) }, context) : err(noTarget);
+    },
+    { waitsForRoom: "never" },
+  );
+}
+
+const noTarget = invalidRequest(
+  "An election or a group takes a `key` and nothing else; others take a `key` or a `prefix`, and in `events` the kinds of `EventFilter`.",
+  "query/kind",
+);
+
+/** The query as a target of the document, yet to be checked. */
+function askedTarget({ kind, key, prefix = "", events, previous }: Exchange<"streamChanges">["query"]): object {
+  const filter = events === undefined ? {} : { events: events.split(",") };
+  if (kind === "member") return { kind, ...filter };
+  const names = { ...(key === undefined ? {} : { key }), ...(key === undefined || prefix !== "" ? { prefix } : {}) };
+  return { kind, ...names, ...filter, ...(previous === true ? { previous } : {}) };
+}
+
+/** `target` is null for the audit trail. */
+type Asked = Exchange<"streamChanges"> & { readonly target: WatchTarget | null };
+
+async function streamInPlace(exchange: Asked, context: ApiContext): Promise<Answer> {
+  const { caller } = exchange;
+  const opened = await openInPlace({ places: context.watches, caller }, () => streamChanges(exchange, context));
+  if (opened.ok) return ok({ status: 200, headers: streamHeaders, body: "", stream: opened.value });
+  return err("limit" in opened.error ? tooManyOpen(opened.error) : opened.error);
+}
+
+async function streamChanges(exchange: Asked, context: ApiContext): Promise<Result<BodyStream, Problem>> {
+  const { query, headers, caller, target } = exchange;
+  const { service } = context;
+  const leftMs = timeLeft(exchange.timeoutMs, context);
+  const last = headers["Last-Event-ID"];
+  // An `EventSource` that goes on asks for the same URL again.
+  const first = last === undefined ? query.from : Math.min(last + 1, Number.MAX_SAFE_INTEGER);
+  const from = first === undefined ? null : toRevision(first);
+  if (target === null) return openAuditStream({ caller, from: first, waitMs: query.waitMs, timeoutMs: leftMs() }, context);
+  if (query.waitMs !== undefined) {
+    // Who asks for what is there already gets what was acknowledged anywhere.
+    const asks = { kind: "permission", touch: { kind: "config", verb: "read", prefix: "" } } as const;
+    const read = await service.read(asks, { caller, consistency: "linearizable", minRevision: null, timeoutMs: leftMs() });
+    if (!read.ok) return refuse(read.error, context);
+  }
+  const visible = await service.visibleTargets([target], { caller, timeoutMs: leftMs() });
+  if (!visible.ok) return refuse(visible.error, context);
+  const stream = new ChangeStream(context, visible.value, query.waitMs);
+  const opened = await openWhenReached({ service, from, timeoutMs: leftMs() }, () =>
+    service.openWatch({ caller, targets: stream.targets, from, onReady: () => stream.wake() }),
+  );
+  if (!opened.ok) stream.close();
+  if (!opened.ok) return refuse(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+  stream.begin(opened.value);
+  return ok(stream);
+}
+
+/** The events of one client. */
+class ChangeStream implements BodyStream {
+  /** The same array for equal streams, where there is room for it: then a change is read and encoded once for them. */
+  readonly targets: readonly WatchTarget[];
+  #shared: TargetSet | undefined;
+  readonly #context: ApiContext;
+  /** Milliseconds without a change after which it ends. */
+  readonly #waitMs: number;
+  #watch: Watch | undefined;
+  #isOver = false;
+  #go: (() => void) | undefined;
+  #stopTimer: () => void = () => undefined;
+  #toldRevision = 0;
+  /** Whether the client knows where it is, and could go on after a lost connection. */
+  #isPlaced: boolean;
+  #heardAtMs: number;
+  #tellsProgress = false;
+  readonly #end = (): void => {
+    this.#isOver = true;
+    this.wake();
+  };
+
+  constructor(context: ApiContext, targets: readonly WatchTarget[], waitMs = Number.POSITIVE_INFINITY) {
+    this.#shared = context.targetSets.take(targets);
+    this.targets = this.#shared?.targets ?? targets;
+    this.#context = context;
+    this.#waitMs = waitMs;
+    this.#isPlaced = Number.isFinite(waitMs);
+    this.#heardAtMs = context.ports.clock.monotonicMs();
+  }
+
+  /** To be called once, before the answer is sent. */
+  begin(watch: Watch): void {
+    this.#watch = watch;
+    this.#context.endless.add(this.#end);
+    if (this.#context.closing()) this.#end();
+  }
+
+  get #present(): Revision {
+    return this.#context.service.position().revision;
+  }
+
+  next(): Uint8Array | "" | null {
+    const watch = this.#watch;
+    if (watch === undefined || this.#isOver) return null;
+    if (!this.#isPlaced) {
+      this.#isPlaced = true;
+      return Buffer.from(`id: ${watch.revision}\n\n`);
+    }
+    const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax } = this.#context.limits.watch;
+    const found = watch.next({ batchesMax, bytesMax });
+    if (!found.ok) {
+      this.#isOver = true;
+      return Buffer.from(`event: end\ndata: ${JSON.stringify(endOf(found.error))}\n\n`);
+    }
+    const last = found.value.at(-1);
+    if (last !== undefined) {
+      this.#toldRevision = last.revision;
+      this.#heardAtMs = this.#context.ports.clock.monotonicMs();
+      return eventsOf(found.value);
+    }
+    if (this.#waitMs === 0 && watch.revision >= this.#present) return null;
+    return this.#progress(watch.revision);
+  }
+
+  whenReady(go: () => void): void {
+    this.#go = go;
+    const { timers, clock } = this.#context.ports;
+    // What is there already comes before the end.
+    const isBehind = this.#watch !== undefined && this.#watch.revision < this.#present;
+    const leftMs = isBehind ? Number.POSITIVE_INFINITY : this.#heardAtMs + this.#waitMs - clock.monotonicMs();
+    const { progressIntervalMs } = this.#context.limits.watch;
+    this.#stopTimer = timers.after(Math.max(0, Math.min(leftMs, progressIntervalMs)), () => {
+      if (leftMs <= progressIntervalMs) this.#isOver = true;
+      else this.#tellsProgress = true;
+      this.wake();
+    });
+  }
+
+  /** There may be something. */
+  wake(): void {
+    const go = this.#go;
+    this.#go = undefined;
+    this.#stopTimer();
+    go?.();
+  }
+
+  close(): void {
+    this.#isOver = true;
+    this.#stopTimer();
+    this.#context.endless.delete(this.#end);
+    this.#watch?.close();
+    if (this.#shared !== undefined) this.#context.targetSets.release(this.#shared);
+    this.#shared = undefined;
+  }
+
+  /** Keeps the connection alive, and spares whoever comes back a look at revisions that hold nothing. */
+  #progress(revision: Revision): Uint8Array | "" {
+    if (!this.#tellsProgress) return "";
+    this.#tellsProgress = false;
+    if (revision <= this.#toldRevision) return Buffer.from(":\n\n");
+    this.#toldRevision = revision;
+    return Buffer.from(`id: ${revision}\nevent: progress\ndata: {"revision":${revision}}\n\n`);
+  }
+}
+
+const [lineFeed, carriageReturn, space] = [0x0a, 0x0d, 0x20];
+
+/** What was written for the batches that many streams with the same target are given together. */
+const written = new WeakMap<readonly ChangeBatch[], Uint8Array>();
+
+function eventsOf(batches: readonly ChangeBatch[]): Uint8Array {
+  const known = written.get(batches);
+  if (known !== undefined) return known;
+  const events = Buffer.concat(batches.map(eventOf));
+  written.set(batches, events);
+  return events;
+}
+
+function eventOf(batch: ChangeBatch): Buffer {
+  const json = batchJson(batch);
+  // Between the parts of JSON a line may end, and would end the event's line as well.
+  for (const end of [lineFeed, carriageReturn])
+    for (let at = json.indexOf(end); at !== -1; at = json.indexOf(end, at + 1)) json[at] = space;
+  return Buffer.concat([Buffer.from(`id: ${batch.revision}\nevent: change\ndata: `), json, Buffer.from("\n\n")]);
+}

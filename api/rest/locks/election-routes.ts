@@ -1,0 +1,94 @@
+/**
+ * This file answers /v1/elections and /v1/groups. A leader is the holder of a lock, and a member that of a lock below the name of its group; their
+ * value is the owner of the hold. So all that is promised of locks holds for them.
+ */
+import type { Result } from "../../../src/base/result.ts";
+import { type LockView, toFence, type WriteOptions, waitMsMax } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { BodyOf, Schemas } from "../../contract/contract.ts";
+import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { keyOf, ownerOf } from "../../contract/labels.ts";
+import { leaseIdOf } from "../../contract/lease-id.ts";
+import type { Problem } from "../../contract/problem.ts";
+import { groupPrefix } from "../../contract/watch-target.ts";
+import { remaining } from "../../contract/wire-format.ts";
+import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+import { acquire, acquireLock, neverAborted, release } from "./lock-routes.ts";
+
+/** Binds the operations on elections and groups. */
+export function bindElectionRoutes(router: Router, context: ApiContext): void {
+  router.bind("getElection", (exchange) => getElection(exchange, context));
+  router.bind("campaign", (exchange) =>
+    acquireLock({ ...exchange, body: { waitMs: waitMsMax, ...asAcquire(exchange.body) } }, context),
+  );
+  router.bind("proclaim", (exchange) => proclaim({ ...exchange.path, ...exchange.body }, writeOptionsOf(exchange), context));
+  router.bind("resign", (exchange) => release({ ...exchange.path, ...exchange.body }, writeOptionsOf(exchange), context));
+  router.bind("listGroup", (exchange) => listGroup(exchange, context), { waitsForRoom: "beforeMade" });
+  router.bind("joinGroup", (exchange) => {
+    const name = lockOfMember(exchange);
+    const options = { ...writeOptionsOf(exchange), holdMs: 0, signal: neverAborted };
+    return name.ok ? acquire({ name: name.value, body: asAcquire(exchange.body) }, options, context) : name;
+  });
+  router.bind("leaveGroup", (exchange) => {
+    const name = lockOfMember(exchange);
+    return name.ok ? release({ ...exchange.body, name: name.value }, writeOptionsOf(exchange), context) : name;
+  });
+}
+
+/** Gives a hold another owner, and answers what a proclamation answers. */
+export async function proclaim(
+  asked: BodyOf<"proclaim"> & { readonly name: string },
+  options: WriteOptions,
+  context: ApiContext,
+): Promise<Answer> {
+  const { name, fence } = asked;
+  const leaseId = leaseIdOf(asked.leaseId);
+  if (!leaseId.ok) return leaseId;
+  const owner = ownerOf(asked.value);
+  if (!owner.ok) return owner;
+  const done = await context.service.execute<"lockProclaim">(
+    { kind: "lockProclaim", name, leaseId: leaseId.value, fence: toFence(fence), owner: owner.value },
+    options,
+  );
+  return done.ok ? json({ name, fence, ...done.value }) : refuse(done.error, context);
+}
+
+async function getElection(exchange: Exchange<"getElection">, context: ApiContext): Promise<Answer> {
+  const { name } = exchange.path;
+  const options = readOptionsOf(exchange);
+  const lock = await context.service.read({ kind: "lock", name, queueLimit: 0 }, options);
+  if (!lock.ok) return refuse(lock.error, context);
+  return json(
+    { name, leader: holderOf(lock.value), waiting: lock.value.queueLength },
+    { headers: readHeaders(options, context) },
+  );
+}
+
+async function listGroup(exchange: Exchange<"listGroup">, context: ApiContext): Promise<Answer> {
+  const { path, query } = exchange;
+  const cursor = decodeCursor("locks", query.cursor);
+  if (!cursor.ok) return cursor;
+  const [prefix, options] = [groupPrefix(path.name), readOptionsOf(exchange)];
+  const after = cursor.value?.after ?? null;
+  const page = await context.service.read({ kind: "lockList", prefix, after, limit: pageLimitOf(query) }, options);
+  if (!page.ok) return refuse(page.error, context);
+  const { next, revision } = page.value;
+  const held = page.value.items.filter(({ holders }) => holders.length > 0);
+  const items = held.map((lock) => ({ member: lock.name.slice(prefix.length), ...holderOf(lock) }));
+  const following = next === null ? null : encodeCursor("locks", { after: next, revision: null });
+  return json({ items, cursor: following, revision }, { headers: readHeaders(options, context) });
+}
+
+function asAcquire({ value, ...rest }: BodyOf<"campaign">): BodyOf<"acquireLock"> {
+  return value === undefined ? rest : { ...rest, owner: value };
+}
+
+function lockOfMember({ path, body }: Exchange<"joinGroup"> | Exchange<"leaveGroup">): Result<string, Problem> {
+  return keyOf(groupPrefix(path.name) + body.member, "body/member");
+}
+
+function holderOf({ holders: [first] }: LockView): Schemas["Participant"] | null {
+  if (first === undefined) return null;
+  return { value: first.owner, fence: first.fence, leaseId: first.leaseId, remainingMs: remaining(first.remainingMs) };
+}

@@ -1,0 +1,108 @@
+/**
+ * This file answers /v1/leases.
+ */
+import { at } from "../../../src/base/at.ts";
+import { ok } from "../../../src/base/result.ts";
+import type { WriteOptions } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { BodyOf } from "../../contract/contract.ts";
+import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { ownerOf } from "../../contract/labels.ts";
+import { allLeaseIds, leaseIdOf } from "../../contract/lease-id.ts";
+import { leaseShape } from "../../contract/wire-format.ts";
+import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+
+/** Binds the operations on leases; keepalive first, because it is the most frequent. */
+export function bindLeaseRoutes(router: Router, context: ApiContext): void {
+  router.bind("keepAliveLease", (exchange) => keepAliveLease(exchange, context));
+  router.bind("keepAliveLeases", (exchange) => keepAliveLeases(exchange, context));
+  router.bind("grantLease", (exchange) => grantLease(exchange, context));
+  router.bind("getLease", (exchange) => getLease(exchange, context));
+  router.bind("revokeLease", (exchange) => revokeLease(exchange, context));
+  router.bind("listLeases", (exchange) => listLeases(exchange, context), { waitsForRoom: "beforeMade" });
+}
+
+async function keepAliveLease(exchange: Exchange<"keepAliveLease">, context: ApiContext): Promise<Answer> {
+  return renew(exchange.path.id, { caller: exchange.caller, requestId: null, timeoutMs: exchange.timeoutMs }, context);
+}
+
+async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveLeases">, context: ApiContext): Promise<Answer> {
+  const leaseIds = allLeaseIds(body.leaseIds);
+  if (!leaseIds.ok) return leaseIds;
+  const options = { caller, requestId: null, timeoutMs };
+  const renewed = await context.service.execute<"leaseRenew">({ kind: "leaseRenew", leaseIds: leaseIds.value }, options);
+  return renewed.ok ? json(renewed.value) : refuse(renewed.error, context);
+}
+
+/** Renews the lease named `id`, and answers what a keepalive answers. */
+export async function renew(id: string, options: WriteOptions, context: ApiContext): Promise<Answer> {
+  const parsed = leaseIdOf(id);
+  if (!parsed.ok) return parsed;
+  const leaseId = parsed.value;
+  const renewed = await context.service.execute<"leaseRenew">({ kind: "leaseRenew", leaseIds: [leaseId] }, options);
+  if (!renewed.ok) return refuse(renewed.error, context);
+  const renewal = at(renewed.value.renewals, 0);
+  return renewal.ttlMs === null ? refuse({ kind: "leaseNotFound", leaseId }, context) : json(renewal);
+}
+
+async function grantLease(exchange: Exchange<"grantLease">, context: ApiContext): Promise<Answer> {
+  return grant(exchange.body, writeOptionsOf(exchange), context);
+}
+
+/** Grants a lease, and answers what a grant answers. */
+export async function grant(lease: BodyOf<"grantLease">, options: WriteOptions, context: ApiContext): Promise<Answer> {
+  const owner = ownerOf(lease.owner);
+  if (!owner.ok) return owner;
+  const granted = await context.service.execute<"leaseGrant">(
+    { kind: "leaseGrant", ttlMs: lease.ttlMs, owner: owner.value },
+    options,
+  );
+  if (!granted.ok) return refuse(granted.error, context);
+  const { leaseId, ttlMs, revision } = granted.value;
+  return json({ leaseId, ttlMs, remainingMs: context.service.remainingMs(leaseId), revision }, { status: 201 });
+}
+
+async function getLease(exchange: Exchange<"getLease">, context: ApiContext): Promise<Answer> {
+  const { path } = exchange;
+  const options = readOptionsOf(exchange);
+  const parsed = leaseIdOf(path.id);
+  if (!parsed.ok) return parsed;
+  const leaseId = parsed.value;
+  const found = await context.service.read({ kind: "lease", leaseId }, options);
+  if (!found.ok) return refuse(found.error, context);
+  if (found.value === null) return refuse({ kind: "leaseNotFound", leaseId }, context);
+  return json(leaseShape(found.value), { headers: readHeaders(options, context) });
+}
+
+async function revokeLease(exchange: Exchange<"revokeLease">, context: ApiContext): Promise<Answer> {
+  return revoke(exchange.path.id, writeOptionsOf(exchange), context);
+}
+
+/** Ends the lease named `id`, and answers what a revoke answers. */
+export async function revoke(id: string, options: WriteOptions, context: ApiContext): Promise<Answer> {
+  const parsed = leaseIdOf(id);
+  if (!parsed.ok) return parsed;
+  const leaseId = parsed.value;
+  const revoked = await context.service.execute<"leaseRevoke">({ kind: "leaseRevoke", leaseId }, options);
+  if (!revoked.ok) return refuse(revoked.error, context);
+  return json({ leaseId, revision: revoked.value.revision });
+}
+
+async function listLeases(exchange: Exchange<"listLeases">, context: ApiContext): Promise<Answer> {
+  const { query } = exchange;
+  const cursor = decodeCursor("leases", query.cursor);
+  if (!cursor.ok) return cursor;
+  const options = readOptionsOf(exchange);
+  const after = cursor.value === null ? ok(null) : leaseIdOf(cursor.value.after);
+  if (!after.ok) return after;
+  const owner = query.owner === undefined ? {} : { owner: query.owner };
+  const page = await context.service.read(
+    { kind: "leaseList", after: after.value, limit: pageLimitOf(query), ...owner },
+    options,
+  );
+  if (!page.ok) return refuse(page.error, context);
+  const { items, next, revision } = page.value;
+  const following = next === null ? null : encodeCursor("leases", { after: next, revision: null });
+  return json({ items: items.map(leaseShape), cursor: following, revision }, { headers: readHeaders(options, context) });
+}

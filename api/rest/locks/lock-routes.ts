@@ -1,0 +1,227 @@
+/**
+ * This file answers /v1/locks.
+ */
+
+import type { ServerResponse } from "node:http";
+import { at } from "../../../src/base/at.ts";
+import { extended } from "../../../src/base/extended.ts";
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import {
+  type CommandBody,
+  commentFault,
+  type ReadOptions,
+  termsOf,
+  toFence,
+  toTicket,
+  type WriteOptions,
+  waitersShownMax,
+} from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import type { BodyOf } from "../../contract/contract.ts";
+import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { commentOf, keyOf, ownerOf } from "../../contract/labels.ts";
+import { leaseIdOf } from "../../contract/lease-id.ts";
+import { invalidRequest, type Problem } from "../../contract/problem.ts";
+import { tooManyOpen } from "../../contract/refused-request.ts";
+import { lockShape, remaining } from "../../contract/wire-format.ts";
+import { eachItem } from "../body-items.ts";
+import { defaulted, json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
+import { originOf } from "../origin.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+
+/** Binds the operations on locks; acquire and release first, because they are the most frequent. */
+export function bindLockRoutes(router: Router, context: ApiContext): void {
+  router.bind("acquireLock", (exchange) => acquireLock(exchange, context));
+  router.bind("releaseLock", (exchange) => releaseLock(exchange, context));
+  router.bind("acquireLocks", (exchange) => acquireLocks(exchange, context));
+  router.bind("verifyLock", (exchange) => verifyLock(exchange, context));
+  router.bind("getLock", (exchange) => getLock(exchange, context));
+  router.bind("listLocks", (exchange) => listLocks(exchange, context), { waitsForRoom: "beforeMade" });
+  router.bind("cancelWait", (exchange) => cancelWait(exchange, context));
+  router.bind("breakLock", (exchange) => breakLock(exchange, context));
+  router.bind("askForRelease", (exchange) => askForRelease(exchange, context));
+}
+
+/** Acquires, and holds the answer back while the request waits in the queue. */
+export async function acquireLock(exchange: Exchange<"acquireLock">, context: ApiContext): Promise<Answer> {
+  const { path, query, body, response, caller } = exchange;
+  const asked = { name: path.name, body };
+  const options = extended(writeOptionsOf(exchange), {
+    holdMs: Math.min(defaulted(query.holdMs), context.limits.acquireHoldMsMax),
+  });
+  if ((body.waitMs ?? 0) === 0) return acquire(asked, { ...options, signal: neverAborted }, context);
+  const place = context.waiters.enter(caller);
+  if (!place.ok) return err(tooManyOpen(place.error));
+  return acquire(asked, extended(options, { signal: signalOf(response) }), context).finally(place.value);
+}
+
+/** Asks for a lock, and answers what an acquire answers. With `neverAborted` as signal for one that does not wait. */
+export async function acquire(
+  { name, body }: { readonly name: string; readonly body: BodyOf<"acquireLock"> },
+  write: WriteOptions & { readonly holdMs: number; readonly signal: AbortSignal },
+  context: ApiContext,
+): Promise<Answer> {
+  const owner = ownerOf(body.owner);
+  if (!owner.ok) return owner;
+  const lease = leaseChoiceOf(body);
+  if (!lease.ok) return lease;
+  // After a 202 the client continues to wait by repeating the request, so it needs an id.
+  const requestId = write.requestId ?? context.ports.newId();
+  const { waitMs = 0, limit = 1 } = body;
+  const acquired = await context.service.acquire(
+    { kind: "lockAcquire", name, lease: lease.value, waitMs, owner: owner.value, limit, ...termsOf(body) },
+    { ...write, requestId },
+  );
+  if (!acquired.ok) return refuse(acquired.error, context);
+  const answer = acquired.value;
+  if (answer.kind === "queued") {
+    const { ticket, position, leaseId, ttlMs } = answer;
+    const remainingMs = context.service.remainingMs(leaseId);
+    return json({ name, ticket, position, leaseId, ttlMs, remainingMs, idempotencyKey: requestId }, { status: 202 });
+  }
+  const { fence, leaseId, ttlMs, ticket, count } = answer;
+  const { storeId } = context.service.position();
+  const remainingMs = context.service.remainingMs(leaseId, [{ name, fence }]);
+  return json({ name, fence, storeId, leaseId, ttlMs, remainingMs, ticket, count });
+}
+
+async function acquireLocks(exchange: Exchange<"acquireLocks">, context: ApiContext): Promise<Answer> {
+  const { body } = exchange;
+  const names = eachItem(body.names, "names", (name) => keyOf(name, "body"));
+  if (!names.ok) return names;
+  const owner = ownerOf(body.owner);
+  if (!owner.ok) return owner;
+  const lease = leaseChoiceOf(body);
+  if (!lease.ok) return lease;
+  const acquired = await context.service.execute<"lockAcquireAll">(
+    { kind: "lockAcquireAll", names: names.value, lease: lease.value, owner: owner.value },
+    writeOptionsOf(exchange),
+  );
+  if (!acquired.ok) return refuse(acquired.error, context);
+  const { fences, leaseId, ttlMs } = acquired.value;
+  const locks = names.value.map((name, place) => ({ name, fence: at(fences, place) }));
+  const remainingMs = context.service.remainingMs(leaseId, locks);
+  return json({ locks, storeId: context.service.position().storeId, leaseId, ttlMs, remainingMs });
+}
+
+async function releaseLock(exchange: Exchange<"releaseLock">, context: ApiContext): Promise<Answer> {
+  return release({ name: exchange.path.name, ...exchange.body }, writeOptionsOf(exchange), context);
+}
+
+/** Ends a hold, and answers what a release answers. */
+export async function release(
+  hold: { readonly name: string; readonly leaseId: string; readonly fence: number },
+  options: WriteOptions,
+  context: ApiContext,
+): Promise<Answer> {
+  const { name } = hold;
+  const leaseId = leaseIdOf(hold.leaseId);
+  if (!leaseId.ok) return leaseId;
+  const fence = toFence(hold.fence);
+  const released = await context.service.execute<"lockRelease">(
+    { kind: "lockRelease", name, leaseId: leaseId.value, fence },
+    options,
+  );
+  if (!released.ok) return refuse(released.error, context);
+  return json({ name, fence, ...released.value });
+}
+
+async function verifyLock(exchange: Exchange<"verifyLock">, context: ApiContext): Promise<Answer> {
+  return verify({ name: exchange.path.name, ...exchange.body }, readOptionsOf({ ...exchange, query: {} }), context);
+}
+
+/** Asks whether a fence holds a lock, and answers what a verify answers. */
+export async function verify(
+  { name, fence: asked }: { readonly name: string; readonly fence: number },
+  options: ReadOptions,
+  context: ApiContext,
+): Promise<Answer> {
+  const found = await context.service.read({ kind: "fence", name, fence: toFence(asked) }, options);
+  if (!found.ok) return refuse(found.error, context);
+  if (found.value.kind === "notHeld") return refuse({ kind: "notHolder", fence: found.value.fence }, context);
+  const { fence, leaseId, owner, remainingMs } = found.value.hold;
+  const { storeId } = context.service.position();
+  return json(
+    { name, fence, storeId, leaseId, owner, remainingMs: remaining(remainingMs) },
+    { headers: readHeaders(options, context) },
+  );
+}
+
+async function getLock(exchange: Exchange<"getLock">, context: ApiContext): Promise<Answer> {
+  const { path } = exchange;
+  const options = readOptionsOf(exchange);
+  const found = await context.service.read({ kind: "lock", name: path.name, queueLimit: waitersShownMax }, options);
+  if (!found.ok) return refuse(found.error, context);
+  return json(lockShape(found.value), { headers: readHeaders(options, context) });
+}
+
+async function listLocks(exchange: Exchange<"listLocks">, context: ApiContext): Promise<Answer> {
+  const { query } = exchange;
+  const cursor = decodeCursor("locks", query.cursor);
+  if (!cursor.ok) return cursor;
+  const options = readOptionsOf(exchange);
+  const page = await context.service.read(
+    { kind: "lockList", prefix: query.prefix ?? "", after: cursor.value?.after ?? null, limit: pageLimitOf(query) },
+    options,
+  );
+  if (!page.ok) return refuse(page.error, context);
+  const { items, next, revision } = page.value;
+  const following = next === null ? null : encodeCursor("locks", { after: next, revision: null });
+  return json({ items: items.map(lockShape), cursor: following, revision }, { headers: readHeaders(options, context) });
+}
+
+async function cancelWait(exchange: Exchange<"cancelWait">, context: ApiContext): Promise<Answer> {
+  const { path } = exchange;
+  const ticket = toTicket(path.ticket);
+  const cancelled = await context.service.execute<"lockCancel">(
+    { kind: "lockCancel", name: path.name, ticket },
+    writeOptionsOf(exchange),
+  );
+  if (!cancelled.ok) return refuse(cancelled.error, context);
+  return json({ name: path.name, ticket, revision: cancelled.value.revision });
+}
+
+async function breakLock(exchange: Exchange<"breakLock">, context: ApiContext): Promise<Answer> {
+  const { path } = exchange;
+  const options = { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) };
+  const reason = commentOf(exchange.query.reason, "query/reason");
+  if (!reason.ok) return reason;
+  const why = reason.value === null ? {} : { reason: reason.value };
+  const broken = await context.service.execute<"lockBreak">({ kind: "lockBreak", name: path.name, ...why }, options);
+  if (!broken.ok) return refuse(broken.error, context);
+  return json({ name: path.name, fence: broken.value.fence, revision: broken.value.revision });
+}
+
+async function askForRelease(exchange: Exchange<"askForRelease">, context: ApiContext): Promise<Answer> {
+  const { name } = exchange.path;
+  const by = ownerOf(exchange.body.by);
+  if (!by.ok) return by;
+  const { reason = null } = exchange.body;
+  if (reason !== null && commentFault(reason) !== null) return err(invalidRequest("The reason is too long.", "body/reason"));
+  const asked = await context.service.execute<"lockAsk">(
+    { kind: "lockAsk", name, by: by.value, reason },
+    writeOptionsOf(exchange),
+  );
+  if (!asked.ok) return refuse(asked.error, context);
+  return json({ name, ...asked.value });
+}
+
+type LeaseChoice = Extract<CommandBody, { readonly kind: "lockAcquire" }>["lease"];
+
+function leaseChoiceOf(body: BodyOf<"acquireLock">): Result<LeaseChoice, Problem> {
+  if (!("leaseId" in body)) return ok({ kind: "own", ttlMs: body.ttlMs });
+  const leaseId = leaseIdOf(body.leaseId);
+  return leaseId.ok ? ok({ kind: "existing", leaseId: leaseId.value }) : leaseId;
+}
+
+/** The signal of an acquire that does not wait. */
+export const neverAborted: AbortSignal = new AbortController().signal;
+
+/** Aborted when the client goes away before it was answered. */
+export function signalOf(response: ServerResponse): AbortSignal {
+  const controller = new AbortController();
+  response.once("close", () => {
+    if (!response.writableFinished) controller.abort();
+  });
+  return controller.signal;
+}
