@@ -136,7 +136,10 @@ async function answer<Id extends OperationId>(route: Route<Id>, request: Request
     operation.permission === "open"
       ? ok(nobody)
       : callerOf(authorization, request, context, timeLimitOf(request, context.limits));
+  const askedAtMs = context.ports.clock.monotonicMs();
   const caller = "ok" in found ? found : await found;
+  // A node that lags may wait long to learn of a new token.
+  const identifyMs = Math.floor(context.ports.clock.monotonicMs() - askedAtMs);
   if (!caller.ok) return problemReply(caller.error);
   // A read whose answer found no room is made again, and counts once.
   const isCounted = response.caller !== undefined;
@@ -159,7 +162,7 @@ async function answer<Id extends OperationId>(route: Route<Id>, request: Request
     // The operation has no body; unread, it would stay in memory until the answer.
     request.resume();
   }
-  const timeoutMs = timeLimitOf(request, route.context.limits);
+  const timeoutMs = Math.max(1, timeLimitOf(request, context.limits) - identifyMs);
   const { path, query, headers } = parameters.value;
   const checked = { path, query, headers, body: body as BodyOf<Id>, bytes };
   const { shedding } = context;

@@ -81,16 +81,22 @@ export class Access {
     return judge(found.value, touches);
   }
 
-  /** Goes on with a command that the caller may ask for. Apply checks it again. */
-  whenAllowed<Value>(
+  /** Goes on with a command that the caller may ask for, in the time that is left. Apply checks it again. */
+  whenAllowed<Value, Options extends CallOptions>(
     command: CommandBody,
-    { caller, timeoutMs }: CallOptions,
-    goOn: () => Promise<Result<Value, ServiceError>>,
+    options: Options,
+    goOn: (options: Options) => Promise<Result<Value, ServiceError>>,
   ): Promise<Result<Value, ServiceError>> {
-    if (isTrusted(caller)) return goOn();
+    if (isTrusted(options.caller)) return goOn(options);
     const touches = commandTouches(command);
-    const look = () => this.rights(caller, touches);
-    return look().ok ? goOn() : this.caughtUp({ timeoutMs }, look).then((rights) => (rights.ok ? goOn() : rights));
+    const look = () => this.rights(options.caller, touches);
+    if (look().ok) return goOn(options);
+    const deadlineMs = this.#clock.monotonicMs() + options.timeoutMs;
+    return this.caughtUp(options, look).then((rights) => {
+      if (!rights.ok) return rights;
+      const timeoutMs = deadlineMs - this.#clock.monotonicMs();
+      return timeoutMs > 0 ? goOn({ ...options, timeoutMs }) : err({ kind: "noLeader" });
+    });
   }
 
   /**

@@ -40,7 +40,7 @@ export class ClusterChanges {
     if (!allowed.ok) return allowed.error.kind === "notLeader" ? { kind: "refused", refusal: allowed.error } : allowed.error;
     const refusal = refusalHere(driver.raft, driver.tables, change);
     if (refusal !== undefined) return { kind: "refused", refusal };
-    const noted = await this.#noteAsker(change, options);
+    const noted = await this.#noteAsker(change, { ...options, timeoutMs: deadlineMs - this.#ports.clock.monotonicMs() });
     if (!noted.ok) return noted.error;
     return new Promise((settle) => driver.changeMembership({ change, deadlineMs, settle }));
   }

@@ -189,7 +189,7 @@ export class KeyholdNode implements KeyholdService {
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
   ): Promise<Result<Answers[Kind], ServiceError>> {
-    return this.#access.whenAllowed(command, options, () => this.#execute<Kind>(command, options));
+    return this.#access.whenAllowed(command, options, (left) => this.#execute<Kind>(command, left));
   }
 
   #execute<Kind extends CommandBody["kind"]>(
@@ -211,11 +211,11 @@ export class KeyholdNode implements KeyholdService {
   }
 
   check(command: CommandBody, options: CallOptions): Promise<Result<null, ServiceError>> {
-    return this.#access.whenAllowed(command, options, () => this.#proposals.check(command, options));
+    return this.#access.whenAllowed(command, options, (left) => this.#proposals.check(command, left));
   }
 
   acquire(command: Acquire, options: AcquireOptions): Promise<Result<Answers["lockAcquire"], ServiceError>> {
-    return this.#access.whenAllowed(command, options, () => this.#acquire(command, options));
+    return this.#access.whenAllowed(command, options, (left) => this.#acquire(command, left));
   }
 
   #acquire(command: Acquire, options: AcquireOptions): Promise<Result<Answers["lockAcquire"], ServiceError>> {

@@ -2,9 +2,13 @@
  * This file holds that the time of a client and the time of a node belong together: who says how long it waits is answered before it
  * gives up, and reads the node's verdict. The nodes here have their own limit of five seconds, longer than any client waits.
  */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+
+import { setTimeout as delay } from "node:timers/promises";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { answerAfterMs, timeLimitOf } from "../../api/time-limit.ts";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
+import { ok } from "../../src/base/result.ts";
+import { anyone } from "../../src/node/service.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
 let single: TestApi;
@@ -91,4 +95,13 @@ describe("the node", () => {
       expect(timeLimitOf({ headers }, { requestTimeoutMs: limitMs })).toBe(afterMs);
     });
   }
+});
+
+test("the time that it takes to learn who calls is part of the time of the request", async () => {
+  const api = await startApi({ auth: "required", limits: { requestTimeoutMs: 5_000 } });
+  onTestFinished(() => api.stop());
+  api.service.identify = () => delay(110, ok(anyone));
+  const execute = vi.spyOn(api.service, "execute");
+  await send(api, "PUT", "/v1/config/k", { headers: { authorization: "Bearer new" }, body: "1" });
+  expect(execute.mock.lastCall?.[1].timeoutMs).toBeLessThanOrEqual(4_900);
 });

@@ -1,11 +1,14 @@
 /**
  * This file tests who a token belongs to on a node that remembers whom it has seen: what is remembered counts as long as it is true.
  */
+
 import { expect, test } from "vitest";
+import { ok } from "../../src/base/result.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { Access, digestOf, tokenText } from "../../src/node/access.ts";
+import type { Driver } from "../../src/node/driver.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
-import { MachineFixture } from "../machine/machine-fixture.ts";
+import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
 const [first, second] = ["a".repeat(43), "b".repeat(43)];
 const none = { label: null, expiresAtMs: null };
@@ -14,8 +17,8 @@ function start() {
   const tables = new StagedTables(new MemoryTables());
   const machine = new MachineFixture(tables);
   let wallTimeMs = 1_000;
-  const clock = { monotonicMs: () => 0, wallTimeMs: () => wallTimeMs };
-  const asked: unknown[] = [];
+  const clock = { monotonicMs: () => wallTimeMs, wallTimeMs: () => wallTimeMs };
+  const asked: Parameters<Driver["readIndex"]>[0][] = [];
   const access = new Access({ tables, readIndex: (read) => void asked.push(read) }, clock);
   machine.do({ kind: "rolePut", name: "reader", grants: [{ kind: "config", verbs: ["read"], prefix: "" }] });
   machine.do({ kind: "principalPut", name: "ada", roles: ["reader"] });
@@ -66,4 +69,17 @@ test("tokens that nobody knows make the node ask the leader for a bounded number
   const answers = Array.from({ length: 300 }, (_, i) => access.identify(tokenText(`t${i}`, first), { timeoutMs: 1_000 }));
   expect(asked).toHaveLength(256);
   expect(await answers.at(-1)).toMatchObject({ ok: false, error: { kind: "overloaded", max: 256 } });
+});
+
+test.each([
+  [1_300, { ok: true, value: 200 }],
+  [1_500, { ok: false, error: { kind: "noLeader" } }],
+])("a write with 500 ms from 1000 on, whose right becomes known at %i, has only the rest of its time", async (knownAtMs, end) => {
+  const { machine, access, asked, setTime } = start();
+  const caller = { kind: "principal", name: "new", credential: { kind: "certificate" } } as const;
+  const answer = access.whenAllowed(make.put("k", "1"), { caller, timeoutMs: 500 }, async ({ timeoutMs }) => ok(timeoutMs));
+  machine.do({ kind: "principalPut", name: "new", roles: ["admin"] });
+  setTime(knownAtMs);
+  asked[0]?.settle({ kind: "ready" });
+  expect(await answer).toEqual(end);
 });

@@ -114,6 +114,12 @@ export const termMutants: readonly Mutant[] = [
     with: smallLimits,
   },
   {
+    name: "time-begins-anew-with-a-right",
+    why: "the client has given up long before the node does",
+    edits: [edit("src/node/access", "goOn({ ...options, timeoutMs })", "goOn(options)")],
+    suite: fixed("node/access"),
+  },
+  {
     name: "new-fields-before-their-version",
     why: "old members cannot read the entry",
     edits: [edit("src/machine/versions", "comparesMore || hasOptionalFields(body)", "comparesMore")],
