@@ -50,17 +50,24 @@ export function createUpdate(transport: Transport, get: PlainGet, put: ConfigCli
 export type Patch = (
   key: string,
   patch: unknown,
-  options?: Pick<UpdateOptions, "comment" | "roundsMax" | "signal" | "timeoutMs">,
+  options?: Pick<UpdateOptions, "comment" | "roundsMax" | "signal" | "timeoutMs"> & {
+    /** Patches this version or none: `revision_mismatch` when the key has another one. */
+    readonly expect?: { readonly revision: number };
+  },
 ) => Promise<Result<wire.ConfigWritten, GetError | ProblemOf<"patchConfig">>>;
 
 /** Makes `config.patch`. The node merges, so numbers of any length keep their digits. */
 export function createPatch(transport: Transport, get: PlainGet): Patch {
   return async (key, patch, options = {}) => {
     const { bytes, contentType } = encodeValue(patch, "application/merge-patch+json", transport.settings.json);
+    if (hasNonFinite(patch))
+      throw new TypeError("a patch has no NaN and no Infinity: as JSON they are null, which removes a member");
     const comment = present({ "Keyhold-Comment": options.comment === undefined ? undefined : encodeComment(options.comment) });
-    return untilUnchanged<GetError | ProblemOf<"patchConfig">>(transport, options, async (callOptions) => {
+    const { expect } = options;
+    const rounds = expect === undefined ? options : { ...options, roundsMax: 1 };
+    return untilUnchanged<GetError | ProblemOf<"patchConfig">>(transport, rounds, async (callOptions) => {
       // Only a patch that names its version can be repeated after a lost answer.
-      const read = await get(key, callOptions());
+      const read = expect === undefined ? await get(key, callOptions()) : ok({ modRevision: expect.revision });
       if (!read.ok) return read;
       const params = { path: { key }, header: { "If-Match": `"${read.value.modRevision}"`, ...comment } };
       return mutate(transport, callOptions(), {
@@ -72,6 +79,11 @@ export function createPatch(transport: Transport, get: PlainGet): Patch {
       });
     });
   };
+}
+
+function hasNonFinite(value: unknown): boolean {
+  if (typeof value === "number") return !Number.isFinite(value);
+  return typeof value === "object" && value !== null && Object.values(value).some(hasNonFinite);
 }
 
 type Bounds = Pick<UpdateOptions, "signal" | "timeoutMs">;

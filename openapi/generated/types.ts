@@ -1509,7 +1509,8 @@ export interface components {
          */
         readonly Consistency: "linearizable" | "stale";
         /**
-         * @description What the lease has left as this answer is made; count it from when the request was sent. Less than `ttlMs` on a lease that was there before, after a wait,
+         * @description What the lease has left as this answer is made; count it from when the request was sent, never from when the answer came: the node may have been paused.
+         *     When a long wait leaves nothing that way, renew the lease before using the lock. Less than `ttlMs` on a lease that was there before,
          *     and in the answer to a repeat, of which it is the one field that is not remembered. 0 when the lease or the hold has ended since. Nodes of older versions leave it out.
          */
         readonly GrantRemainingMs: number;

@@ -99,6 +99,7 @@ describe("values", () => {
     const first = (await outputOf("txn", "--if-absent", "both/a", ...writes, "-o", "raw")).trim();
     await outputOf("patch", "both/a", '{"old":null,"new":2}', "-m", "früh");
     expect((await keyhold("patch", "both/a", "new:3")).status).toBe(2);
+    expect((await keyhold("patch", "both/a", '{"new":3}', "--if-revision", first)).status).toBe(4);
     expect((await outputOf("get", "both/a")).replaceAll(/\s/g, "")).toBe('{"id":12345678901234567890,"new":2}');
     const deletes = ["txn", "--del", "both/a", "--del", "both/b", "--if-value", "both/b=x=y"];
     expect(await keyhold(...deletes, "--if-revision", `both/a=${first}`)).toMatchObject({

@@ -312,3 +312,8 @@ describe("a schema of the caller", () => {
     expect(fake.asked.at(-1)?.json()).toEqual({ size: 9 });
   });
 });
+
+test("a patch with a number that JSON would write as null is not sent", async () => {
+  const { client } = await connect(() => written);
+  await expect(client.config.patch("k", { pool: { size: Number.NaN } })).rejects.toThrow("removes a member");
+});

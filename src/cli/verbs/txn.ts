@@ -51,7 +51,7 @@ export function define(command: Command): void {
             `nothing was written: the condition on ${"key" in unmet ? unmet.key : unmet.lock.name} does not hold`,
           );
         }
-        await print({ data: done.value, raw: String(done.value.revision), people: `written at revision ${done.value.revision}` });
+        await print({ data: done.value, raw: String(done.value.revision), people: `done, at revision ${done.value.revision}` });
         return "ok";
       }),
     );
@@ -65,7 +65,8 @@ function each<Item extends Condition | TransactionWrite>(read: (text: string) =>
 function withValue(text: string) {
   const [key, rest] = split(text);
   const typed = typedArgument(rest);
-  if (!typed.ok) throw new InvalidArgumentError(typed.error);
+  if (!typed.ok)
+    throw new InvalidArgumentError("The value begins like JSON and is none. For a string, write it in double quotes.");
   return { key, ...typed.value };
 }
 
