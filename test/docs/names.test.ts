@@ -205,8 +205,8 @@ describe("measurements", () => {
   });
 
   test("there are as many planted bugs as the page says", () => {
-    expect(readPage("test/PROOF.md")).toMatch(/More than 250 bugs are planted [\s\S]* Simulators hunt one half of them/);
-    expect(mutants.length).toBeGreaterThan(250);
+    expect(readPage("test/PROOF.md")).toMatch(/More than 300 bugs are planted [\s\S]* Simulators hunt one half of them/);
+    expect(mutants.length).toBeGreaterThan(300);
     const hunted = mutants.filter((mutant) => mutant.suite === undefined).length;
     expect(Math.round((hunted / mutants.length) * 10)).toBe(5);
   });
