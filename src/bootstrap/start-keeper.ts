@@ -42,19 +42,16 @@ export type StartKeeper = { readonly admit: Admit; readonly starts: StartNews };
 /** Reads `PEERS` and makes a keeper. Both its functions write to disk and throw the disk's errors. */
 export function createStartKeeper(options: StartKeeperOptions): StartKeeper {
   const { records, peerTimeoutMs } = options;
-  const { starts, damaged } = records.readPeerStarts();
-  if (damaged !== undefined)
-    options.onRefused({ damaged }, "what was remembered of other nodes' starts is lost; it is gathered again");
+  const { starts, lostIn } = recall(options);
   const register = new StartRegister(starts, { patienceMs: patienceTimeouts * peerTimeoutMs });
   const isFirst = own(options.first, options.nodeId) !== undefined;
   const uncounted = new UncountedRuns(options.nodeId, register, {
     vouched: vouchedIn(starts),
-    // A run that could send messages was let in by others, which are remembered since; so one without any has lost them.
-    remembersBeginning: isFirst && (starts.size > 0 || options.self.start === 1),
-    formedWith: isFirst && options.self.start === 1 && damaged === undefined ? options.first : {},
+    remembersBeginning: isFirst && lostIn === undefined,
+    formedWith: isFirst && lostIn === undefined && options.self.start === 1 ? options.first : {},
   });
   const keep = (nodeId: NodeId, start: KnownStart, vouches: "vouches" | null = null) => {
-    const kept = new Map<NodeId, PeerStart>();
+    const kept = new Map<NodeId, PeerStart>(lostIn === undefined ? [] : [[options.nodeId, lostIn]]);
     for (const [id, known] of new Map(register.known).set(nodeId, start)) {
       kept.set(id, { ...known, vouched: (id === nodeId && vouches !== null) || uncounted.isVouched(id, known) });
     }
@@ -103,6 +100,20 @@ export function createStartKeeper(options: StartKeeperOptions): StartKeeper {
     return known !== undefined && uncounted.isVouched(nodeId, known);
   };
   return { admit, starts: { known: () => register.known, counts, receive } };
+}
+
+/**
+ * The starts of others in `PEERS`, and the run in which this node found them lost, if it ever did. That run stays in the file under the node's
+ * own id: what is gathered again must not look like a whole memory after the next restart (DECISIONS 123).
+ */
+function recall({ records, nodeId, self, onRefused }: StartKeeperOptions) {
+  const { starts: found, damaged } = records.readPeerStarts();
+  if (damaged !== undefined) onRefused({ damaged }, "what was remembered of other nodes' starts is lost; it is gathered again");
+  const { instanceId, start, runId, ancestors, forgotten } = self;
+  // A run that could send messages was let in by others, which are remembered since; so one without any has lost them.
+  const isLost = damaged !== undefined || (found.size === 0 && start > 1);
+  const lostIn = isLost ? { instanceId, start, runId, ancestors, forgotten, vouched: false } : found.get(nodeId);
+  return { starts: new Map([...found].filter(([id]) => id !== nodeId)), lostIn };
 }
 
 function vouchedIn(starts: ReadonlyMap<NodeId, PeerStart>): readonly NodeId[] {
