@@ -164,3 +164,16 @@ test("a first member that takes part late counts for another one that was restar
   // One that took part before and remembers nobody has forgotten whom it let in.
   expect(judged(2)).toEqual({ kind: "admitted", counts: false });
 });
+
+test.each([
+  ["was there all the time counts", 1, true],
+  ["once lost what it remembered does not count", 5, false],
+])("a first member that %s, after any number of restarts, for a folder that says it never spoke", (_, start, counts) => {
+  const options = optionsIn(temporaryFolder());
+  const run = (restarts: number) => createStartKeeper({ ...options, self: said(n1, start + restarts) });
+  run(0).admit(said(n3, 1), { alive: false });
+  run(1).admit(said(n3, 2), { alive: false });
+  const keeper = run(2);
+  expect([...keeper.starts.known().keys()]).toEqual([n3]);
+  expect(keeper.admit({ ...said(n2, 2), start: 1 }, { alive: false })).toEqual({ kind: "admitted", counts });
+});

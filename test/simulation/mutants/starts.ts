@@ -51,6 +51,12 @@ export const startMutants: readonly Mutant[] = [
     suite: fixed("bootstrap/restored-of-five"),
   },
   {
+    name: "loss-of-peers-forgotten",
+    why: "after a restart, one start that was gathered again looks like a whole memory, and an older copy speaks",
+    edits: [edit("src/bootstrap/start-keeper", "found.get(nodeId)", "undefined")],
+    suite: fixed("bootstrap/start-keeper"),
+  },
+  {
     name: "newcomer-counts-what-one-member-knows",
     why: "an older copy speaks that one member and a newcomer let in which has heard of that one only",
     edits: [
