@@ -85,25 +85,27 @@ export async function releaseGrant(transport: Transport, granted: wire.LockGrant
 /**
  * Leaves the queue, or the lock if it was granted meanwhile. Repeats the request without waiting, because its answer has the
  * ticket or the fence, whatever became of the aborted attempt. Best effort: if it fails, the wait or the TTL ends it.
- * Returns the error for the caller that aborted.
+ * Settles within 5,000 ms for all of its steps, with the error for the caller that aborted.
  */
 export async function cancelAcquire(transport: Transport, request: AcquireRequest): Promise<Aborted> {
   const { rest, settings } = transport;
   const { name } = request;
-  const bounds = { timeoutMs: Math.min(settings.requestTimeoutMs, 5_000), signal: undefined };
+  const { clock } = settings.environment;
+  const deadlineMs = clock.monotonicMs() + Math.min(settings.requestTimeoutMs, 5_000);
+  const leftMs = () => Math.max(1, deadlineMs - clock.monotonicMs());
   // Twice: between learning the ticket and cancelling it the lock may be granted.
   for (let round = 0; round < 2; round++) {
-    const reply = await requestAcquire(transport, { ...request, holdMs: 0, ...bounds });
+    const reply = await requestAcquire(transport, { ...request, holdMs: 0, timeoutMs: leftMs(), signal: undefined });
     if (!reply.ok) return aborted(`asking again gave ${reply.error.code}`);
     const found = reply.value.data;
-    if ("fence" in found) return releaseGrant(transport, found);
+    if ("fence" in found) return releaseGrant(transport, found, leftMs());
     const { ticket } = found;
     const cancelled = await transport.call({
       operation: "cancelWait",
       send: (target) => rest.DELETE("/v1/locks/{name}/queue/{ticket}", { ...target, params: { path: { name, ticket } } }),
       mutates: true,
       name: transport.nameRequest(),
-      ...bounds,
+      timeoutMs: leftMs(),
     });
     if (cancelled.ok) return aborted("the queue was left");
     if (cancelled.error.code !== "ticket_not_found") break;

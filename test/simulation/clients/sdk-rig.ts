@@ -29,8 +29,8 @@ export type SdkWorld = {
 const slackMs = 100;
 /** What a client waits for one call by default, and how long it may take to leave a queue. */
 export const requestTimeoutMs = 10_000;
-/** How long it may take to leave a queue. */
-export const cancelMs = 20_000;
+/** In which an acquire that was aborted has left the queue, or given that up. */
+export const cancelMs = 5_000;
 
 /** One program: its client and what it writes down. */
 export class SdkRig {
