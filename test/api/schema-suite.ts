@@ -118,6 +118,13 @@ export function describeSchemas(api: () => TestApi): void {
     ]);
   });
 
+  test("the bound on a schema is one of bytes", async () => {
+    expect((await put("_schemas/long/", { description: "€".repeat(21_000) })).status).toBe(201);
+    expect((await put("_schemas/long/", { description: "€".repeat(22_000) })).body["violations"]).toMatchObject([
+      { message: "is no schema: it has more than 65536 bytes" },
+    ]);
+  });
+
   test("a schema and the values that it asks for can be written together", async () => {
     await put("moving/a", { size: "1" });
     const writes = [

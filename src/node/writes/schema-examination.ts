@@ -158,7 +158,7 @@ export class SchemaExamination {
 
 /** Why a text cannot be a schema, as what follows the name of its key. */
 async function faultOf({ text }: Schema, count: number, checks: SchemaChecks): Promise<string | undefined> {
-  if (text.length > schemaBytesMax) return `is no schema: it has more than ${schemaBytesMax} bytes`;
+  if (Buffer.byteLength(text) > schemaBytesMax) return `is no schema: it has more than ${schemaBytesMax} bytes`;
   if (count > schemasMax) return `is one schema too many: there are at most ${schemasMax}`;
   const answer = await checks.check(text, []);
   return answer.ok ? undefined : `is no schema: ${whyUnchecked(answer.error)}`;
