@@ -121,6 +121,17 @@ export function describePast(api: () => TestApi): void {
     expect(await outcomeOf(post("txn", { conditions: [{ key: "compared", version: 1, value: 1 }] }))).toBe("invalid_request");
   });
 
+  test("no watch begins at what is compacted, though the node still has it in memory", async () => {
+    const own = await startApi();
+    onTestFinished(() => own.stop());
+    const calls = callsOf(() => own);
+    await calls.put("password", "secret");
+    await calls.post("compact", { revision: await calls.written("password", "replaced") });
+    expect((await calls.get("watch?from=1&waitMs=0")).text).not.toContain("secret");
+    expect(await outcomeOf(calls.get("watch?from=2&waitMs=0"))).toBe("compacted");
+    expect(await outcomeOf(calls.get("watch?from=3&waitMs=0"))).toBe(200);
+  });
+
   test("compaction goes on by itself up to its revision, and only what is below that is gone", async () => {
     const own = await startApi({ watch: { watchesMax: 0 } });
     onTestFinished(() => own.stop());

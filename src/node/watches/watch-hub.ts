@@ -118,7 +118,8 @@ export class WatchHub {
     const after = toRevision(options.from === null ? present : Math.max(options.from - 1, 0));
     if (after > present) return err({ kind: "futureRevision", revision: present });
     if (after < present) {
-      const readable = this.read(after, { batchesMax: 1, bytesMax: 1, wants: () => false });
+      // Not of the recent batches: they may reach below what is compacted, and hold a value that was to be dropped.
+      const readable = this.#options.changeLog.read(after, { batchesMax: 1, bytesMax: 1, wants: () => false });
       if (!readable.ok) return readable;
     }
     const watch = new HubWatch(this, after, { options, selection: this.#selections.of(options.targets) });
