@@ -3,7 +3,7 @@
  * repeats what can be repeated under the same request id, and ends by a deadline. It returns an answer, or a
  * statement of what is known.
  */
-import createFetchClient from "openapi-fetch";
+import createFetchClient, { defaultPathSerializer } from "openapi-fetch";
 import type { operations, Problem, paths } from "../generated/types.ts";
 import { Batches, type Fetched, type OpenOperation } from "./batches.ts";
 import { Ending } from "./ending.ts";
@@ -205,7 +205,7 @@ function createRest(
   { http, headers, authorization }: Settings,
   known: { readonly seen: SeenPosition; readonly endpoints: Endpoints },
 ): Rest {
-  const rest: Rest = createFetchClient({ ...http, headers });
+  const rest: Rest = createFetchClient({ ...http, headers, pathSerializer });
   if (authorization !== undefined)
     rest.use({ onRequest: ({ request }) => request.headers.set("authorization", authorization()) });
   rest.use({
@@ -216,6 +216,13 @@ function createRest(
     },
   });
   return rest;
+}
+
+/** A URL drops the segments `.` and `..`, encoded or not: with them, or with an empty one, the path is that of another operation. */
+function pathSerializer(path: string, names: Record<string, unknown>): string {
+  for (const [what, name] of Object.entries(names))
+    if (name === "" || name === "." || name === "..") throw new TypeError(`the ${what} cannot be ${JSON.stringify(name)}`);
+  return defaultPathSerializer(path, names);
 }
 
 function createBatches(rest: Rest, { environment: { clock }, http: { fetch } }: Settings): Batches {

@@ -312,6 +312,10 @@ describe("arguments that make no request", () => {
     ["a read of a key with half of a pair", (client) => client.config.get(half)],
     ["a write of it", (client) => client.config.put(half, 1)],
     ["a lock of that name", (client) => client.locks.acquire(half, { ttlMs: 15_000, waitMs: 1_000 })],
+    ["a read of the key `.`, which a URL folds away", (client) => client.config.get(".")],
+    ["a deletion of `..`", (client) => client.config.delete("..")],
+    ["a break of the lock `.`", (client) => client.locks.break(".")],
+    ["a lease without a name", (client) => client.leases.get("")],
     ["a request id that no header takes", (client) => client.config.put("k", 1, { requestId: "\u{1f511}" })],
   ];
   for (const [what, call] of calls) {
