@@ -99,10 +99,10 @@ async function answerOf(
     await shedding.holdBack({ timeoutMs: leftMs(), bytes: body.value });
     return refusal;
   }
-  const leave = shedding.enter();
+  const leave = asked.waitsForOthers ? undefined : shedding.enter();
   try {
     return await asked.answer(json.value, { context, caller: caller.value, response, leftMs, answered: { bytes: 0 } });
   } finally {
-    leave();
+    leave?.();
   }
 }

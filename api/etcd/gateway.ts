@@ -34,6 +34,8 @@ export type GatewayCall = {
   readonly isLarge: boolean;
   /** It keeps a lock, or gives it back: answered also when its principal has used up its budget. */
   readonly isAlwaysServed: boolean;
+  /** It may stay in the queue of a lock, which is no load. */
+  readonly waitsForOthers: boolean;
 };
 
 /** By path below `/v3`. */
@@ -49,9 +51,9 @@ export const gatewayCalls: { readonly [path: string]: GatewayCall } = {
   ...atBothPaths("/lease/timetolive", unary(timeToLiveRequest, timeToLive)),
   ...atBothPaths("/lease/leases", unary(message({}), leases, { isLarge: true })),
   "/watch": streamed(watchRequest, watch),
-  "/lock/lock": unary(lockRequest, lock),
+  "/lock/lock": unary(lockRequest, lock, { waitsForOthers: true }),
   "/lock/unlock": unary(unlockRequest, unlock, { isAlwaysServed: true }),
-  "/election/campaign": unary(campaignRequest, campaign),
+  "/election/campaign": unary(campaignRequest, campaign, { waitsForOthers: true }),
   "/election/leader": unary(electionRequest, leader),
   "/election/observe": streamed(electionRequest, observe),
   "/election/proclaim": unary(proclaimRequest, proclaim),
@@ -67,11 +69,12 @@ export const signIn = unary(authenticateRequest, authenticate);
 function unary<Request>(
   reader: Reader<Request>,
   answer: (request: Request, call: Call) => Promise<Result<object, Fault>>,
-  { isLarge = false, isAlwaysServed = false } = {},
+  { isLarge = false, isAlwaysServed = false, waitsForOthers = false } = {},
 ): GatewayCall {
   return {
     isLarge,
     isAlwaysServed,
+    waitsForOthers,
     async answer(json, call) {
       const request = readMessage(reader, json);
       if (!request.ok) return request;
@@ -89,6 +92,7 @@ function streamed<Request>(
   return {
     isLarge: false,
     isAlwaysServed: false,
+    waitsForOthers: false,
     async answer(json, call) {
       const request = readMessage(reader, json);
       if (!request.ok) return request;

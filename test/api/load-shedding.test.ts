@@ -5,7 +5,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { LoadShedding } from "../../api/load-shedding.ts";
 import { anyone } from "../../src/node/service.ts";
 import { Scheduler } from "../simulation/world/scheduler.ts";
-import { send, startApi } from "./harness.ts";
+import { callEtcd } from "./etcd-calls.ts";
+import { send, startApi, until } from "./harness.ts";
 
 function setUp() {
   const scheduler = new Scheduler();
@@ -98,4 +99,19 @@ test("a node that has time for nothing else still renews, releases, and answers 
   for (const path of ["/readyz", "/v1/cluster", "/v1/identity/tokens"])
     expect((await send(api, "GET", path)).status, path).toBe(200);
   expect((await send(api, "GET", "/metrics")).text).toMatch(/^keyhold_requests_shed\S* 3$/m);
+});
+
+test("clients of etcd that wait for a lock, or to lead, are no load", async () => {
+  const api = await startApi({
+    etcdFace: true,
+    limits: { shedding: { backlogMax: 1, standingMs: 0, servedMax: 1, refusalDelayMsMax: 10 } },
+  });
+  onTestFinished(() => api.stop());
+  await callEtcd(api, "/lock/lock", { name: "<l>" });
+  for (const path of ["/lock/lock", "/election/campaign"]) {
+    const { revision } = api.service.position();
+    void callEtcd(api, path, { name: "<l>" }).catch(() => undefined);
+    await until(() => api.service.position().revision > revision);
+    expect((await send(api, "GET", "/v1/locks/l")).status, path).toBe(200);
+  }
 });
