@@ -2,7 +2,7 @@
  * This file takes and gives back locks for etcd's clients, which know a hold by a key: its lock, its lease and its fence. There is no such key in
  * config.
  */
-import { ok, type Result } from "../../src/base/result.ts";
+import { err, ok, type Result } from "../../src/base/result.ts";
 import { type Fence, type LeaseId, type LockHold, type ServiceError, toFence, waitMsMax } from "../../src/node/service.ts";
 import { keyFault } from "../contract/key-path.ts";
 import { tooManyOpen } from "../contract/refused-request.ts";
@@ -28,47 +28,71 @@ export async function acquire(
   if (!leaseId.ok) return leaseId;
   const place = call.context.waiters.enter(call.caller);
   if (!place.ok) return refuseWith(tooManyOpen(place.error));
-  return waitFor({ name, leaseId: leaseId.value, owner }, call).finally(place.value);
+  const hold = await takeUp({ name, leaseId: leaseId.value, owner, signal: signalOf(call.response) }, call).finally(place.value);
+  return hold.ok ? hold : refused(hold.error, call);
 }
 
-async function waitFor(
-  { name, leaseId, owner }: { readonly name: string; readonly leaseId: LeaseId | null; readonly owner: string | null },
-  call: Call,
-): Promise<Result<Hold, Fault>> {
+/** Who asks for which lock; without a lease, one begins with the wait. `signal` is aborted when the client has gone. */
+type Asked = {
+  readonly name: string;
+  readonly leaseId: LeaseId | null;
+  readonly owner: string | null;
+  readonly signal: AbortSignal;
+};
+
+/** A client that has lost an answer asks again with its lease, which may hold the lock by then, or still wait for it (DECISIONS 135). */
+async function takeUp(asked: Asked, call: Call): Promise<Result<Hold, ServiceError>> {
+  const { name, leaseId } = asked;
+  const first = await waitFor(asked, call);
+  if (first.ok || first.error.kind !== "alreadyHeld" || leaseId === null) return first;
+  const { service } = call.context;
+  const lease = await service.read({ kind: "lease", leaseId }, readOptions(call, "linearizable"));
+  if (!lease.ok) return lease;
+  for (const holding of lease.value?.holdings ?? []) {
+    if (holding.kind !== "waiter" || holding.name !== name) continue;
+    const cancelled = await service.execute<"lockCancel">(
+      { kind: "lockCancel", name, ticket: holding.ticket },
+      writeOptions(call),
+    );
+    if (cancelled.ok) return waitFor(asked, call);
+  }
+  const lock = await service.read({ kind: "lock", name, queueLimit: 0 }, readOptions(call, "linearizable"));
+  if (!lock.ok) return lock;
+  const held = lock.value.holders.find((holder) => holder.leaseId === leaseId);
+  if (held === undefined) return waitFor(asked, call);
+  const hold = { name, leaseId, fence: held.fence };
+  const { owner } = asked;
+  if (owner === null || owner === held.owner) return ok(hold);
+  const proclaimed = await service.execute<"lockProclaim">({ kind: "lockProclaim", ...hold, owner }, writeOptions(call));
+  return proclaimed.ok ? ok(hold) : proclaimed;
+}
+
+/** Waits in the queue, and leaves it when the client has gone. */
+async function waitFor({ name, leaseId, owner, signal }: Asked, call: Call): Promise<Result<Hold, ServiceError>> {
   const { service, ports, limits } = call.context;
   const choice = leaseId === null ? ({ kind: "own", ttlMs: ownTtlMs } as const) : ({ kind: "existing", leaseId } as const);
   const command = { kind: "lockAcquire", name, lease: choice, waitMs: waitMsMax, owner, limit: 1 } as const;
-  const signal = signalOf(call.response);
-  const write = { caller: call.caller, timeoutMs: limits.requestTimeoutMs };
+  const write = { caller: call.caller, requestId: null, timeoutMs: limits.requestTimeoutMs };
   const wait = { ...write, requestId: ports.newId(), holdMs, signal };
-  for (;;) {
-    const acquired = await service.acquire(command, wait);
-    if (!acquired.ok) return (await heldAlready(name, acquired.error, call)) ?? refused(acquired.error, call);
-    if (acquired.value.kind === "granted") return ok({ name, leaseId: acquired.value.leaseId, fence: acquired.value.fence });
-    if (!signal.aborted) continue;
-    // Nobody is there any more to take it.
-    await service.execute<"lockCancel">(
-      { kind: "lockCancel", name, ticket: acquired.value.ticket },
-      { ...write, requestId: null },
-    );
-    return refuse("unavailable", "The client has gone.");
-  }
+  let acquired = await service.acquire(command, wait);
+  while (acquired.ok && acquired.value.kind === "queued" && !signal.aborted) acquired = await service.acquire(command, wait);
+  if (!acquired.ok) return acquired;
+  const place = acquired.value;
+  if (place.kind === "granted" && !signal.aborted) return ok({ name, leaseId: place.leaseId, fence: place.fence });
+  // A lease that only this request knows ends with it, whether it waits or has just been granted the lock. A hold on a lease of the client
+  // stays: the client may have asked again meanwhile, and been told that it has the lock.
+  if (leaseId === null) await service.execute<"leaseRevoke">({ kind: "leaseRevoke", leaseId: place.leaseId }, write);
+  else if (place.kind === "queued")
+    await service.execute<"lockCancel">({ kind: "lockCancel", name, ticket: place.ticket }, write);
+  return err({ kind: "outcomeUnknown" });
 }
 
-/** The hold that the lease of a refused call has already; undefined when it has none. */
-async function heldAlready(name: string, refusal: ServiceError, call: Call): Promise<Result<Hold, Fault> | undefined> {
-  if (refusal.kind !== "alreadyHeld") return undefined;
-  const { leaseId } = refusal;
-  const hold = await holderOf(name, call, leaseId);
-  return hold.ok && hold.value !== null ? ok({ name, leaseId, fence: hold.value.fence }) : undefined;
-}
-
-/** The first holder of a lock, or the one with a lease; null when there is none. */
-export async function holderOf(name: string, call: Call, leaseId?: LeaseId): Promise<Result<LockHold | null, Fault>> {
+/** The first holder of a lock; null when there is none. */
+export async function holderOf(name: string, call: Call): Promise<Result<LockHold | null, Fault>> {
   const options = { ...readOptions(call, "linearizable"), timeoutMs: call.context.limits.requestTimeoutMs };
   const lock = await call.context.service.read({ kind: "lock", name, queueLimit: 0 }, options);
   if (!lock.ok) return refused(lock.error, call);
-  return ok(lock.value.holders.find((holder) => leaseId === undefined || holder.leaseId === leaseId) ?? null);
+  return ok(lock.value.holders[0] ?? null);
 }
 
 /** Gives a hold back. One that is over already is no fault: it is what was asked for. */

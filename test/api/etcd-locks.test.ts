@@ -1,7 +1,7 @@
 /**
  * This file tests the lock and election services under `/v3`: they take the same locks as `/v1`.
  */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { callEtcd, encoded, listenEtcd, startEtcdApi } from "./etcd-calls.ts";
 import { send, type TestApi, until } from "./harness.ts";
 
@@ -14,7 +14,11 @@ afterAll(() => api.stop());
 const header = { revision: expect.any(String) };
 const grant = async (): Promise<string> => ((await callEtcd(api, "/lease/grant", { TTL: 60 })).body as { ID: string }).ID;
 const lockOf = async (name: string) =>
-  (await send(api, "GET", `/v1/locks/${name}`)).body as { holders: { fence: number }[]; queueLength: number };
+  (await send(api, "GET", `/v1/locks/${name}`)).body as {
+    holders: { fence: number }[];
+    queue: { ticket: number }[];
+    queueLength: number;
+  };
 
 test("a lock is held until it is given back, and then by who waited", async () => {
   const [first, second] = [await grant(), await grant()];
@@ -40,6 +44,43 @@ test("a client that goes away leaves the queue", async () => {
   leaving.abort();
   expect(await waiting).toBe("left");
   while ((await lockOf("gone")).queueLength > 0);
+});
+
+test("a lock that is granted while its client goes away is given back, when nobody else knows its lease", async () => {
+  const { key } = (await callEtcd(api, "/lock/lock", { name: "<late>" })).body as { key: string };
+  const { execute } = api.service;
+  const late = vi.spyOn(api.service, "execute").mockImplementation(async (command, options) => {
+    // The lock is handed over just before the node takes the waiter out.
+    if (command.kind !== "lockRelease") await callEtcd(api, "/lock/unlock", { key });
+    return execute(command, options);
+  });
+  onTestFinished(() => late.mockRestore());
+  const leaving = new AbortController();
+  const body = encoded('{"name":"<late>"}');
+  const waiting = fetch(`${api.url}/v3/lock/lock`, { method: "POST", body, signal: leaving.signal }).catch(() => "left");
+  while ((await lockOf("late")).queueLength === 0);
+  leaving.abort();
+  await waiting;
+  while ((await lockOf("late")).holders.length > 0);
+});
+
+test("a client that asks again waits on, though its node has left its first wait in the queue", async () => {
+  const { key } = (await callEtcd(api, "/lock/lock", { name: "<again>" })).body as { key: string };
+  const lease = await grant();
+  const left = await send(api, "POST", "/v1/locks/again/acquire?holdMs=0", { body: { leaseId: `l${lease}`, waitMs: 60_000 } });
+  const again = callEtcd(api, "/lock/lock", { name: "<again>", lease });
+  while (((await lockOf("again")).queue[0]?.ticket ?? left.body["ticket"]) === left.body["ticket"]);
+  await callEtcd(api, "/lock/unlock", { key });
+  expect((await again).status).toBe(200);
+  expect(await lockOf("again")).toMatchObject({ holders: [{ leaseId: `l${lease}` }], queueLength: 0 });
+});
+
+test("a leader that campaigns with another value has that value", async () => {
+  const lease = await grant();
+  for (const value of ["<first>", "<second>"]) await callEtcd(api, "/election/campaign", { name: "<twice>", lease, value });
+  expect((await callEtcd(api, "/election/leader", { name: "<twice>" })).body).toMatchObject({
+    kv: { value: encoded("<second>") },
+  });
 });
 
 test("a leader is elected, told to others, and followed by the next one", async () => {
