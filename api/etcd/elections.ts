@@ -8,7 +8,7 @@ import { type Fault, refuse } from "./faults.ts";
 import { acquire, type Hold, holderOf, holdOfKey, keyOfHold } from "./holds.ts";
 import { base64, nameOf, numberOf } from "./keys.ts";
 import { unlock } from "./locks.ts";
-import { Bell, type MessageSource } from "./message-stream.ts";
+import { Bell, type MessageSource, type Messages } from "./message-stream.ts";
 import { bytes, integer, message, optional, type Read } from "./proto-json.ts";
 
 /** What `/election/campaign` takes. */
@@ -84,7 +84,7 @@ export async function observe(request: Read<typeof electionRequest>, call: Call)
 
 type Followed = { readonly watch: Watch; readonly bell: Bell; readonly signal: AbortSignal; readonly call: Call };
 
-async function* follow(name: string, { watch, bell, signal, call }: Followed): AsyncGenerator<object, void, void> {
+async function* follow(name: string, { watch, bell, signal, call }: Followed): Messages {
   const { ports, limits } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
   signal.addEventListener("abort", bell.ring, { once: true });
@@ -92,16 +92,17 @@ async function* follow(name: string, { watch, bell, signal, call }: Followed): A
   try {
     while (!signal.aborted) {
       const holder = await holderOf(name, call);
-      if (!holder.ok) return;
+      if (!holder.ok) return holder.error;
       if (holder.value !== null && (holder.value.fence !== announced?.fence || holder.value.owner !== announced.owner)) {
         announced = holder.value;
         yield leaderAnswer({ ...holder.value, name }, call);
       }
       // Whatever has changed since, the lock is looked at again.
       const changes = watch.next({ batchesMax, bytesMax });
-      if (!changes.ok) return;
-      if (changes.value.length === 0) await bell.wait(ports.timers, progressIntervalMs);
+      if (!changes.ok) return refused(changes.error, call).error;
+      if (changes.value.length === 0 && !signal.aborted) await bell.wait(ports.timers, progressIntervalMs);
     }
+    return refused({ kind: "shuttingDown" }, call).error;
   } finally {
     watch.close();
   }

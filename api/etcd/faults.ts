@@ -68,6 +68,11 @@ export function faultShape({ kind, error, detail }: Fault): object {
   return { error, code: codes[kind].code, message: detail };
 }
 
+/** The fault as the last message of a stream, whose status was sent long ago. */
+export function faultMessage({ kind, error }: Fault): string {
+  return JSON.stringify({ error: { grpc_code: codes[kind].code, http_code: codes[kind].status, message: error } });
+}
+
 /** The fault as an answer. */
 export function faultReply(fault: Fault): Reply {
   const headers = ["Content-Type", "application/json"];

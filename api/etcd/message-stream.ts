@@ -4,10 +4,14 @@
 import type { ApiContext } from "../context.ts";
 import type { BodyStream } from "../contract/reply.ts";
 import type { ApiPorts } from "../ports.ts";
+import { type Fault, faultMessage } from "./faults.ts";
 import { messageText } from "./proto-json.ts";
 
+/** Messages, and at their end why there are no more, unless the last of them has said so. */
+export type Messages = AsyncGenerator<object, Fault | undefined, void>;
+
 /** Makes messages until it is over, or `signal` is aborted because the client has gone or the node is closing. */
-export type MessageSource = (signal: AbortSignal) => AsyncGenerator<object, void, void>;
+export type MessageSource = (signal: AbortSignal) => Messages;
 
 /** Lets one wait for a call that may come at any time. A call that nobody waits for is forgotten, so look before waiting. */
 export class Bell {
@@ -29,7 +33,7 @@ export class Bell {
 /** The messages of one client. The next one is made when the kernel has taken the one before. */
 export class MessageStream implements BodyStream {
   readonly #context: ApiContext;
-  readonly #source: AsyncGenerator<object, void, void>;
+  readonly #source: Messages;
   readonly #ending = new AbortController();
   readonly #end = (): void => this.#ending.abort();
   /** As `next` returns it. */
@@ -63,12 +67,12 @@ export class MessageStream implements BodyStream {
     this.#context.endless.delete(this.#end);
     this.#end();
     // The source may have stopped at a message that nobody takes any more.
-    this.#source.return().catch(() => undefined);
+    this.#source.return(undefined).catch(() => undefined);
   }
 
   #make(): void {
     this.#source.next().then(
-      ({ done, value }) => this.#made(done === true ? null : Buffer.from(`${messageText({ result: value })}\n`)),
+      (next) => this.#made(partOf(next)),
       (error: unknown) => {
         this.#context.logger.error({ err: error }, "a stream of messages failed");
         this.#context.onInternalError(error);
@@ -83,4 +87,9 @@ export class MessageStream implements BodyStream {
     this.#go = undefined;
     go?.();
   }
+}
+
+function partOf(next: IteratorResult<object, Fault | undefined>): Uint8Array | null {
+  if (next.done !== true) return Buffer.from(`${messageText({ result: next.value })}\n`);
+  return next.value === undefined ? null : Buffer.from(`${faultMessage(next.value)}\n`);
 }

@@ -14,7 +14,7 @@ import { openWhenReached } from "../opened-watch.ts";
 import { before, type Call, entryAt, hasRoom, headerOf, refused } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { base64, bytesOf, keyValue, nameOf, rangeOf } from "./keys.ts";
-import { Bell, type MessageSource } from "./message-stream.ts";
+import { Bell, type MessageSource, type Messages } from "./message-stream.ts";
 import { bytes, flag, integer, listOf, message, oneOf, optional, type Read } from "./proto-json.ts";
 
 /** What `/watch` takes. */
@@ -51,9 +51,10 @@ export async function watch(request: Read<typeof watchRequest>, call: Call): Pro
   if (opened.ok) return ok((signal) => follow(opened.value, { asked, includes: selection.value.includes, bell, signal, call }));
   const { error } = opened;
   if (error.kind !== "compacted") return refused(error.kind === "storeChanged" ? { kind: "recovering" } : error, call);
-  return ok(async function* () {
+  return ok(async function* (): Messages {
     yield created(asked, call);
     yield cancelled(asked, error, call);
+    return undefined;
   });
 }
 
@@ -75,7 +76,7 @@ type Followed = Pick<Selection, "includes"> & {
   readonly call: Call;
 };
 
-async function* follow(watch: Watch, followed: Followed): AsyncGenerator<object, void, void> {
+async function* follow(watch: Watch, followed: Followed): Messages {
   const { asked, bell, signal, call } = followed;
   const { limits, ports } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
@@ -86,7 +87,7 @@ async function* follow(watch: Watch, followed: Followed): AsyncGenerator<object,
       const found = watch.next({ batchesMax, bytesMax });
       if (!found.ok) {
         yield cancelled(asked, found.error, call);
-        return;
+        return undefined;
       }
       const last = found.value.at(-1);
       const events = await eventsOf(found.value, followed);
@@ -96,6 +97,7 @@ async function* follow(watch: Watch, followed: Followed): AsyncGenerator<object,
       // Up to here nothing has come.
       if (asked.progress_notify && !isRung) yield answerOf(asked, call, watch.revision);
     }
+    return undefined;
   } finally {
     watch.close();
   }

@@ -83,6 +83,22 @@ test("a leader that campaigns with another value has that value", async () => {
   });
 });
 
+test("an observer is told why it hears no more", async () => {
+  const failing = vi.spyOn(api.service, "read").mockResolvedValueOnce({ ok: false, error: { kind: "noLeader" } });
+  onTestFinished(() => failing.mockRestore());
+  const told: unknown[] = [];
+  for await (const message of listenEtcd(api, "/election/observe", { name: "<e>" })) told.push(message);
+  expect(told).toEqual([{ error: { grpc_code: 14, http_code: 503, message: "etcdserver: no leader" } }]);
+});
+
+test("an observer is told that its node stops", async () => {
+  const own = await startEtcdApi();
+  const told = listenEtcd(own, "/election/observe", { name: "<e>" }).next();
+  await until(() => own.service.status().watches === 1);
+  await own.stop();
+  expect((await told).value).toMatchObject({ error: { grpc_code: 14 } });
+});
+
 test("a leader is elected, told to others, and followed by the next one", async () => {
   expect(await callEtcd(api, "/election/leader", { name: "<e>" })).toMatchObject({
     status: 500,
