@@ -92,7 +92,7 @@ export async function entryAt(key: string, revision: Revision, call: Call): Prom
   return found.ok ? found : refused(found.error, call);
 }
 
-/** Shows every entry of a range as it was at a revision, in the order of keys. */
+/** Shows every entry of a range as it was at a revision, in the order of keys; no more once the answer is too large. */
 export async function visitEntries(
   range: KeyRange,
   { revision, call, visit }: { readonly revision: Revision; readonly call: Call; readonly visit: (entry: ConfigEntry) => void },
@@ -103,8 +103,10 @@ export async function visitEntries(
     const page = await service.read(query, readOptions(call, "stale"));
     if (!page.ok) return refused(page.error, call);
     for (const entry of page.value.items) if (range.includes(entry.key)) visit(entry);
-    if (page.value.next === null) return ok(undefined);
     after = page.value.next;
+    if (after === null || range.endsBy(after) || !hasRoom(call)) return ok(undefined);
+    if (call.leftMs() <= 1 || call.response.destroyed)
+      return refuse("deadlineExceeded", "The range has more keys than are read in the time of a request: ask for parts of it.");
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import { ok, type Result } from "../../src/base/result.ts";
-import { type ConfigEntry, type ConfigRecord, type LeaseId, parseLeaseId } from "../../src/node/service.ts";
+import { type ConfigEntry, type ConfigRecord, type LeaseId, nameBytesMax, parseLeaseId } from "../../src/node/service.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { keyFault } from "../contract/key-path.ts";
 import { type Fault, refuse } from "./faults.ts";
@@ -25,19 +25,20 @@ export type KeyRange = {
   /** None of them is before this name or equal to it; null where that says nothing. */
   readonly after: string | null;
   readonly includes: (name: string) => boolean;
+  /** Whether none of them is this name or after it. */
+  readonly endsBy: (name: string) => boolean;
 };
 
 /** The keys from `from` to before `end`; an `end` of one zero byte is none. */
 export function rangeOf(from: Buffer, end: Buffer): KeyRange {
   const isOpen = end.equals(zero);
-  const after = from.at(-1) === 0 && isUtf8(from) ? from.toString("utf8", 0, from.length - 1) : "";
+  const after = textOf(from.subarray(0, -1));
+  const endsBy = (name: string) => !isOpen && Buffer.from(name).compare(end) >= 0;
   return {
     prefix: isOpen ? "" : textOf(from.subarray(0, sharedLength(from, end))),
     after: after === "" ? null : after,
-    includes(name) {
-      const bytes = Buffer.from(name);
-      return bytes.compare(from) >= 0 && (isOpen || bytes.compare(end) < 0);
-    },
+    includes: (name) => Buffer.from(name).compare(from) >= 0 && !endsBy(name),
+    endsBy,
   };
 }
 
@@ -52,9 +53,9 @@ function sharedLength(from: Buffer, end: Buffer): number {
   return isLast ? length + 1 : length;
 }
 
-/** Bytes as text, without a last character that is not complete. */
+/** As much of the beginning of bytes as is text, and no more than a key can have. */
 function textOf(bytes: Buffer): string {
-  for (let length = bytes.length; length > 0; length--)
+  for (let length = Math.min(bytes.length, nameBytesMax); length > 0; length--)
     if (isUtf8(bytes.subarray(0, length))) return bytes.toString("utf8", 0, length);
   return "";
 }

@@ -2,7 +2,7 @@
  * This file tests keys and transactions under `/v3`. The answers are those that etcd 3.4 gives to the same requests, but for what `message` says,
  * and for the revisions, which begin with 1 here.
  */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { callEtcd, encoded, startEtcdApi } from "./etcd-calls.ts";
 import { type GuardedApi, startGuardedApi } from "./guarded-api.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
@@ -220,6 +220,47 @@ test("an answer of more than 4 MiB is refused, and can be had in parts", async (
   expect(await callEtcd(api, "/kv/range", { ...range, count_only: true })).toMatchObject({ status: 200, body: { count: "4" } });
   const part = await callEtcd(api, "/kv/range", { ...range, limit: 2 });
   expect(part).toMatchObject({ status: 200, body: { more: true, count: "4", kvs: [{ value }, { value }] } });
+});
+
+describe("a range among 3,000 keys", () => {
+  beforeAll(async () => {
+    for (let from = 1_000; from < 4_000; from += 500) {
+      const operations = Array.from({ length: 500 }, (_, i) => ({ operation: "putConfig", key: `walk/${from + i}`, value: 0 }));
+      await send(api, "POST", "/v1/batch", { body: { inOrder: false, operations } });
+    }
+  });
+
+  /** What is answered, and how many pages were read for it. The node's own reads have time, whatever the request has. */
+  async function walked(request: object, headers = {}) {
+    const { read } = api.service;
+    const reads = vi
+      .spyOn(api.service, "read")
+      .mockImplementation((query, options) => read(query, { ...options, timeoutMs: 5_000 }));
+    onTestFinished(() => reads.mockRestore());
+    const body = encoded(JSON.stringify({ count_only: true, ...request }));
+    const response = await fetch(`${api.url}/v3/kv/range`, { method: "POST", headers, body });
+    const pages = reads.mock.calls.filter(([{ kind }]) => kind === "configList").length;
+    return { status: response.status, body: await response.json(), pages };
+  }
+
+  test("is read from about its first key to its last", async () => {
+    expect(await walked({ key: "<walk/2998>", range_end: "<walk/3002>" })).toMatchObject({ body: { count: "4" }, pages: 1 });
+  });
+
+  test("is read to its end", async () => {
+    expect(await walked({ key: "<walk/1500>", range_end: "<walk/3900>" })).toMatchObject({ body: { count: "2400" } });
+  });
+
+  test("is read no further when the time of the request is over", async () => {
+    const hurried = { "keyhold-timeout-ms": "1" };
+    expect(await walked({ key: "<walk/>", range_end: "<walk0>" }, hurried)).toMatchObject({ status: 504, pages: 1 });
+  });
+
+  test("may begin with more bytes than a key has", async () => {
+    const long = `walk/${"2".repeat(5_000)}`;
+    expect(await walked({ key: `<${long}>`, range_end: "<walk/2225>" })).toMatchObject({ body: { count: "2" } });
+    expect((await callEtcd(api, "/kv/range", { key: `<${long}a>`, range_end: `<${long}b>` })).status).toBe(200);
+  });
 });
 
 test("the node tells its version, its cluster and its address", async () => {
