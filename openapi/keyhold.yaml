@@ -305,6 +305,7 @@ paths:
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
         "422": { $ref: "#/components/responses/RefusedWrite" }
+        "428": { $ref: "#/components/responses/PreconditionRequired" }
         "507": { $ref: "#/components/responses/NoRoom" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
@@ -1791,6 +1792,7 @@ paths:
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedMediaType" }
         "422": { $ref: "#/components/responses/RefusedWrite" }
+        "428": { $ref: "#/components/responses/PreconditionRequired" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }

@@ -5,6 +5,7 @@
 
 import { type Err, ok, type Result } from "../../src/base/result.ts";
 import type { Condition, ConfigRecord, Revision, Write } from "../../src/node/service.ts";
+import { checkBlindWrites } from "../rest/blind-writes.ts";
 import { narrowKeysMax } from "../rest/few-at-once.ts";
 import { before, type Call, entryAt, hasRoom, presentRevision, refused, tooLarge, writeOptions } from "./call.ts";
 import { holds } from "./compare.ts";
@@ -48,13 +49,18 @@ async function tryOnce(transaction: Transaction, call: Call): Promise<Result<Tra
   if (!seen.ok) return seen;
   const succeeded = transaction.comparisons.every((one) => holds(one, seen.value.records.get(one.key) ?? null));
   const operations = succeeded ? transaction.success : transaction.failure;
+  const writes = operations.filter(isWrite);
+  const compared = new Set(succeeded ? transaction.comparisons.map(({ key }) => key) : []);
+  // Of keys that were not looked at, the command expects nothing, and apply sees that.
+  const blind = writes.map(({ key }) => key).filter((key) => seen.value.records.has(key) && !compared.has(key));
+  const mayBeBlind = await checkBlindWrites(blind, call.leftMs(), call.context);
+  if (!mayBeBlind.ok) return refused(mayBeBlind.error, call);
   const revision = await write(operations, seen.value, call);
   if (!revision.ok) return revision;
   if (revision.value === null) return null;
   const done = { operations, seen: seen.value, revision: revision.value };
   const answers = await answersOf(done, call);
   if (!answers.ok) return answers;
-  const writes = operations.filter(isWrite);
   return ok({
     succeeded,
     revision: revision.value,

@@ -731,6 +731,9 @@ export const document: Record<string, unknown> = {
           "422": {
             "$ref": "#/components/responses/RefusedWrite"
           },
+          "428": {
+            "$ref": "#/components/responses/PreconditionRequired"
+          },
           "500": {
             "$ref": "#/components/responses/Internal"
           },
@@ -5082,6 +5085,9 @@ export const document: Record<string, unknown> = {
           },
           "422": {
             "$ref": "#/components/responses/RefusedWrite"
+          },
+          "428": {
+            "$ref": "#/components/responses/PreconditionRequired"
           },
           "500": {
             "$ref": "#/components/responses/Internal"

@@ -5422,6 +5422,7 @@ export interface operations {
             readonly 413: components["responses"]["TooLarge"];
             readonly 415: components["responses"]["UnsupportedMediaType"];
             readonly 422: components["responses"]["RefusedWrite"];
+            readonly 428: components["responses"]["PreconditionRequired"];
             readonly 500: components["responses"]["Internal"];
             readonly 503: components["responses"]["WriteUnavailable"];
             readonly 504: components["responses"]["OutcomeUnknown"];
@@ -8145,6 +8146,7 @@ export interface operations {
             readonly 413: components["responses"]["TooLarge"];
             readonly 415: components["responses"]["UnsupportedMediaType"];
             readonly 422: components["responses"]["RefusedWrite"];
+            readonly 428: components["responses"]["PreconditionRequired"];
             readonly 500: components["responses"]["Internal"];
             readonly 503: components["responses"]["WriteUnavailable"];
             readonly 504: components["responses"]["OutcomeUnknown"];

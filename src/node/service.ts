@@ -58,7 +58,7 @@ export type {
   TokenView,
 } from "../machine/query.ts";
 export { waitersShownMax } from "../machine/reads/views.ts";
-export { deletionType, isReserved, stagedRoot } from "../machine/rule-keys.ts";
+export { deletionType, isReserved, isUnder, stagedRoot } from "../machine/rule-keys.ts";
 export { compareKeys } from "../machine/state/tables.ts";
 export { commentFault, labelFault, nameFault, type TextFault } from "../machine/texts.ts";
 export type { ConfigRecord, Fence, LeaseId, LockHold, Revision, Rollout, Ticket } from "../machine/types.ts";

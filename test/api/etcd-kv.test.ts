@@ -263,6 +263,24 @@ describe("a range among 3,000 keys", () => {
   });
 });
 
+test("a policy that asks for a condition is met by the comparisons of a client, and not by those of its node", async () => {
+  await callEtcd(api, "/kv/put", { key: "<strict/k>" });
+  await send(api, "PUT", "/v1/config/_policies/strict/", { body: { preconditionRequired: true } });
+  const [key, compare] = ["<strict/k>", [{ key: "<strict/k>", target: "VERSION", version: 1 }]];
+  const blind = [
+    ["/kv/put", { key }],
+    ["/kv/put", { key, prev_kv: true }],
+    ["/kv/put", { key, ignore_lease: true }],
+    ["/kv/deleterange", { key }],
+    ["/kv/deleterange", { key: "<strict/>", range_end: "<strict0>" }],
+    ["/kv/txn", { compare: [{ key }], failure: [{ request_put: { key } }] }],
+  ] as const;
+  for (const [path, request] of blind)
+    expect((await callEtcd(api, path, request)).body, JSON.stringify(request)).toMatchObject({ code: 9 });
+  const compared = await callEtcd(api, "/kv/txn", { compare, success: [{ request_delete_range: { key } }] });
+  expect(compared.body).toMatchObject({ succeeded: true });
+});
+
 test("the node tells its version, its cluster and its address", async () => {
   expect(await (await fetch(`${api.url}/version`)).json()).toEqual({ etcdserver: "3.5.0", etcdcluster: "3.5.0" });
   const status = await callEtcd(api, "/maintenance/status");

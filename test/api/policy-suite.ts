@@ -29,6 +29,18 @@ export function describePolicies(api: () => TestApi): void {
     expect((await send(api(), "DELETE", "/v1/config/flags/a", { headers: { "if-match": "*" } })).status).toBe(200);
   });
 
+  test("the condition that a node makes for a patch or a rollback is not one of its client", async () => {
+    const toRevision = (await put("strict/a", { a: 1 })).body["modRevision"];
+    const etag = String((await put("strict/a", { a: 2 })).headers["etag"]);
+    await put("_policies/strict/", { preconditionRequired: true });
+    const patch = (headers = {}) => send(api(), "PATCH", "/v1/config/strict/a", { headers, body: { a: 3 } });
+    const rollBack = (more = {}) => send(api(), "POST", "/v1/rollback", { body: { prefix: "strict/", toRevision, ...more } });
+    expect([(await patch()).status, (await rollBack()).status]).toEqual([428, 428]);
+    expect((await patch({ "if-match": etag })).status).toBe(200);
+    const { fromRevision } = (await rollBack({ dryRun: true })).body;
+    expect((await rollBack({ fromRevision })).body["restored"]).toEqual(["strict/a"]);
+  });
+
   test("policies are shown with what there is, to who may read all of that", async () => {
     await put("shown/a", { a: 1 });
     await put("_policies/shown/", { keysMax: 7, keptVersionsMax: 5, keptMsMax: 1_000 });

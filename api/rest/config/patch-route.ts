@@ -10,6 +10,7 @@ import { mergePatch } from "../../contract/json-patches.ts";
 import { parseJson } from "../../contract/json-text.ts";
 import { invalidRequest, type Problem, tooLarge, unsupportedMediaType } from "../../contract/problem.ts";
 import { mediaTypeOf, valueKindOf } from "../../contract/wire-format.ts";
+import { checkBlindWrites } from "../blind-writes.ts";
 import { readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
 import {
@@ -73,6 +74,8 @@ async function patchConfig(exchange: Exchange<"patchConfig">, leftMs: () => numb
     const isRepeat = write.requestId !== null && wanted !== null && !isAskedFor;
     const found = isRepeat ? await versionOrNewest({ key: path.key, revision: wanted.revision, newest }, reads, context) : newest;
     if (!found.ok) return found;
+    const mayBeBlind = await checkBlindWrites(asked.value.kind === "none" ? [path.key] : [], leftMs(), context);
+    if (!mayBeBlind.ok) return refuse(mayBeBlind.error, context);
     const { record } = found.value;
     const merged = mergedInto(record, patch.value);
     if (!merged.ok) return merged;

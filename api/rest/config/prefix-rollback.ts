@@ -21,6 +21,7 @@ import {
 import type { ApiContext } from "../../context.ts";
 import { keyOf } from "../../contract/labels.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
+import { checkBlindWrites } from "../blind-writes.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
 import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
@@ -66,6 +67,9 @@ async function rollback(exchange: Exchange<"rollbackPrefix">, context: ApiContex
   const keysOf = (kind: Write["kind"]) => writes.filter((one) => one.kind === kind).map(({ key }) => key);
   const plan = { restored: keysOf("put"), deleted: keysOf("delete") };
   if (dryRun) return json({ fromRevision, revision: null, ...plan });
+  const unseen = body.fromRevision === undefined ? writes.map(({ key }) => key) : [];
+  const mayBeBlind = await checkBlindWrites(unseen, leftMs(), context);
+  if (!mayBeBlind.ok) return refuse(mayBeBlind.error, context);
   const conditions = found.value.map(
     ({ key, modRevision }) => ({ kind: "key", key, precondition: preconditionOf(modRevision ?? "absent") }) as const,
   );
