@@ -1,6 +1,7 @@
 /**
  * This file is a state held in memory: the base of the in-memory storage, and what tests of the machine run on.
  */
+import { assert } from "../../src/base/assert.ts";
 import { OrderedMap } from "../../src/machine/state/ordered-map.ts";
 import { RequestIds } from "../../src/machine/state/request-ids.ts";
 import {
@@ -27,6 +28,11 @@ export class MemoryTables implements TableWriter {
 
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
     this.#rowsOf(table).set(key, record);
+  }
+
+  insert<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
+    assert(this.get(table, key) === undefined, `${JSON.stringify(key)} is inserted into ${table}, which has it`);
+    this.put(table, key, record);
   }
 
   delete(table: TableName, key: string): void {

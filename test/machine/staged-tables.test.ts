@@ -28,6 +28,7 @@ const range: fc.Arbitrary<KeyRange> = fc.record(
 );
 const step = fc.oneof(
   { weight: 6, arbitrary: fc.record({ kind: fc.constant("put" as const), key, value: fc.string({ maxLength: 2 }) }) },
+  { weight: 4, arbitrary: fc.record({ kind: fc.constant("insert" as const), key, value: fc.string({ maxLength: 2 }) }) },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant("delete" as const), key }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("seal" as const) }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("settle" as const) }) },
@@ -44,6 +45,9 @@ describe("staged tables", () => {
         for (const one of steps) {
           if (one.kind === "put") {
             staged.put(table, one.key, one.value);
+            plain.set(one.key, one.value);
+          } else if (one.kind === "insert" && !plain.has(one.key)) {
+            staged.insert(table, one.key, one.value);
             plain.set(one.key, one.value);
           } else if (one.kind === "delete") {
             staged.delete(table, one.key);
@@ -101,6 +105,15 @@ describe("staged tables", () => {
       { table, key: "l", record: undefined },
     ]);
     expect(staged.dirty).toBe(false);
+  });
+
+  test("a row that comes and goes between two writes is in neither of them", () => {
+    const staged = new StagedTables(new MemoryTables());
+    staged.insert(table, "short", "1");
+    staged.put(table, "short", "2");
+    staged.delete(table, "short");
+    expect(staged.accumulatedRows).toBe(0);
+    expect(staged.seal()).toEqual([]);
   });
 
   test("a second flight cannot start before the first has settled", () => {

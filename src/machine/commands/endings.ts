@@ -14,7 +14,7 @@ import { uncount } from "../leases/allowance.ts";
 import { isDue, liveLease, putDeadline } from "../leases/due.ts";
 import { removeHolding } from "../leases/holdings.ts";
 import { endedBytesMax, holdingsPerEndingMax } from "../limits.ts";
-import { dropDelay, dropHold, type HoldEndReason } from "../locks/locks.ts";
+import { dropDelay, dropHold, type HoldEndReason, readLock } from "../locks/locks.ts";
 import { closeRanks, dropWaiter, handOver, type WaitEndReason, type Waiter } from "../locks/queue.ts";
 import { addChange, begin, commit, type Draft, type Transaction } from "../state/draft.ts";
 import { holdingsOf, leaseDeadlineKey, leaseKey, lockHoldingKey, parseHoldingName, waiterKey } from "../state/keys.ts";
@@ -137,7 +137,8 @@ function endOwn(
 ): void {
   const { name, leaseId, lease, ownReason, freed } = end;
   // A lease that began with a wait is named by the ticket.
-  const record = draft.tables.get("waiters", waiterKey(name, toTicket(lease.grantRevision)));
+  const isHeld = readLock(draft.tables, name).holders.some((holder) => holder.leaseId === leaseId);
+  const record = isHeld ? undefined : draft.tables.get("waiters", waiterKey(name, toTicket(lease.grantRevision)));
   if (record === undefined) {
     const reason = ownReason === "released" || ownReason === "broken" ? ownReason : "leaseEnded";
     freed.push({ name, hold: dropHold(draft, transaction, { name, leaseId, reason, comment: end.comment }) });

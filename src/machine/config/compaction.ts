@@ -60,7 +60,8 @@ export function passNextChange(draft: Draft): number | undefined {
   const before = meta.historyBytes;
   const revision = toRevision(meta.compactRevision + 1);
   const key = changesKey(revision);
-  const [record, ...later] = tables.get("changes", key) ?? [];
+  const row = tables.get("changes", key) ?? [];
+  const [record, later] = [row[0], row.slice(1)];
   assert(record?.revision === revision, `change ${revision} is missing, and compaction stands at ${meta.compactRevision}`);
   for (const change of record.changes) dropSuperseded(draft, { change, revision });
   tables.replace("changes", key, { record: later.length === 0 ? undefined : later, growth: -changeRecordBytes(record) });

@@ -35,9 +35,9 @@ export function waits(tables: TableReader, waiter: WaiterRecord, now: ClusterTim
   return !isDue(waiter, now) && liveLease(tables, waiter.leaseId, now) !== undefined;
 }
 
-/** Writes a row of `deadlines`. One that comes before all others is where expiry begins to look from now on. */
+/** Writes a new row of `deadlines`. One that comes before all others is where expiry begins to look from now on. */
 export function putDeadline(draft: Draft, key: string): void {
-  draft.tables.put("deadlines", key, true);
+  draft.tables.insert("deadlines", key, true);
   if (key < draft.meta.dueFrom) draft.meta.dueFrom = key;
 }
 

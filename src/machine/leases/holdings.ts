@@ -26,7 +26,7 @@ export function addHolding(
   leaseId: LeaseId,
   holding: { readonly key: string; readonly record: HoldingRecord },
 ): void {
-  draft.tables.put("holdings", holding.key, holding.record);
+  draft.tables.insert("holdings", holding.key, holding.record);
   recount(draft, leaseId, 1);
 }
 

@@ -21,7 +21,7 @@ export function startLease(draft: Draft, transaction: Transaction, terms: LeaseT
   const deadlineMs = deadlineFrom(draft.meta.clusterTimeMs, terms.ttlMs);
   const { principal } = draft.rights;
   const record: LeaseRecord = extended(terms, { principal, ending: null, deadlineMs, grantRevision: revision, holdingCount: 0 });
-  draft.tables.put("leases", leaseKey(leaseId), counted(draft.tables, record));
+  draft.tables.insert("leases", leaseKey(leaseId), counted(draft.tables, record));
   putDeadline(draft, leaseDeadlineKey(deadlineMs, leaseId));
   draft.meta.leaseCount += 1;
   addChange(transaction, { kind: "leaseGranted", leaseId, ttlMs: terms.ttlMs, owner: terms.owner });

@@ -54,7 +54,7 @@ export function enqueue(
   const ownsLease = lease.kind === "own";
   const leaseId = ownsLease ? startLease(draft, transaction, { ttlMs: lease.ttlMs, owner, ownedByLock: name }) : lease.leaseId;
   const record = { ticket, leaseId, ownsLease, deadlineMs, owner, requestId, ...sharing(limit), ...waiter.terms };
-  draft.tables.put("waiters", waiterKey(name, ticket), record);
+  draft.tables.insert("waiters", waiterKey(name, ticket), record);
   putDeadline(draft, waiterDeadlineKey(deadlineMs, { name, ticket }));
   if (!ownsLease) addHolding(draft, leaseId, { key: lockHoldingKey(leaseId, name), record: { kind: "waiter", ticket } });
   addChange(transaction, { kind: "lockQueued", name, ticket, leaseId, owner });

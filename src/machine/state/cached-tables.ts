@@ -7,7 +7,7 @@ import { valueBytesOf } from "../types.ts";
 import type { KeyRange, TableName, TableReader, Tables } from "./tables.ts";
 
 /** Bytes, roughly, of the records that are remembered in each of two generations. */
-const generationBytesMax = 4 * 1024 * 1024;
+const generationBytesMax = 16 * 1024 * 1024;
 /** What a record takes beside its value. */
 const recordBytes = 256;
 
@@ -53,9 +53,9 @@ export class CachedTables implements TableReader {
     return this.#base.range(table, range);
   }
 
-  /** The row is on disk now; `record` undefined says that it is deleted. */
-  written<Name extends TableName>(table: Name, key: string, record: Tables[Name] | undefined): void {
-    if (isKept(table)) this.#keep(table, key, (record ?? null) as Kept);
+  /** These rows are on disk now; `record` undefined says that one is deleted. */
+  written(table: TableName, rows: Iterable<{ readonly key: string; readonly record: unknown }>): void {
+    if (isKept(table)) for (const { key, record } of rows) this.#keep(table, key, (record ?? null) as Kept);
   }
 
   /** Another state took the place of the present one. */
@@ -71,9 +71,15 @@ export class CachedTables implements TableReader {
       this.#young = emptyGeneration();
       this.#youngBytes = 0;
     }
-    (this.#young[table] as Map<string, Kept>).set(key, record);
-    this.#youngBytes += recordBytes + (record !== null && "value" in record ? valueBytesOf(record) : 0);
+    const rows = this.#young[table] as Map<string, Kept>;
+    const before = rows.get(key);
+    rows.set(key, record);
+    this.#youngBytes += bytesOf(record) - (before === undefined ? 0 : bytesOf(before));
   }
+}
+
+function bytesOf(record: Kept): number {
+  return recordBytes + (record !== null && "value" in record ? valueBytesOf(record) : 0);
 }
 
 type Kept = Tables[KeptName] | null;

@@ -6,6 +6,7 @@ import { assert } from "../../base/assert.ts";
 import { allRights, type Rights } from "../caller.ts";
 import type { Change, ChangeBatch, Expiry } from "../change.ts";
 import type { Command } from "../command.ts";
+import { numbersPerRow } from "../limits.ts";
 import { type ConfigRecord, type Revision, toRevision } from "../types.ts";
 import { changesKey } from "./keys.ts";
 import { readMeta } from "./meta.ts";
@@ -94,6 +95,7 @@ export function commit(draft: Draft, transaction: Transaction): void {
 
 function appendChanges({ tables }: Draft, record: ChangeRecord): void {
   const key = changesKey(record.revision);
-  const before = tables.get("changes", key) ?? [];
-  tables.replace("changes", key, { record: [...before, record], growth: changeRecordBytes(record) });
+  // No row is there before the first revision of it, and the disk need not be asked.
+  const before = record.revision % numbersPerRow === 0 ? undefined : tables.get("changes", key);
+  tables.replace("changes", key, { record: before?.concat(record) ?? [record], growth: changeRecordBytes(record) });
 }

@@ -26,6 +26,19 @@ function fixed(value: number): string {
   return String(value).padStart(digits, "0");
 }
 
+/** `fixed` for numbers that come again and again, at the two ends of a queue: a Map finds the same string without hashing it anew. */
+function fixedOften(): (value: number) => string {
+  let [newer, older] = [
+    { value: -1, text: "" },
+    { value: -1, text: "" },
+  ];
+  return (value) => {
+    if (value !== newer.value) [newer, older] = [value === older.value ? older : { value, text: fixed(value) }, newer];
+    return newer.text;
+  };
+}
+const [spanName, changesName, requestsName] = [fixedOften(), fixedOften(), fixedOften()];
+
 /** The first revision of a span, which names it. */
 function spanOf(revision: number): number {
   return revision - (revision % revisionsPerSpan);
@@ -38,7 +51,7 @@ export function* spansAfter(revision: Revision, newest: Revision): Generator<num
 
 /** `history`: the version of a key that the change at `endRevision` superseded or deleted. */
 export function historyKey(key: string, endRevision: Revision): string {
-  return `${fixed(spanOf(endRevision))}${separator}${key}${separator}${fixed(endRevision)}`;
+  return `${spanName(spanOf(endRevision))}${separator}${key}${separator}${fixed(endRevision)}`;
 }
 /** The key in a key of `history`. */
 export function parseHistoryName(row: string): string {
@@ -91,7 +104,7 @@ export function keptEndedAfter(key: string, revision: Revision): KeyRange {
 
 /** `changes`: the row that has the changes of `revision`, with those of its neighbours. */
 export function changesKey(revision: Revision): string {
-  return fixed(revision - (revision % numbersPerRow));
+  return changesName(revision - (revision % numbersPerRow));
 }
 
 /** `leases`, in the order in which they were granted. */
@@ -184,7 +197,7 @@ export const askedKey = "asked";
 
 /** `requests` and `requestOrder`: the row that has the request with this place in the order of use, with its neighbours. */
 export function requestsKey(order: number): string {
-  return fixed(order - (order % numbersPerRow));
+  return requestsName(order - (order % numbersPerRow));
 }
 
 /** The smallest key above `key`, to go on after it. */

@@ -15,9 +15,9 @@ type Position = { chunk: number; index: number };
 /** A map in key order. A range is a copy: later writes do not change it. */
 export class OrderedMap<Value> {
   readonly #values = new Map<string, Value>();
-  /** Not empty each, in key order; together with `#fresh` exactly the keys of `#values`. */
+  /** Not empty each, in key order; only keys of `#values`, and all of them that are not in `#fresh`. */
   readonly #chunks: string[][] = [];
-  /** New keys, not yet in order. */
+  /** New keys, not yet in order. Some may have been deleted since, and be there twice. */
   #fresh: string[] = [];
 
   get size(): number {
@@ -40,9 +40,10 @@ export class OrderedMap<Value> {
 
   delete(key: string): void {
     if (!this.#values.delete(key)) return;
-    this.#order();
+    if (this.#fresh.length > 2 * this.#values.size + chunkLengthMax) this.#order();
     const { chunk, index } = this.#lowerBound(key);
-    const keys = at(this.#chunks, chunk);
+    const keys = this.#chunks[chunk];
+    if (keys?.[index] !== key) return;
     keys.splice(index, 1);
     if (keys.length === 0) this.#chunks.splice(chunk, 1);
   }
@@ -83,12 +84,13 @@ export class OrderedMap<Value> {
 
   #order(): void {
     if (this.#fresh.length === 0) return;
-    for (const key of this.#fresh) this.#insert(key);
+    for (const key of this.#fresh) if (this.#values.has(key)) this.#insert(key);
     this.#fresh = [];
   }
 
   #insert(key: string): void {
     const { chunk, index } = this.#lowerBound(key);
+    if (this.#chunks[chunk]?.[index] === key) return;
     const keys = this.#chunks[chunk] ?? this.#chunks.at(-1);
     if (keys === undefined) {
       this.#chunks.push([key]);

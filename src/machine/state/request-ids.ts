@@ -12,6 +12,16 @@ export function joinIds(requests: readonly { readonly id: string }[]): string {
   return requests.map(({ id }) => id).join(separator);
 }
 
+/** A row of `requestOrder` with one more id. */
+export function withId(ids: string | undefined, id: string): string {
+  return ids === undefined ? id : ids + separator + id;
+}
+
+/** A row of `requestOrder` without its first id, which is `id` and not the only one. */
+export function withoutFirst(ids: string, id: string): string {
+  return ids.slice(id.length + separator.length);
+}
+
 /** The ids of the requests in some tables. Whoever writes `requests` tells it. */
 export class RequestIds {
   #rows: Map<string, string> | undefined;

@@ -5,13 +5,14 @@
  */
 import { err } from "../../base/result.ts";
 import type { Command, Outcome } from "../command.ts";
-import { forgottenPerEntryMax, requestAgeMsMax, requestsMax } from "../limits.ts";
+import { forgottenPerEntryMax, numbersPerRow, requestAgeMsMax, requestsMax } from "../limits.ts";
 import type { Ticket } from "../types.ts";
 import type { Draft } from "./draft.ts";
 import { requestsKey } from "./keys.ts";
 import type { RequestRecord } from "./records.ts";
-import { joinIds } from "./request-ids.ts";
+import { joinIds, withId, withoutFirst } from "./request-ids.ts";
 import type { TableWriter } from "./tables.ts";
+import { requestShareBytes } from "./usage.ts";
 
 type Request = NonNullable<Command["request"]>;
 
@@ -88,25 +89,24 @@ function append(draft: Draft, request: Pick<RequestRecord, "id" | "fingerprint" 
   const { id, fingerprint, outcome } = request;
   const record: RequestRecord = { id, fingerprint, outcome, clusterTimeMs: meta.clusterTimeMs, index: meta.appliedIndex, order };
   const key = requestsKey(order);
-  writeRow(tables, key, [...(tables.get("requests", key) ?? []), record]);
+  // No row is there before the first request of it, and the disk need not be asked.
+  const before = order % numbersPerRow === 0 ? undefined : tables.get("requests", key);
+  const ids = before === undefined ? undefined : tables.get("requestOrder", key);
+  tables.replace("requests", key, { record: before?.concat(record) ?? [record], growth: requestShareBytes });
+  tables.put("requestOrder", key, withId(ids, id));
   tables.requestIds.put(tables, id, key);
 }
 
 function remove({ tables }: Draft, { id, order }: RequestRecord): void {
   const key = requestsKey(order);
-  const others = (tables.get("requests", key) ?? []).filter((record) => record.order !== order);
-  writeRow(tables, key, others);
+  const row = tables.get("requests", key) ?? [];
+  const isFirst = row[0]?.order === order;
+  const others = isFirst ? row.slice(1) : row.filter((record) => record.order !== order);
+  tables.replace("requests", key, { record: others.length === 0 ? undefined : others, growth: -requestShareBytes });
+  const ids = isFirst && others.length > 0 ? tables.get("requestOrder", key) : undefined;
+  if (others.length === 0) tables.delete("requestOrder", key);
+  else tables.put("requestOrder", key, ids === undefined ? joinIds(others) : withoutFirst(ids, id));
   tables.requestIds.delete(tables, id);
-}
-
-function writeRow(tables: TableWriter, key: string, requests: readonly RequestRecord[]): void {
-  if (requests.length === 0) {
-    tables.delete("requests", key);
-    tables.delete("requestOrder", key);
-    return;
-  }
-  tables.put("requests", key, requests);
-  tables.put("requestOrder", key, joinIds(requests));
 }
 
 /** The ticket of a request that still waits in a queue. */

@@ -23,9 +23,10 @@ import {
 
 /** A written key; `record` undefined says that it is deleted, whatever lies below. */
 type StagedRow<Name extends TableName> = {
-  readonly table: Name;
   readonly key: string;
   readonly record: Tables[Name] | undefined;
+  /** No row lies below it, so it can go without a trace. */
+  readonly isNew: boolean;
 };
 /** Rows that are kept for open views: some 20 MB, and with 5,000 changes of locks and leases a second enough for seconds. */
 export const pastRowsMaxDefault = 50_000;
@@ -83,14 +84,15 @@ export class StagedTables implements TableWriter {
   }
 
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
-    this.#past.beforeWrite(table, key);
-    this.#stage({ table, key, record });
-    this.#accumulatedBytes += valueBytes(record);
+    this.#stage(table, { key, record, isNew: false });
+  }
+
+  insert<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
+    this.#stage(table, { key, record, isNew: true });
   }
 
   delete(table: TableName, key: string): void {
-    this.#past.beforeWrite(table, key);
-    this.#stage({ table, key, record: undefined });
+    this.#stage(table, { key, record: undefined, isNew: false });
   }
 
   /** Whether there is something to seal. */
@@ -122,7 +124,8 @@ export class StagedTables implements TableWriter {
     this.#accumulatedRows = 0;
     this.#accumulatedBytes = 0;
     const writes: TableWrite[] = [];
-    for (const table of tableNames) for (const row of layer[table].values()) writes.push(row as TableWrite);
+    for (const table of tableNames)
+      for (const { key, record } of layer[table].values()) writes.push({ table, key, record } as TableWrite);
     return writes;
   }
 
@@ -131,7 +134,7 @@ export class StagedTables implements TableWriter {
     const layer = this.#inFlight;
     assert(layer !== undefined, "settled without a layer in flight");
     this.#inFlight = undefined;
-    for (const table of tableNames) for (const { key, record } of layer[table].values()) this.#base.written(table, key, record);
+    for (const table of tableNames) this.#base.written(table, layer[table].values());
   }
 
   /** Drops all staged writes: the base was replaced by another state, to which they do not belong. */
@@ -145,11 +148,22 @@ export class StagedTables implements TableWriter {
     this.requestIds.forget();
   }
 
-  #stage<Name extends TableName>(row: StagedRow<Name>): void {
-    const rows = this.#accumulating[row.table];
-    const before = rows.size;
-    rows.set(row.key, row);
-    this.#accumulatedRows += rows.size - before;
+  #stage<Name extends TableName>(table: Name, row: StagedRow<Name>): void {
+    const { key, record } = row;
+    this.#past.beforeWrite(table, key);
+    const rows = this.#accumulating[table];
+    const before = rows.get(key);
+    if (record !== undefined) this.#accumulatedBytes += valueBytes(table, record);
+    if (before === undefined) {
+      rows.set(key, row);
+      this.#accumulatedRows += 1;
+    } else if (before.isNew && record === undefined) {
+      rows.delete(key);
+      this.#accumulatedRows -= 1;
+    } else {
+      // What lies below has not changed since the first write of the key to this layer.
+      rows.set(key, before.isNew === row.isNew ? row : { key, record, isNew: before.isNew });
+    }
   }
 
   /**
@@ -220,8 +234,8 @@ function before(a: string, b: string, range: KeyRange): boolean {
 }
 
 /** Other records have no part that could be large. */
-function valueBytes(record: Tables[TableName]): number {
-  return typeof record === "object" && "value" in record ? valueBytesOf(record) : 0;
+function valueBytes(table: TableName, record: Tables[TableName]): number {
+  return table === "config" || table === "history" ? valueBytesOf(record as Tables["config"]) : 0;
 }
 
 function emptyLayer(): Layer {

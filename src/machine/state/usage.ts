@@ -121,13 +121,24 @@ export class CountedTables implements TableWriter {
   }
 
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
-    if (weights[table] !== null) this.#grow(table, rowBytes(table, key, record) - this.#weigh(table, key));
-    this.#set(table, key, record);
+    if (weights[table] === null) {
+      this.#tables.put(table, key, record);
+      return;
+    }
+    const before = this.#present(table, key);
+    if (before === undefined) this.insert(table, key, record);
+    else this.replace(table, key, { record, growth: rowBytes(table, key, record) - rowBytes(table, key, before) });
+  }
+
+  insert<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
+    this.#grow(table, rowBytes(table, key, record));
+    if (weights[table] !== null) this.#read.set(table, { key, record });
+    this.#tables.insert(table, key, record);
   }
 
   delete<Name extends TableName>(table: Name, key: string): void {
-    if (weights[table] !== null) this.#grow(table, -this.#weigh(table, key));
-    this.#set(table, key, undefined);
+    const before = weights[table] === null ? undefined : this.#present(table, key);
+    this.replace(table, key, { record: undefined, growth: before === undefined ? 0 : -rowBytes(table, key, before) });
   }
 
   /**
@@ -154,11 +165,10 @@ export class CountedTables implements TableWriter {
     if (isPast(table)) this.#meta.pastBytes += bytes;
   }
 
-  #weigh<Name extends TableName>(table: Name, key: string): number {
+  #present<Name extends TableName>(table: Name, key: string): Tables[Name] | undefined {
     const known = this.#read.get(table);
     // What is known under the name of a table was read from it, or written to it.
-    const record = known?.key === key ? (known.record as Tables[Name] | undefined) : this.#tables.get(table, key);
-    return record === undefined ? 0 : rowBytes(table, key, record);
+    return known?.key === key ? (known.record as Tables[Name] | undefined) : this.#tables.get(table, key);
   }
 }
 

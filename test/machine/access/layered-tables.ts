@@ -49,6 +49,10 @@ export class LayeredTables implements TableWriter {
     this.#write(table, key, record);
   }
 
+  insert<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
+    this.#write(table, key, record);
+  }
+
   delete(table: TableName, key: string): void {
     this.#write(table, key, undefined);
   }

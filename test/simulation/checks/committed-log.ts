@@ -223,6 +223,11 @@ class HashedTables implements TableWriter {
     this.#tables.put(table, key, record);
   }
 
+  insert<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {
+    this.written++;
+    this.#tables.insert(table, key, record);
+  }
+
   delete(table: TableName, key: string): void {
     this.written++;
     this.#tables.delete(table, key);

@@ -86,8 +86,8 @@ const ofWatches: readonly Mutant[] = [
     edits: [
       edit(
         "src/machine/state/staged-tables",
-        "    this.#past.beforeWrite(table, key);\n    this.#stage({ table, key, record: undefined });",
-        "    this.#stage({ table, key, record: undefined });",
+        "this.#past.beforeWrite(table, key);",
+        "if (record !== undefined) this.#past.beforeWrite(table, key);",
       ),
     ],
   },
@@ -98,7 +98,11 @@ const ofRoom: readonly Mutant[] = [
     name: "overwritten-row-counted-twice",
     why: "a row that is written again takes the place of what it was",
     edits: [
-      edit("src/machine/state/usage", "rowBytes(table, key, record) - this.#weigh(table, key)", "rowBytes(table, key, record)"),
+      edit(
+        "src/machine/state/usage",
+        "rowBytes(table, key, record) - rowBytes(table, key, before)",
+        "rowBytes(table, key, record)",
+      ),
     ],
   },
   {
