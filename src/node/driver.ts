@@ -142,13 +142,13 @@ export class Driver {
     this.#input({ kind: "peerUnreachable", peer });
   }
 
-  /** To be called once a tick: for the core's timers, for deadlines, and for work that no other input would begin. */
-  tick(): void {
+  /** To be called when so many ticks have passed: for the core's timers, for deadlines, and for work that no other input would begin. */
+  tick(ticks = 1): void {
     if (this.#stopped) return;
     const nowMs = this.#ports.clock.monotonicMs();
     this.#waits.expire(nowMs);
     this.#writer.tick(nowMs);
-    this.#input({ kind: "tick" });
+    for (let tick = 0; tick < ticks; tick++) this.#input({ kind: "tick" });
     if (wantsClockEntry(this.#raft, this.#tables, nowMs)) this.#input({ kind: "clockEntryWanted" });
     const epoch = this.#proposals.tick(followedTerm(this.#raft.status), barrierTicks(this.#options));
     if (epoch !== undefined) this.#input({ kind: "barrierWanted", epoch });

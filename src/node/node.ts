@@ -5,7 +5,7 @@
 import { extended } from "../base/extended.ts";
 import { own } from "../base/own.ts";
 import { err, ok, type Result } from "../base/result.ts";
-import { type AccessRefusal, type Caller, thisNode } from "../machine/caller.ts";
+import type { AccessRefusal, Caller } from "../machine/caller.ts";
 import type { WatchTarget } from "../machine/change.ts";
 import type { Answers, CommandBody, OutcomeOf } from "../machine/command.ts";
 import { clusterTouches } from "../machine/identity/touches.ts";
@@ -44,10 +44,11 @@ import type {
 } from "./service.ts";
 import type { SnapshotTransfer } from "./snapshots/snapshot-transfer.ts";
 import { otherLeaderUrl, stalenessMs, statusOf } from "./status.ts";
+import { startTicks } from "./ticker.ts";
 import { AnswerQueue, answerWeightOf, type NotMade, readKindOf, refusalOf } from "./waits/answer-queue.ts";
 import { awaitTicket } from "./waits/held-acquire.ts";
 import type { ReadEnd } from "./waits/reads.ts";
-import { TicketWaits } from "./waits/ticket-waits.ts";
+import { renewalsBy, TicketWaits } from "./waits/ticket-waits.ts";
 import { changeLogOf } from "./watches/change-log-of.ts";
 import { GuardedWatches } from "./watches/guarded-watches.ts";
 import { historyPins } from "./watches/history-pins.ts";
@@ -153,7 +154,9 @@ export class KeyholdNode implements KeyholdService {
 
   start(): void {
     this.#driver.start();
-    this.#stopTicking = this.#ports.timers.every(this.#options.driver.raft.tickMs, () => this.#tick());
+    const { raft, tables } = this.#driver;
+    const isAwaited = () => this.#writes.count + this.#reads.count + this.#tickets.count > 0;
+    this.#stopTicking = startTicks({ raft, tables, isAwaited, tick: (ticks) => this.#tick(ticks) }, this.#ports);
   }
 
   /**
@@ -384,16 +387,13 @@ export class KeyholdNode implements KeyholdService {
     return this.#driver.raft.status.lostLog !== null;
   }
 
-  #tick(): void {
-    this.#driver.tick();
+  #tick(ticks: number): void {
+    this.#driver.tick(ticks);
     this.#answers.expire(this.#nowMs());
-    this.#tickets.renewDue(this.#nowMs(), (leaseIds, deadlineMs) => {
-      const body: CommandBody = { kind: "leaseRenew", leaseIds };
-      // A failed renewal is tried again within the TTL.
-      this.#driver.propose({ body, caller: thisNode, request: null, deadlineMs, settle: () => undefined });
-    });
+    this.#tickets.renewDue(this.#nowMs(), renewalsBy(this.#driver));
     this.#guarded.tick();
-    if (++this.#ticks % ticksPerPublication !== 0) return;
+    this.#ticks = (this.#ticks % ticksPerPublication) + ticks;
+    if (this.#ticks < ticksPerPublication) return;
     this.#publication?.check();
     this.#pinHistory(this.#nowMs());
   }

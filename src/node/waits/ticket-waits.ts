@@ -2,11 +2,14 @@
  * This file answers clients that wait in a lock's queue through this node when their wait ends, and renews the leases that
  * began with their waits, as long as the client waits here (DECISIONS 34).
  */
+
 import { err, ok } from "../../base/result.ts";
+import { thisNode } from "../../machine/caller.ts";
 import type { Change, ChangeBatch } from "../../machine/change.ts";
 import type { OutcomeOf } from "../../machine/command.ts";
-import { renewalsMax } from "../../machine/limits.ts";
+import { leaseTtlMsMin, renewalsMax } from "../../machine/limits.ts";
 import type { LeaseId, Ticket } from "../../machine/types.ts";
+import type { Driver } from "../driver.ts";
 
 /** A place in a lock's queue for which a client waits here. */
 export type Wait = {
@@ -29,10 +32,28 @@ type Waiter = {
 
 /** Renewals within one TTL: all but one may be lost. */
 const renewalsPerTtl = 4;
+/** Milliseconds between two looks at all waiters, of which there may be tens of thousands: a small part of the shortest TTL. */
+const lookMs = leaseTtlMsMin / 16;
+
+/** Renews leases, as many as one command holds; that is of no use after `deadlineMs`, on the monotonic clock. */
+type Renew = (leaseIds: readonly LeaseId[], deadlineMs: number) => void;
+
+/** Renewals in the name of this node. One that fails is followed by another within the TTL. */
+export function renewalsBy(driver: Pick<Driver, "propose">): Renew {
+  return (leaseIds, deadlineMs) =>
+    driver.propose({
+      body: { kind: "leaseRenew", leaseIds },
+      caller: thisNode,
+      request: null,
+      deadlineMs,
+      settle: () => undefined,
+    });
+}
 
 /** The clients that wait in queues through this node. */
 export class TicketWaits {
   readonly #waits = new Map<string, Set<Waiter>>();
+  #lookAtMs = Number.NEGATIVE_INFINITY;
 
   get count(): number {
     return this.#waits.size;
@@ -56,11 +77,10 @@ export class TicketWaits {
     };
   }
 
-  /**
-   * Calls `renew` with the leases that are to be renewed at `nowMs`, as many as one command holds at a time, and with the monotonic
-   * time after which the renewal is of no use. To be called several times within the shortest TTL.
-   */
-  renewDue(nowMs: number, renew: (leaseIds: readonly LeaseId[], deadlineMs: number) => void): void {
+  /** Renews the leases that are due for it at `nowMs`. To be called once a tick. */
+  renewDue(nowMs: number, renew: Renew): void {
+    if (this.#waits.size === 0 || nowMs < this.#lookAtMs) return;
+    this.#lookAtMs = nowMs + lookMs;
     const due = new Map<LeaseId, number>();
     for (const waiters of this.#waits.values()) {
       for (const waiter of waiters) {

@@ -3,7 +3,7 @@
  * expired: before anything more is read, and also when there is nothing to read.
  */
 import { ok, type Result } from "../../base/result.ts";
-import { type AccessRefusal, allRights, type Caller, isTrusted, type Rights } from "../../machine/caller.ts";
+import { type AccessRefusal, allRights, type Caller, isTrusted, type Rights, thisNode } from "../../machine/caller.ts";
 import type { WatchTarget } from "../../machine/change.ts";
 import { visibleTargets } from "../../machine/identity/authorize.ts";
 import { targetTouches } from "../../machine/identity/touches.ts";
@@ -17,6 +17,8 @@ type Guarded = { readonly caller: Caller; readonly targets: readonly WatchTarget
 export class GuardedWatches {
   readonly #access: Access;
   readonly #open = new Set<Guard>();
+  /** While it counts, so does the last look at each of them. */
+  #checked: Checked = { identityIndex: -1, untilMs: 0 };
 
   constructor(access: Access) {
     this.#access = access;
@@ -38,6 +40,7 @@ export class GuardedWatches {
     if (isTrusted(guarded.caller)) return watch;
     const guard = new Guard(this, this.#access, guarded);
     this.#open.add(guard);
+    this.#checked = { ...this.#checked, untilMs: Math.min(this.#checked.untilMs, guard.untilMs) };
     return {
       get revision() {
         return watch.revision;
@@ -71,7 +74,13 @@ export class GuardedWatches {
 
   /** To be called often: calls those that have lost a right, so that they ask and learn of it. */
   tick(): void {
-    for (const guard of this.#open) guard.wakeIfOver();
+    if (this.#open.size === 0 || this.#access.stillCounts(this.#checked)) return;
+    let { identityIndex, untilMs } = this.#access.checkedNow(thisNode);
+    for (const guard of this.#open) {
+      guard.wakeIfOver();
+      untilMs = Math.min(untilMs, guard.untilMs);
+    }
+    this.#checked = { identityIndex, untilMs };
   }
 }
 
@@ -87,6 +96,11 @@ class Guard {
     this.#access = access;
     this.#guarded = guarded;
     this.#checked = access.checkedNow(guarded.caller);
+  }
+
+  /** The Unix time up to which it needs no look, unless identity changes. */
+  get untilMs(): number {
+    return this.#isTold ? Number.POSITIVE_INFINITY : this.#checked.untilMs;
   }
 
   /** Why nothing more may be read. */

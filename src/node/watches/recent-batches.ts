@@ -6,6 +6,9 @@ import type { ChangeBatch } from "../../machine/change.ts";
 import type { Revision } from "../../machine/types.ts";
 import { batchBytes } from "./batch-bytes.ts";
 
+/** Batches that are kept while there is no watch: so few that they are dropped before the garbage collector has to move them. */
+const unwatchedBatchesMax = 512;
+
 /** The newest batches of consecutive revisions, bounded by number and by bytes. */
 export class RecentBatches {
   readonly #batchesMax: number;
@@ -20,11 +23,12 @@ export class RecentBatches {
   }
 
   /** Revisions are dense, so the next batch always follows the last one. */
-  add(batch: ChangeBatch): void {
+  add(batch: ChangeBatch, { isWatched }: { readonly isWatched: boolean }): void {
     this.#batches.push(batch);
     this.#bytes += batchBytes(batch);
     // Cut in halves: dropping one by one would move the whole array each time.
-    if (this.#batches.length <= this.#batchesMax && this.#bytes <= this.#bytesMax) return;
+    const batchesMax = isWatched ? this.#batchesMax : Math.min(this.#batchesMax, unwatchedBatchesMax);
+    if (this.#batches.length <= batchesMax && this.#bytes <= this.#bytesMax) return;
     this.#batches = this.#batches.slice(Math.ceil(this.#batches.length / 2));
     this.#bytes = this.#batches.reduce((sum, kept) => sum + batchBytes(kept), 0);
   }

@@ -93,7 +93,7 @@ export class WatchHub {
     for (const batch of batches) {
       const { revision, changes } = batch;
       assert(revision === this.#published + 1, `revision ${revision} is published after ${this.#published}`);
-      this.#recent.add(batch);
+      this.#recent.add(batch, { isWatched: this.#watches.size > 0 });
       for (const change of changes) {
         this.#index.visit(subjectOf(change), (watch) => {
           this.watchesVisited++;
