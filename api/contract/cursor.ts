@@ -29,8 +29,11 @@ export function decodeCursor(list: string, cursor: string | undefined): Result<C
       return ok({ after, revision: revision === null ? null : toRevision(revision) });
     }
   }
-  return err(invalidRequest("The cursor is not one that this list returned.", "query/cursor"));
+  return err(badCursor);
 }
+
+/** The problem of a cursor that is damaged, or of another list. */
+export const badCursor = invalidRequest("The cursor is not one that this list returned.", "query/cursor");
 
 const checksumBytes = 4;
 

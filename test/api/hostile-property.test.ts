@@ -12,7 +12,7 @@ import { gatewayCalls } from "../../api/etcd/gateway.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { encoded } from "./etcd-calls.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
-import { jsonText, spoiled, text } from "./hostile-values.ts";
+import { cursorOf, jsonText, spoiled, text } from "./hostile-values.ts";
 
 type Json = Readonly<Record<string, unknown>>;
 type Parameter = { readonly name: string; readonly in: "path" | "query" | "header"; readonly schema: Json };
@@ -127,6 +127,27 @@ test("every call of /v3 survives hostile fields, however deep", { timeout: 600_0
 test("a cursor that holds half a surrogate pair is refused, and ends no node", async () => {
   const cursor = Buffer.from('["locks","\\ud800",null]').toString("base64url");
   expect((await send(api, "GET", `/v1/locks?cursor=${cursor}`)).status).toBe(400);
+  await servesOn();
+});
+
+test("every list survives a cursor with a right checksum and any place in it", async () => {
+  const lists: Readonly<Record<string, string>> = {
+    ...{ listConfig: "config", getConfigHistory: "history", listLocks: "locks", listGroup: "locks", listLeases: "leases" },
+    ...{ listRoles: "roleList", listPrincipals: "principalList", listTokens: "tokenList", listAudit: "audit" },
+  };
+  const paged = operations.filter(({ parameters }) => parameters.some(({ name }) => name === "cursor"));
+  expect(paged.map(({ id }) => id).sort()).toEqual(Object.keys(lists).sort());
+  const largest = Number.MAX_SAFE_INTEGER;
+  const places = ["k", "-1", "1.5", String(largest), `l${largest}`].flatMap((after) =>
+    [null, 0, largest].map((revision) => [after, revision]),
+  );
+  for (const { id, template } of paged) {
+    for (const place of places) {
+      const path = `${template.replace(/\{\w+\}/, "k")}?cursor=${cursorOf([lists[id], ...place])}`;
+      expect([200, 400, 410], `${id} ${JSON.stringify(place)}`).toContain((await send(api, "GET", path)).status);
+    }
+  }
+  expect((await send(api, "GET", `/v1/audit?cursor=${cursorOf(["audit", "k", null])}`)).status).toBe(400);
   await servesOn();
 });
 

@@ -152,7 +152,7 @@ function nested(depth: number): string {
 }
 
 /** A cursor whose checksum is right. */
-function cursorOf(content: unknown): string {
+export function cursorOf(content: unknown): string {
   const bytes = Buffer.from(JSON.stringify(content));
   const checksum = Buffer.alloc(4);
   checksum.writeUInt32BE(crc32(bytes));

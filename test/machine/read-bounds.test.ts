@@ -147,20 +147,36 @@ test("no question touches more than a bounded number of rows", () => {
   const place = fc.constantFrom(...keys);
   const after = fc.option(place.filter((key) => key !== ""));
   const limit = fc.integer({ min: 1, max: 100_000 });
-  const revision = fc.option(fc.integer({ min: 1, max: fixture.revision }).map(toRevision));
-  const lease = fc.integer({ min: 1, max: fixture.revision }).map((number) => leaseId(`l${number}`));
-  const query: fc.Arbitrary<Query> = fc.oneof(
-    fc.record({ kind: fc.constant("config" as const), key: place, revision }),
-    fc.record({ kind: fc.constant("configList" as const), prefix: place, after, revision, limit, bytesMax: limit }),
-    fc.record({ kind: fc.constant("lease" as const), leaseId: lease }),
-    fc.record({ kind: fc.constant("leaseList" as const), after: fc.option(lease), limit }),
-    fc.record({ kind: fc.constant("lock" as const), name: place, queueLimit: limit }),
-    fc.record({ kind: fc.constant("lockList" as const), prefix: place, after, limit }),
-  );
+  // Numbers come from clients, in cursors as well, and need not be of this store.
+  const number = fc.oneof(fc.integer({ min: 1, max: fixture.revision }), fc.constantFrom(2 ** 28, 2 ** 32));
+  const revision = number.map(toRevision);
+  const lease = number.map((one) => leaseId(`l${one}`));
+  const none = fc.constant(null);
+  const fields: { readonly [Kind in Query["kind"]]: Record<string, fc.Arbitrary<unknown>> } = {
+    config: { key: place, revision: fc.option(revision) },
+    configVersion: { key: place, revision },
+    configList: { prefix: place, after, revision: fc.option(revision), limit, bytesMax: limit },
+    configHistory: { key: place, before: fc.option(revision), limit, bytesMax: limit },
+    policies: {},
+    lease: { leaseId: lease },
+    leaseList: { after: fc.option(lease), limit },
+    lock: { name: place, queueLimit: limit },
+    fence: { name: place, fence: number },
+    lockList: { prefix: place, after, limit },
+    roleList: { after, limit },
+    principalList: { after, limit },
+    tokenList: { after, limit },
+    auditList: { before: fc.option(number), after: fc.option(number), principal: after, action: none, limit },
+    wayIn: {},
+    self: {},
+    permission: { touch: fc.constant({ kind: "config", verb: "read", prefix: "" }) },
+  };
+  const kinds = Object.entries(fields).map(([kind, of]) => fc.record({ ...of, kind: fc.constant(kind) }));
+  const query = fc.oneof(...kinds) as fc.Arbitrary<Query>;
   fc.assert(
     fc.property(query, (asked) => {
       expect(rowsOf(tables, asked)).toBeLessThanOrEqual(rowsMax);
     }),
-    { numRuns: 300 },
+    { numRuns: 800 },
   );
 });

@@ -1,10 +1,12 @@
 /**
  * This file answers /v1/audit: who did what.
  */
+
+import { err } from "../../../src/base/result.ts";
 import type { AuditView } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
-import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { badCursor, decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { isoTime } from "../../contract/wire-format.ts";
 import { json, pageLimitOf, readHeaders, readOptionsOf, refuse } from "../exchange-options.ts";
 import type { Router } from "../routing.ts";
@@ -16,6 +18,7 @@ export function bindAuditRoute(router: Router, context: ApiContext): void {
     const cursor = decodeCursor("audit", text);
     if (!cursor.ok) return cursor;
     const before = cursor.value === null ? null : Number(cursor.value.after);
+    if (before !== null && !(Number.isSafeInteger(before) && before > 0)) return err(badCursor);
     const options = readOptionsOf({ ...exchange, query: {} });
     const limit = pageLimitOf(exchange.query);
     const page = await context.service.read({ kind: "auditList", principal, action, after, before, limit }, options);

@@ -17,7 +17,8 @@ const portion = 16;
 /** The versions of a key that a later one ended, the newest first; with `before`, those that had ended when that revision came. */
 export function* endedVersions(tables: TableReader, key: string, before: Revision | null): Generator<PastVersion, void> {
   const { revision, compactRevision } = readMeta(tables);
-  const newest = before ?? revision;
+  // `before` comes out of a client's cursor and may be any number; the walk has a step for each span up to it.
+  const newest = before !== null && before < revision ? before : revision;
   const spans = [...spansAfter(compactRevision, newest)].reverse();
   for (const rows of [...spans.map((span) => historyEndedUpTo(span, key, newest)), keptEndedUpTo(key, newest)]) {
     let range = rows;
