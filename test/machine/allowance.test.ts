@@ -63,6 +63,28 @@ test("leases that are due make room, also when an entry could not end all of the
   expect(countOf(machine)).toEqual({ max: 1, count: 1 });
 });
 
+/** Ann holds `n` under the lease of a wait that has timed out. So much else is due that only the room made for her next lease ends it. */
+function withHoldOnDueWait(terms: { readonly limit?: number; readonly lockDelayMs?: number }): MachineFixture {
+  const machine = withTwo();
+  machine.do(limit(1));
+  machine.do(make.acquire("other"));
+  const wait = by(machine, "ann", make.acquire("other", { waitMs: 1_500 }));
+  const { leaseId } = wait.ok ? wait.value : expect.unreachable();
+  expect(by(machine, "ann", { ...make.acquireWith(leaseId, "n"), ...terms })).toMatchObject({ ok: true });
+  for (let i = 0; i < 200; i++) machine.do(make.lease(1_000));
+  return machine.advance(2_000);
+}
+
+test("an acquire sees a lock-delay that began when room was made for its lease", () => {
+  const machine = withHoldOnDueWait({ limit: 2, lockDelayMs: 5_000 });
+  expect(by(machine, "ann", make.acquire("n", { limit: 2 }))).toMatchObject({ error: { kind: "lockHeld", delayed: true } });
+});
+
+test("an acquire does not queue for a lock that became free when room was made for its lease", () => {
+  const machine = withHoldOnDueWait({});
+  expect(by(machine, "ann", make.acquire("n", { waitMs: 5_000 }))).toMatchObject({ value: { kind: "granted" } });
+});
+
 test("a limit counts what there was before from its renewal on, keeps its count when it changes, and begins anew after it was lifted", () => {
   const machine = withTwo();
   const before = by(machine, "ann", make.lease(10_000));

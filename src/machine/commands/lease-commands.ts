@@ -10,7 +10,7 @@ import { leaseKey } from "../state/keys.ts";
 import { holdGrowth } from "../state/usage.ts";
 import type { LeaseId } from "../types.ts";
 import { endLease } from "./endings.ts";
-import { checkLeaseCount } from "./lease-limit.ts";
+import { checkLeaseCount, makeRoomForLease } from "./lease-limit.ts";
 import { checkQuota } from "./quota.ts";
 
 /** Grants a lease that belongs to no lock. */
@@ -18,6 +18,7 @@ export function leaseGrant(
   draft: Draft,
   command: Extract<CommandBody, { readonly kind: "leaseGrant" }>,
 ): OutcomeOf<"leaseGrant"> {
+  makeRoomForLease(draft);
   const refusal = checkLeaseCount(draft);
   if (refusal !== undefined) return err(refusal);
   const { ttlMs, owner } = command;

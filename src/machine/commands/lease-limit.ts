@@ -7,13 +7,15 @@ import { leasesMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import { expire } from "./expiry.ts";
 
-/** Why no other lease may be granted, or undefined. Leases that are due are ended first. */
-export function checkLeaseCount(draft: Draft): Refusal | undefined {
-  if (fullOf(draft) !== undefined) expire(draft);
-  return fullOf(draft);
+/**
+ * Ends more of what is due if no other lease may be granted. That can end any hold, so a command calls this before it looks at a lock.
+ */
+export function makeRoomForLease(draft: Draft): void {
+  if (checkLeaseCount(draft) !== undefined) expire(draft);
 }
 
-function fullOf({ tables, meta, rights }: Draft): Refusal | undefined {
+/** Why no other lease may be granted, or undefined. */
+export function checkLeaseCount({ tables, meta, rights }: Draft): Refusal | undefined {
   if (meta.leaseCount >= leasesMax) return { kind: "limitReached", limit: "leases", max: leasesMax };
   const own = allowanceOf(tables, rights.principal);
   return own === undefined || own.count < own.max

@@ -19,7 +19,7 @@ import { askGrowth, holdGrowth } from "../state/usage.ts";
 import type { LeaseChoice, LeaseId, LeaseRecord, LockHold, LockRecord, Ticket } from "../types.ts";
 import { termsOf } from "../types.ts";
 import { endDelay, endDueWait, endHold, endWait } from "./endings.ts";
-import { checkLeaseCount } from "./lease-limit.ts";
+import { checkLeaseCount, makeRoomForLease } from "./lease-limit.ts";
 import { checkQuota } from "./quota.ts";
 
 type Acquire = Extract<CommandBody, { readonly kind: "lockAcquire" }>;
@@ -27,6 +27,7 @@ type Acquire = Extract<CommandBody, { readonly kind: "lockAcquire" }>;
 /** Grants a free lock, joins the queue of a taken one, or refuses. When the wait ends, the outcome stored under `requestId` is replaced. */
 export function lockAcquire(draft: Draft, command: Acquire, requestId: string | null): OutcomeOf<"lockAcquire"> {
   const { name, lease, waitMs, owner, limit } = command;
+  if (lease.kind === "own") makeRoomForLease(draft);
   settleHolders(draft, name);
   if (lease.kind === "existing") settleWaitOf(draft, name, lease.leaseId);
   const lock = readLock(draft.tables, name);
@@ -78,6 +79,7 @@ export function lockAcquireAll(
   draft: Draft,
   { names, lease, owner }: Extract<CommandBody, { readonly kind: "lockAcquireAll" }>,
 ): OutcomeOf<"lockAcquireAll"> {
+  if (lease.kind === "own") makeRoomForLease(draft);
   for (const name of names) {
     settleHolders(draft, name);
     if (lease.kind === "existing") settleWaitOf(draft, name, lease.leaseId);
