@@ -58,7 +58,7 @@ export type Applied = { readonly outcome: Outcome | undefined; readonly batches:
 
 /**
  * Applies entries, the first of which follows the last applied one, and returns a result for each one it applied. It stops
- * once they have written about `workMax` rows. The counters are read and written once, at the end: until then
+ * once they have written, or walked through, about `workMax` rows. The counters are read and written once, at the end: until then
  * a reader sees the old ones.
  */
 export function applyEntries(
@@ -70,7 +70,7 @@ export function applyEntries(
   const results: Applied[] = [];
   for (const entry of entries) {
     results.push(applyNext(draft, entry));
-    if (draft.work >= workMax) break;
+    if (draft.work + draft.tables.walkedRows >= workMax) break;
   }
   if (results.length > 0) tables.put("meta", metaKey, { ...draft.meta });
   return results;

@@ -16,6 +16,8 @@ export const leasesMax = 100_000;
 export const holdingsPerLeaseMax = 1_000;
 /** Things that end with a lease in one revision, which is one batch for a watcher. Each may hand a lock over. */
 export const holdingsPerEndingMax = 64;
+/** Waiters that the locks of one such revision may let in: it ends with the lock that reaches this. One lock lets in up to `holdersMax`. */
+export const admittedPerEndingMax = 128;
 /**
  * Leases, holds, waits and keys whose time is up, that one entry ends. It takes a few milliseconds; the leader goes on with
  * entries that carry only the time. What is due and not ended yet counts as ended (DECISIONS 33).
@@ -47,11 +49,11 @@ export const valueBytesMax = 1024 * 1024;
 export const conditionsMax = 64;
 /** Keys that one transaction writes: one batch for a watcher. */
 export const transactionWritesMax = 64;
-/** Schemas: each put looks through them. A node sees to it, so a few more may come when several are set at once. */
+/** Schemas: each put looks through them. The node that takes a write checks this limit, not apply. */
 export const schemasMax = 256;
 /** Bytes of a schema: one takes some hundred ms to compile. */
 export const schemaBytesMax = 64 * 1024;
-/** Policies: each write looks at all of them. A node sees to it, as for schemas. */
+/** Policies: each write looks at all of them. Each node checks this limit for itself, so writes at several nodes at once can exceed it. */
 export const policiesMax = 64;
 /** Rollouts that are under way: each write looks at all of them. */
 export const rolloutsMax = 64;

@@ -13,7 +13,7 @@ import { deleteKey } from "../config/entries.ts";
 import { uncount } from "../leases/allowance.ts";
 import { isDue, liveLease, putDeadline } from "../leases/due.ts";
 import { removeHolding } from "../leases/holdings.ts";
-import { endedBytesMax, holdingsPerEndingMax } from "../limits.ts";
+import { admittedPerEndingMax, endedBytesMax, holdersMax, holdingsPerEndingMax } from "../limits.ts";
 import { dropDelay, dropHold, type HoldEndReason, readLock } from "../locks/locks.ts";
 import { closeRanks, dropWaiter, handOver, type WaitEndReason, type Waiter } from "../locks/queue.ts";
 import { addChange, begin, commit, type Draft, type Transaction } from "../state/draft.ts";
@@ -40,6 +40,8 @@ type LeaseEnd = {
   readonly ownReason: HoldEndReason | WaitEndReason;
   /** Why that hold is broken. */
   readonly comment?: string | undefined;
+  /** Only that hold or wait ends now; whatever else is on the lease is due, and is left to `expiry.ts`. */
+  readonly leavesHoldings?: boolean | undefined;
 };
 
 /**
@@ -51,7 +53,7 @@ export function endLease(draft: Draft, end: LeaseEnd): { readonly revision: Revi
   const freed: Freed[] = [];
   const transaction = begin(draft);
   if (lease.ownedByLock !== null) endOwn(draft, transaction, extended(end, { name: lease.ownedByLock, freed }));
-  const ended = endHoldings(draft, transaction, { leaseId, lease, freed });
+  const ended = end.leavesHoldings === true ? 0 : endHoldings(draft, transaction, { leaseId, lease, freed });
   draft.tables.delete("deadlines", leaseDeadlineKey(lease.deadlineMs, leaseId));
   if (ended < lease.holdingCount) {
     const deadlineMs = toClusterTimeMs(Math.min(lease.deadlineMs, draft.meta.clusterTimeMs));
@@ -77,15 +79,19 @@ export function endLease(draft: Draft, end: LeaseEnd): { readonly revision: Revi
 /** Ends one hold, with the lease when the hold owns it, hands the lock over, and returns the revision of the end. */
 export function endHold(
   draft: Draft,
-  end: { readonly name: string; readonly hold: LockHold; readonly reason: HoldEndReason; readonly comment?: string | undefined },
+  end: Pick<LeaseEnd, "comment" | "leavesHoldings"> & {
+    readonly name: string;
+    readonly hold: LockHold;
+    readonly reason: HoldEndReason;
+  },
 ): Revision {
-  const { name, reason, comment } = end;
+  const { name, reason, comment, leavesHoldings } = end;
   const { leaseId } = end.hold;
   const lease = draft.tables.get("leases", leaseKey(leaseId));
   assert(lease !== undefined, `lock ${JSON.stringify(name)} is held by lease ${leaseId}, which is gone`);
   if (lease.ownedByLock === name) {
     const why = reason === "leaseEnded" ? (lease.ending ?? "expired") : "holdEnded";
-    return endLease(draft, { leaseId, lease, reason: why, ownReason: reason, comment }).revision;
+    return endLease(draft, { leaseId, lease, reason: why, ownReason: reason, comment, leavesHoldings }).revision;
   }
   const transaction = begin(draft);
   dropHold(draft, transaction, { name, leaseId, reason, comment });
@@ -162,13 +168,16 @@ function endHoldings(
   // The values of keys that end become history.
   const bytesEnd = draft.meta.historyBytes + endedBytesMax;
   let ended = 0;
+  let admitted = 0;
   for (const [key, holding] of holdings) {
     if (draft.meta.historyBytes >= bytesEnd) break;
+    if (admitted >= admittedPerEndingMax) break;
     const name = parseHoldingName(key);
     const hold = endHolding(draft, transaction, { leaseId, name, holding });
     draft.tables.delete("holdings", key);
     if (hold !== undefined) freed.push({ name, hold });
     else if (holding.kind === "waiter") freed.push({ name, ticket: holding.ticket });
+    if (holding.kind !== "config") admitted += Math.min(readLock(draft.tables, name).queueLength, holdersMax);
     ended += 1;
   }
   return ended;

@@ -32,8 +32,12 @@ export function expire(draft: Draft): void {
     for (const [key] of due) {
       const { owner } = parseDeadlineKey(key);
       // A lease with much on it ends in portions; an earlier ending may have ended this one as well.
-      while (room > 0 && meta.historyBytes < bytesEnd && tables.get("deadlines", key) !== undefined)
-        room -= endOwner(draft, owner);
+      while (room > 0 && meta.historyBytes < bytesEnd && tables.get("deadlines", key) !== undefined) {
+        const before = meta.revision;
+        const ended = endOwner(draft, owner);
+        // The ending is one revision, and each waiter that it lets in is another: a writer may make way for a hundred readers.
+        room -= Math.max(ended, meta.revision - before - 1);
+      }
       if (tables.get("deadlines", key) !== undefined) return;
       meta.dueFrom = keyAfter(key);
     }

@@ -195,8 +195,12 @@ export function waitOn(draft: Draft, name: string, ticket: Ticket): void {
 
 /** Ends the holds and the lock-delay that are due and hands the lock over, so that the command sees the present holders. */
 function settleHolders(draft: Draft, name: string): void {
+  let leavesHoldings = false;
   for (const hold of readLock(draft.tables, name).holders) {
-    if (isDue(leaseOf(draft, hold.leaseId), draft.meta.clusterTimeMs)) endHold(draft, { name, hold, reason: "leaseEnded" });
+    if (!isDue(leaseOf(draft, hold.leaseId), draft.meta.clusterTimeMs)) continue;
+    endHold(draft, { name, hold, reason: "leaseEnded", leavesHoldings });
+    // A hundred holders may be due, each with many keys on its lease (DECISIONS 140).
+    leavesHoldings = true;
   }
   const { delay } = readLock(draft.tables, name);
   if (delay !== undefined && isDue(delay, draft.meta.clusterTimeMs)) endDelay(draft, name);

@@ -96,6 +96,8 @@ export function isPast(table: TableName): boolean {
 
 /** The tables under apply: passes everything on, and keeps `usedBytes` and `pastBytes` of the counters. */
 export class CountedTables implements TableWriter {
+  /** Rows that were read in ranges without a limit, such as all tokens: they are work of the turn. */
+  walkedRows = 0;
   readonly #tables: TableWriter;
   readonly #meta: Pick<MetaDraft, "usedBytes" | "pastBytes">;
   /** The row that was read last in each table: most writes follow a read of the same row. */
@@ -117,7 +119,15 @@ export class CountedTables implements TableWriter {
   }
 
   range<Name extends TableName>(table: Name, range: KeyRange): Iterable<readonly [key: string, record: Tables[Name]]> {
-    return this.#tables.range(table, range);
+    const rows = this.#tables.range(table, range);
+    return range.limit === undefined ? this.#walk(rows) : rows;
+  }
+
+  *#walk<Row>(rows: Iterable<Row>): Generator<Row, void> {
+    for (const row of rows) {
+      this.walkedRows += 1;
+      yield row;
+    }
   }
 
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void {

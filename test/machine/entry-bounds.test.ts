@@ -1,0 +1,69 @@
+/**
+ * This file tests that no entry does unbounded work where one ending leads to many others, and that walks over whole tables count as work.
+ */
+import { expect, test } from "vitest";
+import { applyEntries } from "../../src/machine/apply.ts";
+import type { Change } from "../../src/machine/change.ts";
+import { toLogIndex } from "../../src/raft/types.ts";
+import { MachineFixture, make } from "./machine-fixture.ts";
+
+const longMs = 1_000_000;
+const names = Array.from({ length: 10 }, (_, number) => `n${number}`);
+
+/** A hundred readers wait for each of the locks. */
+function queueReaders(machine: MachineFixture): void {
+  for (const name of names)
+    for (let reader = 0; reader < 100; reader++) machine.do(make.acquire(name, { ttlMs: longMs, waitMs: longMs, limit: 100 }));
+}
+
+/** How many changes of a kind each entry makes: the first one, and those after it that carry only the time, until one changes nothing. */
+function perEntry(machine: MachineFixture, kind: Change["kind"], first: () => unknown): readonly number[] {
+  const counts: number[] = [];
+  for (let entry = first; ; entry = () => machine.tick()) {
+    const before = machine.batches.length;
+    entry();
+    const changes = machine.batches.slice(before).flatMap((batch) => batch.changes);
+    if (changes.length === 0) return counts;
+    counts.push(changes.filter((change) => change.kind === kind).length);
+  }
+}
+
+test("a lease with many locks that readers wait for hands over a few of them with each entry", () => {
+  const machine = new MachineFixture();
+  const { leaseId } = machine.do(make.lease(longMs));
+  for (const name of names) machine.do(make.acquireWith(leaseId, name));
+  queueReaders(machine);
+  expect(perEntry(machine, "lockGranted", () => machine.do(make.revoke(leaseId)))).toEqual([200, 200, 200, 200, 200]);
+});
+
+test("writers that expire together let in a bounded number of readers with each entry", () => {
+  const machine = new MachineFixture();
+  for (const name of names) machine.do(make.acquire(name, { ttlMs: 1_000 }));
+  queueReaders(machine);
+  expect(perEntry(machine, "lockGranted", () => machine.advance(2_000).tick())).toEqual([200, 200, 200, 200, 200]);
+});
+
+test("a command that meets many expired holders ends their holds, and leaves what else is on their leases to later entries", () => {
+  const machine = new MachineFixture();
+  for (let holder = 0; holder < 20; holder++) {
+    const { leaseId } = machine.do(make.acquire("shared", { ttlMs: 1_000, limit: 100 }));
+    for (let key = 0; key < 63; key++) machine.do(make.put(`${holder}/${key}`, "x", { lease: leaseId }));
+  }
+  const deleted = perEntry(machine, "configDeleted", () => {
+    expect(machine.advance(2_000).do(make.acquire("shared"))).toMatchObject({ kind: "granted" });
+  });
+  expect(Math.max(...deleted)).toBeLessThanOrEqual(3 * 63);
+  expect([...machine.tables.range("config", {})]).toEqual([]);
+  expect([...machine.tables.range("leases", {})]).toHaveLength(1);
+});
+
+test("rows of a table that a command walks through count as work of the turn", () => {
+  const machine = new MachineFixture();
+  const putRole = (name: string) => ({ kind: "rolePut", name, grants: [] }) as const;
+  for (let role = 0; role < 300; role++) machine.do(putRole(`r${role}`));
+  const entries = ["a", "b", "c"].map((name, place) => {
+    const entry = machine.entry({ kind: "command", command: { request: null, caller: null, body: putRole(name) } });
+    return { ...entry, index: toLogIndex(entry.index + place) };
+  });
+  expect(applyEntries(machine.tables, entries, 256)).toHaveLength(1);
+});
