@@ -67,6 +67,16 @@ test("a schema is held against what is there, page by page, and against what is 
   expect([schema?.ok, value?.ok].toSorted()).toEqual([false, true]);
 });
 
+test("policies that are set together, or at the same time, stay within their limit", async () => {
+  const policies = (from: number, count: number) =>
+    make.transaction([], Object.fromEntries(Array.from({ length: count }, (_, i) => [`_policies/${from + i}/`, "{}"])));
+  expect(await run(0, policies(0, 62))).toMatchObject({ ok: true });
+  expect(await run(0, policies(100, 3))).toMatchObject({ ok: false, error: { kind: "schemaViolation" } });
+  const ends = await Promise.all([200, 201, 202, 203].map((from) => run(1, policies(from, 1))));
+  expect(ends.map((end) => end?.ok)).toEqual([true, true, false, false]);
+  expect(await run(0, make.transaction([], { "_policies/0/": null, "_policies/new/": "{}" }))).toMatchObject({ ok: true });
+});
+
 test("a schema under which others write all the time is refused with the way out, and set with force", async () => {
   for (let i = 0; i < 100; i++) await run(0, make.put(`n/${i}`, "1"));
   let isOver = false;

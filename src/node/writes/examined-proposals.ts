@@ -5,7 +5,7 @@
 import { extended } from "../../base/extended.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { CommandBody } from "../../machine/command.ts";
-import { schemaRoot, schemaScope, writesOf } from "../../machine/rule-keys.ts";
+import { keysPut, policyRoot, policyScope, schemaRoot, schemaScope, writesOf } from "../../machine/rule-keys.ts";
 import type { Driver } from "../driver.ts";
 import { type Gate, weightOf } from "../gate.ts";
 import type { Clock, SchemaChecks, Timers } from "../ports.ts";
@@ -34,7 +34,7 @@ export class ExaminedProposals {
   readonly #driver: Pick<Driver, "propose" | "readIndex">;
   readonly #ports: Ports;
   readonly #examination: SchemaExamination;
-  readonly #additions = new Turns();
+  readonly #turns = new Turns();
 
   constructor(driver: Pick<Driver, "propose" | "readIndex" | "tables">, ports: Ports) {
     this.#driver = driver;
@@ -72,11 +72,18 @@ export class ExaminedProposals {
   }
 
   async #whenExamined(asked: Asked, force: boolean): Promise<ProposalEnd> {
-    const { body } = asked;
-    if (body.kind !== "configAdd" || !this.#examination.hasSchemaFor(body.key)) return this.#examineAndPropose(asked, force);
-    // Of those that are examined together, only one would still come to the sum that was examined.
-    const leave = await this.#additions.take(body.key);
+    const contested = this.#contestedBy(asked.body);
+    if (contested === undefined) return this.#examineAndPropose(asked, force);
+    const leave = await this.#turns.take(contested);
     return this.#examineAndPropose(asked, force).finally(leave);
+  }
+
+  /** What a command must have to itself on this node from its examination to its end; undefined for most. */
+  #contestedBy(body: CommandBody): string | undefined {
+    // Of additions that are examined together, only one would still come to the sum that was examined.
+    if (body.kind === "configAdd") return this.#examination.hasSchemaFor(body.key) ? body.key : undefined;
+    // Policies that are examined together would all find room below their limit.
+    return keysPut(body).some((key) => policyScope(key) !== undefined) ? policyRoot : undefined;
   }
 
   async #examineAndPropose(asked: Asked, force: boolean): Promise<ProposalEnd> {

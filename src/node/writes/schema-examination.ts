@@ -111,7 +111,8 @@ export class SchemaExamination {
         for (const [prefix, text] of schemas)
           if (mustFit(key, prefix))
             yield { violations: await violationsOf(checks, { prefix, text }, [{ key, value }]), revision };
-        if (policyScope(key) !== undefined) yield { violations: await this.#faultsOfPolicy({ key, value }, checks), revision };
+        if (policyScope(key) !== undefined)
+          yield { violations: await this.#faultsOfPolicy({ key, value }, { writes, checks }), revision };
         const prefix = schemaScope(key);
         if (prefix === undefined) continue;
         const set = { prefix, text: textOf(value) };
@@ -134,14 +135,29 @@ export class SchemaExamination {
     return [[{ key, value: sum.ok ? numberValue(sum.value) : (present ?? numberValue(0)) }]];
   }
 
-  async #faultsOfPolicy({ key, value }: Value, checks: SchemaChecks): Promise<readonly SchemaViolation[]> {
-    const others = (readMeta(this.#tables).policies ?? []).filter(({ prefix }) => prefix !== policyScope(key)).length;
+  async #faultsOfPolicy(
+    { key, value }: Value,
+    { writes, checks }: { readonly writes: readonly KeyWrite[]; readonly checks: SchemaChecks },
+  ): Promise<readonly SchemaViolation[]> {
     const message =
       value.byteLength > policyBytesMax
         ? `is no policy: it has more than ${policyBytesMax} bytes`
         : `is one policy too many: there are at most ${policiesMax}`;
-    if (value.byteLength > policyBytesMax || others >= policiesMax) return [{ key, prefix: policyRoot, path: "", message }];
+    if (value.byteLength > policyBytesMax || this.#policiesAfter(writes) > policiesMax)
+      return [{ key, prefix: policyRoot, path: "", message }];
     return violationsOf(checks, { prefix: policyRoot, text: policySchema }, [{ key, value }]);
+  }
+
+  /** How many policies there are once these writes are made. */
+  #policiesAfter(writes: readonly KeyWrite[]): number {
+    const prefixes = new Set((readMeta(this.#tables).policies ?? []).map(({ prefix }) => prefix));
+    for (const { key, value } of writes) {
+      const prefix = policyScope(key);
+      if (prefix === undefined) continue;
+      if (value === null) prefixes.delete(prefix);
+      else prefixes.add(prefix);
+    }
+    return prefixes.size;
   }
 
   get #schemas(): Schemas {
