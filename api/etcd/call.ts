@@ -16,7 +16,7 @@ import type { ApiContext } from "../context.ts";
 import { serviceProblem } from "../contract/problem.ts";
 import type { AppResponse } from "../native-classes.ts";
 import { type Fault, refuse, refuseWith } from "./faults.ts";
-import type { KeyRange } from "./keys.ts";
+import { entryBytes, type KeyRange } from "./keys.ts";
 
 /** One call: its caller, its connection, and the milliseconds that are left of its time. */
 export type Call = {
@@ -40,7 +40,7 @@ export function hasRoom({ answered }: Call): boolean {
 export function tooLarge(): Err<Fault> {
   return refuse(
     "resourceExhausted",
-    `An answer has at most ${answerBytesMax} bytes of keys and values, with 256 more for each: ask with a limit.`,
+    `An answer has at most ${answerBytesMax} bytes of keys and values, with ${entryBytes} more for each: ask with a limit.`,
   );
 }
 

@@ -2,7 +2,7 @@
  * This file answers etcd's election service: an election is a lock, its leader the holder, and the leader's value the owner of the hold.
  */
 import { ok, type Result } from "../../src/base/result.ts";
-import { type LockHold, labelFault, type Watch } from "../../src/node/service.ts";
+import { type LockHold, labelBytesMax, labelFault, type Watch } from "../../src/node/service.ts";
 import { type Call, headerOf, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { acquire, type Hold, holderOf, holdOfKey, keyOfHold } from "./holds.ts";
@@ -58,7 +58,7 @@ export async function proclaim({ leader, value }: Read<typeof proclaimRequest>, 
 function ownerIn(value: Buffer): Result<string, Fault> {
   const owner = value.toString("utf8");
   const isOwner = Buffer.from(owner).equals(value) && labelFault(owner) === null;
-  return isOwner ? ok(owner) : refuse("invalidArgument", "The value of a leader is UTF-8 of at most 256 bytes.");
+  return isOwner ? ok(owner) : refuse("invalidArgument", `The value of a leader is UTF-8 of at most ${labelBytesMax} bytes.`);
 }
 
 /** Answers `/election/leader`. */

@@ -18,6 +18,9 @@ import { versions } from "./cluster.ts";
 import { type Fault, faultReply, refuseWith } from "./faults.ts";
 import { type GatewayCall, gatewayCalls, jsonHeaders, signIn } from "./gateway.ts";
 
+/** Bytes of a request besides its values. */
+const fieldBytesMax = 16 * 1024;
+
 /** Adds the paths of the gateway to `app`. */
 export function bindEtcdFace(app: Express, context: ApiContext): void {
   const bind = (path: string, asked: GatewayCall, callerOf: CallerOf): void => {
@@ -77,10 +80,9 @@ async function answerOf(
   response.caller = caller.value;
   const usedUp = context.budgets.take(caller.value, { response, isAlwaysServed: asked.isAlwaysServed });
   if (usedUp !== undefined) return refuseWith(rateLimited(usedUp));
-  const { valueBytesMax } = context.limits;
-  // A value in base64, with what is around it.
+  const base64Bytes = asked.takesValues ? Math.ceil((context.limits.valueBytesMax * 4) / 3) : 0;
   const size = {
-    bytesMax: Math.ceil((valueBytesMax * 4) / 3) + 16 * 1024,
+    bytesMax: base64Bytes + fieldBytesMax,
     what: "A request",
     wayOut: "Keep large data elsewhere.",
   };

@@ -32,6 +32,8 @@ import { watch, watchRequest } from "./watch.ts";
 export type GatewayCall = {
   readonly answer: (json: unknown, call: Call) => Promise<Result<Reply, Fault>>;
   readonly isLarge: boolean;
+  /** Its request may hold values. Other requests are small, since many of them stay in memory for as long as they wait. */
+  readonly takesValues: boolean;
   /** It keeps a lock, or gives it back: answered also when its principal has used up its budget. */
   readonly isAlwaysServed: boolean;
   /** It may stay in the queue of a lock, which is no load. */
@@ -41,9 +43,9 @@ export type GatewayCall = {
 /** By path below `/v3`. */
 export const gatewayCalls: { readonly [path: string]: GatewayCall } = {
   "/kv/range": unary(rangeRequest, range, { isLarge: true }),
-  "/kv/put": unary(putRequest, put),
+  "/kv/put": unary(putRequest, put, { takesValues: true }),
   "/kv/deleterange": unary(deleteRequest, deleteRange),
-  "/kv/txn": unary(transactionRequest, transaction, { isLarge: true }),
+  "/kv/txn": unary(transactionRequest, transaction, { isLarge: true, takesValues: true }),
   "/kv/compaction": unary(compactionRequest, compaction),
   "/lease/grant": unary(grantRequest, grant),
   "/lease/keepalive": unary(leaseRequest, keepAlive, { isAlwaysServed: true }),
@@ -69,10 +71,11 @@ export const signIn = unary(authenticateRequest, authenticate);
 function unary<Request>(
   reader: Reader<Request>,
   answer: (request: Request, call: Call) => Promise<Result<object, Fault>>,
-  { isLarge = false, isAlwaysServed = false, waitsForOthers = false } = {},
+  { isLarge = false, takesValues = false, isAlwaysServed = false, waitsForOthers = false } = {},
 ): GatewayCall {
   return {
     isLarge,
+    takesValues,
     isAlwaysServed,
     waitsForOthers,
     async answer(json, call) {
@@ -91,6 +94,7 @@ function streamed<Request>(
 ): GatewayCall {
   return {
     isLarge: false,
+    takesValues: false,
     isAlwaysServed: false,
     waitsForOthers: false,
     async answer(json, call) {

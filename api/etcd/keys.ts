@@ -8,6 +8,14 @@ import { type ConfigEntry, type ConfigRecord, type LeaseId, nameBytesMax, parseL
 import { parseJson } from "../contract/json-text.ts";
 import { keyFault } from "../contract/key-path.ts";
 import { type Fault, refuse } from "./faults.ts";
+import { bytes, type Reader } from "./proto-json.ts";
+
+/** A key or the end of a range. One byte more than a name is allowed, because clients add a zero to a key to mean "after it". */
+export const keyBytes: Reader<Buffer> = (json, refuse) => {
+  const key = bytes(json, refuse);
+  if (key.length > nameBytesMax + 1) refuse(`has ${key.length} bytes, and a key has at most ${nameBytesMax}`);
+  return key;
+};
 
 /** The name that these bytes are, or why they are none. */
 export function nameOf(key: Buffer): Result<string, Fault> {
@@ -99,7 +107,10 @@ export function base64(text: string): string {
   return Buffer.from(text).toString("base64");
 }
 
-/** Bytes that an entry counts for in an answer: many small ones take time as well. */
+/** Bytes that an entry counts for besides its key and value: many small ones take time as well. */
+export const entryBytes = 256;
+
+/** Bytes that an entry counts for in an answer. */
 export function bytesOf({ key, record }: { readonly key: string; readonly record: ConfigRecord }): number {
-  return key.length + record.value.length + 256;
+  return key.length + record.value.length + entryBytes;
 }

@@ -4,7 +4,7 @@
 import { ok, type Result } from "../../src/base/result.ts";
 import type { ConfigRecord, LeaseId, Write } from "../../src/node/service.ts";
 import { type Fault, refuse } from "./faults.ts";
-import { contentTypeOf, leaseOf, nameOf } from "./keys.ts";
+import { contentTypeOf, keyBytes, leaseOf, nameOf } from "./keys.ts";
 import { bytes, flag, integer, message, optional, type Read } from "./proto-json.ts";
 import { type RangeRequest, rangeRequest } from "./range.ts";
 
@@ -18,7 +18,7 @@ export const putRequest = message({
   ignore_lease: flag,
 });
 /** Which keys to delete. */
-export const deleteRequest = message({ key: bytes, range_end: bytes, prev_kv: flag });
+export const deleteRequest = message({ key: keyBytes, range_end: keyBytes, prev_kv: flag });
 /** One operation of a transaction; the others are missing. */
 export const operationRequest = message({
   request_range: optional(rangeRequest),

@@ -5,13 +5,13 @@ import { ok, type Result } from "../../src/base/result.ts";
 import { type ConfigEntry, type ConfigRecord, type Revision, toRevision } from "../../src/node/service.ts";
 import { type Call, entryAt, hasRoom, headerOf, presentRevision, tooLarge, visitEntries } from "./call.ts";
 import type { Fault } from "./faults.ts";
-import { bytesOf, keyValue, nameOf, rangeOf } from "./keys.ts";
-import { bytes, flag, integer, message, oneOf, type Read } from "./proto-json.ts";
+import { bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts";
+import { flag, integer, message, oneOf, type Read } from "./proto-json.ts";
 
 /** What to read. */
 export const rangeRequest = message({
-  key: bytes,
-  range_end: bytes,
+  key: keyBytes,
+  range_end: keyBytes,
   limit: integer,
   revision: integer,
   sort_order: oneOf("NONE", "ASCEND", "DESCEND"),

@@ -33,7 +33,9 @@ export async function transact(transaction: Transaction, call: Call): Promise<Re
   const fault = checkTransaction(transaction) ?? (await checkRights(transaction, call));
   if (fault !== undefined) return fault;
   const { comparisons, success, failure } = transaction;
-  const isWide = Math.max(comparisons.length, success.length, failure.length) > narrowKeysMax;
+  // A put that keeps the value is a small request that copies up to a MiB (DECISIONS 120).
+  const copies = [...success, ...failure].some((one) => one.kind === "put" && one.value === undefined);
+  const isWide = copies || Math.max(comparisons.length, success.length, failure.length) > narrowKeysMax;
   const round = async () => ok(await tryOnce(transaction, call));
   for (;;) {
     // A turn for each round: one that loses again and again must not keep others out.
@@ -108,6 +110,11 @@ async function write(
     if (write.value !== null) writes.push(write.value);
   }
   if (writes.length === 0) return ok(revision);
+  const { valueBytesMax } = call.context.limits;
+  if (writes.reduce((bytes, write) => bytes + (write.kind === "put" ? write.value.length : 0), 0) > valueBytesMax) {
+    const detail = `The values that a request writes, or keeps, have at most ${valueBytesMax} bytes together.`;
+    return refuse("invalidArgument", detail, "etcdserver: request is too large");
+  }
   const conditions = [...records].map(([key, record]): Condition => {
     const precondition =
       record === null ? ({ kind: "absent" } as const) : ({ kind: "modRevision", revision: record.modRevision } as const);

@@ -13,16 +13,16 @@ import {
 import { openWhenReached } from "../opened-watch.ts";
 import { before, type Call, entryAt, hasRoom, headerOf, refused } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
-import { base64, bytesOf, keyValue, nameOf, rangeOf } from "./keys.ts";
+import { base64, bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts";
 import { Bell, type MessageSource, type Messages } from "./message-stream.ts";
-import { bytes, flag, integer, listOf, message, oneOf, optional, type Read } from "./proto-json.ts";
+import { flag, integer, listOf, message, oneOf, optional, type Read } from "./proto-json.ts";
 
 /** What `/watch` takes. */
 export const watchRequest = message({
   create_request: optional(
     message({
-      key: bytes,
-      range_end: bytes,
+      key: keyBytes,
+      range_end: keyBytes,
       start_revision: integer,
       progress_notify: flag,
       filters: listOf(oneOf("NOPUT", "NODELETE"), 2),

@@ -3,6 +3,7 @@
  * and for the revisions, which begin with 1 here.
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { gatewayCalls } from "../../api/etcd/gateway.ts";
 import { callEtcd, encoded, startEtcdApi } from "./etcd-calls.ts";
 import { type GuardedApi, startGuardedApi } from "./guarded-api.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
@@ -255,12 +256,6 @@ describe("a range among 3,000 keys", () => {
     const hurried = { "keyhold-timeout-ms": "1" };
     expect(await walked({ key: "<walk/>", range_end: "<walk0>" }, hurried)).toMatchObject({ status: 504, pages: 1 });
   });
-
-  test("may begin with more bytes than a key has", async () => {
-    const long = `walk/${"2".repeat(5_000)}`;
-    expect(await walked({ key: `<${long}>`, range_end: "<walk/2225>" })).toMatchObject({ body: { count: "2" } });
-    expect((await callEtcd(api, "/kv/range", { key: `<${long}a>`, range_end: `<${long}b>` })).status).toBe(200);
-  });
 });
 
 test("a policy that asks for a condition is met by the comparisons of a client, and not by those of its node", async () => {
@@ -279,6 +274,40 @@ test("a policy that asks for a condition is met by the comparisons of a client, 
     expect((await callEtcd(api, path, request)).body, JSON.stringify(request)).toMatchObject({ code: 9 });
   const compared = await callEtcd(api, "/kv/txn", { compare, success: [{ request_delete_range: { key } }] });
   expect(compared.body).toMatchObject({ succeeded: true });
+});
+
+test("values of more than 1 MiB together are refused, whether they are sent or kept", async () => {
+  const tooLarge = { status: 400, body: { code: 3, error: "etcdserver: request is too large" } };
+  const put = (key: string, bytes: number) => callEtcd(api, "/kv/put", { key, value: Buffer.alloc(bytes).toString("base64") });
+  expect(await put("<kept/a>", 1024 * 1024 + 1)).toMatchObject(tooLarge);
+  for (const key of ["<kept/a>", "<kept/b>"]) expect((await put(key, 600 * 1024)).status).toBe(200);
+  const success = ["<kept/a>", "<kept/b>"].map((key) => ({ request_put: { key, ignore_value: true } }));
+  expect(await callEtcd(api, "/kv/txn", { success })).toMatchObject(tooLarge);
+  expect((await callEtcd(api, "/kv/txn", { success: success.slice(1) })).status).toBe(200);
+});
+
+test("the ends of a range are no longer than a key and one byte", async () => {
+  const from = (bytes: number) => ({ key: `<${"z".repeat(bytes)}>`, range_end: `<${"z".repeat(bytes - 1)}~>` });
+  expect((await callEtcd(api, "/kv/range", from(481))).status).toBe(200);
+  const long = from(5_000);
+  const calls = {
+    "/kv/range": long,
+    "/kv/deleterange": long,
+    "/kv/txn": { success: [{ request_range: long }] },
+    "/watch": { create_request: long },
+  };
+  for (const [path, request] of Object.entries(calls))
+    expect(await callEtcd(api, path, request), path).toMatchObject({ status: 400, body: { code: 3 } });
+});
+
+test("only puts and transactions may be large: other requests stay in memory while they wait", async () => {
+  const padded = { key: "<padded>", name: "<padded>", unknown: "x".repeat(20_000) };
+  const taken: string[] = [];
+  for (const path of [...Object.keys(gatewayCalls), "/auth/authenticate"]) {
+    const response = await fetch(`${api.url}/v3${path}`, { method: "POST", body: encoded(JSON.stringify(padded)) });
+    if (!(await response.text()).includes("has at most 16384 bytes")) taken.push(path);
+  }
+  expect(taken).toEqual(["/kv/put", "/kv/txn"]);
 });
 
 test("the node tells its version, its cluster and its address", async () => {
