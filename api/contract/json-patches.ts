@@ -37,15 +37,24 @@ function patchBetween(before: unknown, after: unknown): readonly Schemas["ValueC
   return changes.length > changesMax ? [{ op: "replace", path: "", before, value: after }] : changes;
 }
 
-/** RFC 7396: objects are merged member by member, null takes one away, and everything else takes the place of what was there. */
+/**
+ * RFC 7396: objects are merged member by member, null takes one away, and everything else takes the place of what was there. Changes `target` in
+ * place, so that the work is in proportion to the patch and not to the value. Returns the new value; undefined when it is the old one.
+ */
 export function mergePatch(target: unknown, patch: unknown): unknown {
-  if (!isObject(patch)) return patch;
-  const merged = new Map(isObject(target) ? Object.entries(target) : []);
-  for (const [name, value] of Object.entries(patch)) {
-    if (value === null) merged.delete(name);
-    else merged.set(name, mergePatch(merged.get(name), value));
+  if (!isObject(patch)) return exactJson.stringify(target) === exactJson.stringify(patch) ? undefined : patch;
+  const merged: Record<string, unknown> = isObject(target) ? target : {};
+  let isChanged = merged !== target;
+  for (const [name, inner] of Object.entries(patch)) {
+    const present = own(merged, name);
+    const value = inner === null ? undefined : mergePatch(present, inner);
+    // Not by assignment, which has another meaning for the name `__proto__`.
+    if (value !== undefined) Object.defineProperty(merged, name, { value, enumerable: true, writable: true, configurable: true });
+    else if (inner === null && present !== undefined) delete merged[name];
+    else continue;
+    isChanged = true;
   }
-  return Object.fromEntries(merged);
+  return isChanged ? merged : undefined;
 }
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {

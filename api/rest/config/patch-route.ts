@@ -146,6 +146,6 @@ function mergedInto({ value, contentType }: ConfigRecord, patch: unknown): Resul
     return err(invalidRequest(`The value is ${contentType}, and only JSON can be patched.`, "path/key"));
   const before = parseJson(Buffer.from(value.buffer, value.byteOffset, value.byteLength));
   if (!before.ok) return before;
-  const text = exactJson.stringify(mergePatch(before.value, patch));
-  return ok(text === exactJson.stringify(before.value) ? null : Buffer.from(text));
+  const merged = mergePatch(before.value, patch);
+  return ok(merged === undefined ? null : Buffer.from(exactJson.stringify(merged)));
 }

@@ -39,7 +39,7 @@ async function resolveConfig(exchange: Exchange<"resolveConfig">, context: ApiCo
 }
 
 /** A place that refers to another key; what is there is to be put in its place. */
-type Reference = { readonly holder: Record<string, unknown>; readonly name: string; readonly key: string };
+type Reference = { readonly holder: Record<string, unknown>; readonly name: string | number; readonly key: string };
 
 /** One answer in the making. */
 class Resolution {
@@ -94,7 +94,9 @@ function referencesIn(top: Record<string, unknown>): readonly Reference[] {
   const found: Reference[] = [];
   const left: Record<string, unknown>[] = [top];
   for (let holder = left.pop(); holder !== undefined; holder = left.pop()) {
-    for (const [name, inner] of Object.entries(holder)) {
+    // `Object.entries` of an array makes a string and a pair for each item: tenths of a second for a large value.
+    for (const name of Array.isArray(holder) ? holder.keys() : Object.keys(holder)) {
+      const inner = holder[name];
       if (typeof inner !== "object" || inner === null) continue;
       const fields = inner as Record<string, unknown>;
       const { $ref: target } = fields;
