@@ -12,7 +12,7 @@ import { gatewayCalls } from "../../api/etcd/gateway.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { encoded } from "./etcd-calls.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
-import { cursorOf, jsonText, spoiled, text } from "./hostile-values.ts";
+import { cursorOf, jsonText, spoiled, text, withEachText } from "./hostile-values.ts";
 
 type Json = Readonly<Record<string, unknown>>;
 type Parameter = { readonly name: string; readonly in: "path" | "query" | "header"; readonly schema: Json };
@@ -128,6 +128,18 @@ test("a cursor that holds half a surrogate pair is refused, and ends no node", a
   const cursor = Buffer.from('["locks","\\ud800",null]').toString("base64url");
   expect((await send(api, "GET", `/v1/locks?cursor=${cursor}`)).status).toBe(400);
   await servesOn();
+});
+
+test("every text of every example survives having as many characters as it may have bytes, and more bytes", async () => {
+  for (const operation of operations) {
+    const bodies = operation.examples.flatMap((example) =>
+      [128, 256, 480, 1024].flatMap((n) => withEachText(example, "ü".repeat(n))),
+    );
+    for (const body of bodies) {
+      const answer = await ask({ operation, hostile: [], texts: [], escaped: true, body });
+      expect(answer.status, `${operation.id} ${body.slice(0, 200)}`).not.toBe(500);
+    }
+  }
 });
 
 test("every list survives a cursor with a right checksum and any place in it", async () => {

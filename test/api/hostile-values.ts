@@ -168,3 +168,14 @@ export function spoiled(fit: unknown): fc.Arbitrary<string> {
   });
   return fc.oneof(jsonText, ...places);
 }
+
+/** The JSON of `fit` once for each string in it, at any depth, with `other` in its place. */
+export function withEachText(fit: unknown, other: string): readonly string[] {
+  const replacing = (place: number) => {
+    let seen = 0;
+    return JSON.stringify(fit, (_, value: unknown) => (typeof value === "string" && seen++ === place ? other : value));
+  };
+  const texts: string[] = [];
+  while (replacing(texts.length) !== JSON.stringify(fit)) texts.push(replacing(texts.length));
+  return texts;
+}

@@ -7,6 +7,7 @@ import {
   digestOf,
   type Grant,
   labelFault,
+  nameBytesMax,
   type Page,
   type Query,
   type ReadOptions,
@@ -168,5 +169,8 @@ function scopeOf({ kind, exact, prefix }: Pick<Schemas["Grant"], "kind" | "exact
   const isNamed = kind === "config" || kind === "lock";
   if (!isNamed && (exact !== undefined || (prefix ?? "") !== ""))
     return err(invalidRequest(`Rights on ${kind} are for everything of its kind: leave out the name.`, "kind"));
+  // The document bounds characters, and the state machine bytes.
+  if (Buffer.byteLength(exact ?? prefix ?? "") > nameBytesMax)
+    return err(invalidRequest(`A name or a prefix has at most ${nameBytesMax} bytes of UTF-8.`, "prefix"));
   return ok(exact === undefined ? { prefix: prefix ?? "" } : { exact });
 }
