@@ -110,6 +110,10 @@ function ofState(): readonly Relation[] {
       ["rows that are looked at for a page", rowsPerPageMax],
     ],
     [
+      ["locks that are acquired together", machine.locksTogetherMax],
+      ["what ends with a lease in one revision", machine.holdingsPerEndingMax],
+    ],
+    [
       ["a value that an entry ends", machine.valueBytesMax],
       ["values that one entry ends", machine.endedBytesMax],
     ],

@@ -32,7 +32,7 @@ export const endedBytesMax = 2 * 1024 * 1024;
 export const queueLengthMax = 10_000;
 /** Holders of one lock: each acquire looks at all of them. */
 export const holdersMax = 100;
-/** Locks that one command acquires. Fewer than `holdingsPerEndingMax`, so that they end together. */
+/** Locks that one command acquires. Fewer than `holdingsPerEndingMax`, so that they end in one revision unless their queues are long. */
 export const locksTogetherMax = 32;
 /** How often a holder may have acquired its lock without releasing it: more is a recursion without an end. */
 export const holdCountMax = 1_000;

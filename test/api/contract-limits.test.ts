@@ -81,12 +81,30 @@ const cases: readonly (readonly [what: string, inDocument: unknown, decides: unk
   ...["AddRequest", "AddConfigOperation", "RollbackRequest", "PrefixRollbackRequest", "RolloutRequest"].map(
     (name) => [`the comment of ${name}`, schema(name, "properties", "comment", "maxLength"), machine.commentBytesMax] as const,
   ),
+  ["the reason for asking a holder", schema("AskRequest", "properties", "reason", "maxLength"), machine.commentBytesMax],
+  ["the holders that are asked", schema("HoldersAsked", "properties", "fences", "maxItems"), machine.holdersMax],
+  ["the prefix of a grant", schema("Grant", "properties", "prefix", "maxLength"), machine.nameBytesMax],
+  ["the prefix of a rollback", schema("PrefixRollbackRequest", "properties", "prefix", "maxLength"), machine.nameBytesMax],
+  ["the comment of a patch", ofOperation("patch /v1/config/{key}", "Keyhold-Comment")["maxLength"], machine.commentBytesMax],
+  [
+    "a role or a principal",
+    schema("IdentityName", "pattern"),
+    expect.stringContaining(`{0,${machine.identityNameBytesMax - 1}}$`),
+  ],
   ["the id of a node", schema("NodeId", "pattern"), nodeIdPattern.source],
   ["an address", schema("NodeUrl", "maxLength"), addressLengthMax],
   ["a revision", schema("Revision", "maximum"), largestRevision],
 ];
 test.each(cases)("%s is bounded in the document as in the code", (_, inDocument, decides) => {
-  expect(inDocument).toBe(decides);
+  expect(inDocument).toEqual(decides);
+});
+
+test.each([
+  ["openapi/client/batches.ts", `const operationsMax = ${batchOperationsMax};`],
+  ["src/cli/verbs/planned.ts", `const together = ${machine.transactionWritesMax};`],
+  ["src/cli/verbs/lock.ts", `integer(1, ${machine.holdersMax})`],
+])("%s, which may not import the service, repeats its bound rightly", (path, line) => {
+  expect(readFileSync(new URL(`../../${path}`, import.meta.url), "utf8")).toContain(line);
 });
 
 test("a page holds no more items than rows that may be looked at for it, in every list", () => {
