@@ -4,7 +4,7 @@
 import type { WatchTarget } from "../../src/node/service.ts";
 import type { Schemas } from "./contract.ts";
 
-/** Who only waits is neither a leader nor a member. */
+/** A client that only waits is neither a leader nor a member. */
 const holdEvents = ["lockGranted", "lockUpdated", "lockReleased"] as const;
 
 /** What the locks of the members of a group begin with. */

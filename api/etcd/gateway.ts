@@ -64,7 +64,7 @@ export const gatewayCalls: { readonly [path: string]: GatewayCall } = {
   "/cluster/member/list": unary(message({}), memberList),
 };
 
-/** The one call of who has not signed in yet. */
+/** The only call that takes no token. */
 export const signIn = unary(authenticateRequest, authenticate);
 
 /** A call with one request and one answer. */

@@ -33,7 +33,7 @@ export const flag: Reader<boolean> = (json, refuse) => {
   return json === true;
 };
 
-/** A 64-bit number, as text or as a number; default: 0. One beyond what a double holds exactly is the outermost that it does: larger than every number of a store. */
+/** A 64-bit number, as text or as a number; default: 0. One beyond the safe integers becomes the largest (or smallest) of them, which no store reaches. */
 export const integer: Reader<number> = (json, refuse) => {
   if (json === undefined || json === null) return 0;
   const isText = typeof json === "string" || json instanceof ExactNumber;

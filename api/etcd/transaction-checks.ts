@@ -45,7 +45,7 @@ function checkList(operations: readonly Operation[]): Err<Fault> | undefined {
 }
 
 /**
- * Refuses who may not write in both ways: which one is taken must not depend on who asks, and neither must what is said of a deletion that finds
+ * Refuses a caller that may not make the writes of both branches: which one is taken must not depend on who asks, and neither must what is said of a deletion that finds
  * nothing. What is read is asked about where it is read.
  */
 export async function checkRights({ success, failure }: Transaction, call: Call): Promise<Err<Fault> | undefined> {

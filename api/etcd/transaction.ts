@@ -160,7 +160,7 @@ function isDeleted({ kind, key }: WriteOperation, { seen }: Done): boolean {
   return kind === "delete" && (seen.records.get(key) ?? null) !== null;
 }
 
-/** Whoever reads "refused" would write again. */
+/** Reported as an unknown outcome, because a client that is told "refused" would write again. */
 function unreadAfterWrite(revision: Revision, { detail }: Fault): Err<Fault> {
   return refuse(
     "deadlineExceeded",

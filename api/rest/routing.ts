@@ -130,7 +130,7 @@ function inOnePiece(body: Reply["body"]): Reply["body"] {
 /** The reply to one request; null when the client has gone. */
 async function answer<Id extends OperationId>(route: Route<Id>, request: Request, response: AppResponse): Promise<Reply | null> {
   const { operation, context } = route;
-  // Who has not said who it is learns nothing of what is wrong with the request.
+  // A caller that is not authenticated learns nothing of what is wrong with the request.
   const { authorization } = request.headers;
   const found =
     operation.permission === "open"

@@ -31,7 +31,7 @@ export async function acquireAll({ transport, acquire }: Parts, given: readonly 
   const names = [...new Set(given)];
   let tried = await tryAll(transport, names, options);
   for (let round = 0; !tried.ok && tried.error.code === "lock_held" && waitMs > 0; round++) {
-    // Two callers that want the same locks would otherwise swap them in step.
+    // Two callers that want the same locks could otherwise take and release them in turns for ever.
     if (round > 0) await pause(clock, transport.backoffMs(Math.min(round - 1, 2)), signal, transport.closed);
     const leftMs = Math.floor(endsAtMs - clock.monotonicMs());
     if (leftMs < 1 || tried.error.name === undefined) break;

@@ -64,7 +64,7 @@ export async function acquireHold(
         continue;
       }
     } else if (reply.error.code !== "aborted") {
-      // It may have been granted to nobody who knows of it, for as long as its TTL.
+      // The lock may have been granted all the same, and would then stay held, unused, until its TTL is over.
       if (reply.error.code === "outcome_unknown") void cancelAcquire(transport, request);
       return reply;
     }
@@ -99,7 +99,7 @@ export async function confirmHold(
   // A grant that came with the deadline has at least one attempt.
   const timeoutMs = Math.min(livesMs, Math.max(deadlineMs - heardAtMs, attemptTimeoutMs));
   const renewal = await renewLease(transport, leaseId, { timeoutMs, attemptTimeoutMs, storeId, ...present({ signal }) });
-  // Also by the end of the client, which releases nothing.
+  // Closing the client aborts the renewal as well, and releases nothing by itself.
   const gaveUp = isAborted(signal) || (!renewal.ok && renewal.error.code === "aborted");
   if (gaveUp) return err(await releaseGrant(transport, granted));
   if (renewal.ok) return ok(new Hold(transport, { ...facts, aliveAt: renewal.value.sentAt }));

@@ -127,7 +127,7 @@ export function createElectionClient(transport: Transport, locks: LockClient): E
       for (let failures = 0; ; ) {
         const led = await locks.using(name, options, work);
         if (led.ok || lasting.has(led.error.code)) return led;
-        // Who led and lost it has reached the cluster; a cluster that is away is not asked in a loop.
+        // Lost leadership is no failure to reach the cluster; real failures back off.
         failures = led.error.code === "lock_lost" ? 0 : failures + 1;
         await pause(environment.clock, transport.backoffMs(failures), options.signal, transport.closed);
       }

@@ -20,7 +20,7 @@ export type JoinOptions = Omit<LeadOptions, "candidate"> & {
   readonly about?: string;
 };
 
-/** One that is there. Who comes back has a higher fence than before. */
+/** A present member. One that joins again has a higher fence than before. */
 export type GroupMember = { readonly member: string; readonly about: string | null; readonly fence: number };
 
 /** What `groups.observe` yields: all members, by name. `failed` is the last one. */

@@ -266,7 +266,7 @@ export class Hold {
       together: openOperation({ operation: "releaseLock", name: this.name, leaseId: this.leaseId, fence: this.fence }),
       mutates: true,
       name: this.#releaseName,
-      // In another one the same fence may be that of another holder.
+      // In another store the same fence may belong to another holder.
       storeId: this.storeId,
       timeoutMs: options.timeoutMs,
       signal: options.signal,

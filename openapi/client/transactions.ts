@@ -94,7 +94,7 @@ function readOf({ status, body }: wire.BatchAnswer): Result<ConfigEntry, Problem
 }
 
 function sentCondition(condition: Condition, json: JsonForm): wire.TransactionCondition {
-  // What names both is sent with both, and refused.
+  // A condition that names both a key and a lock is sent as it is, so that the node refuses it.
   const ofLock = "lock" in condition ? { lock: condition.lock.name, fence: condition.lock.fence } : {};
   if (!("key" in condition)) return ofLock;
   return {

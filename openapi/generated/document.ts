@@ -3264,7 +3264,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "Write several keys together, if conditions hold",
-        "description": "Makes all of `writes` at one revision when every condition holds, and all of `otherwise` when one does not; which is decided at the moment\nwhen they are written. Watchers get them as one batch. With a `lock` and its `fence` among the conditions, a write counts only while its\nauthor still holds that lock: whoever was paused, and lost it, changes nothing.\n\n`reads` are answered as the keys are at the `revision` of the transaction, after its writes, each as `getConfig` would be: one that fails undoes nothing.\n\nA schema and the values that it asks for can be written together: they are held against the schemas as they will be.\n\nUp to 64 conditions and 64 writes in at most 1 MiB; a list writes each key once. A write that is refused (an unknown lease, no room)\nrefuses all of them. It takes the rights for everything that is named: `config:read` and `lock:read` for conditions, `config:write` and\n`config:delete` for writes.\n",
+        "description": "Makes all of `writes` at one revision when every condition holds, and all of `otherwise` when one does not; which is decided at the moment\nwhen they are written. Watchers get them as one batch. With a `lock` and its `fence` among the conditions, a write counts only while its\nauthor still holds that lock: whoever was paused, and lost it, changes nothing.\n\n`reads` are answered as the keys are at the `revision` of the transaction, after its writes, each as `getConfig` would be: one that fails undoes nothing.\n\nA schema and the values that it asks for can be written together: they are checked against the schemas as they will be.\n\nUp to 64 conditions and 64 writes in at most 1 MiB; a list writes each key once. A write that is refused (an unknown lease, no room)\nrefuses all of them. It takes the rights for everything that is named: `config:read` and `lock:read` for conditions, `config:write` and\n`config:delete` for writes.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -4522,7 +4522,7 @@ export const document: Record<string, unknown> = {
           "coordination"
         ],
         "summary": "Wait until all parties have arrived",
-        "description": "A barrier is a counter of arrivals under `key`: each `parties` of them are a round, and pass together. It can be used again at once, so arriving a second time\nwaits until all are done. All parties name the same number. Who has arrived counts for good, also when it dies; deleting the key resets the barrier, and\nanswers those who still wait with 404.\n\nThe answer is held back for up to `holdMs`. After a 202, ask again with its `ticket`, which only waits; a request without one is another arrival.\n",
+        "description": "A barrier is a counter of arrivals under `key`: each `parties` of them are a round, and pass together. It can be used again at once, so arriving a second time\nwaits until all are done. All parties name the same number. A party that has arrived counts for good, even if it dies; deleting the key resets the barrier, and\nanswers those who still wait with 404.\n\nThe answer is held back for up to `holdMs`. After a 202, ask again with its `ticket`, which only waits; a request without one is another arrival.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/HoldMs"
@@ -5117,7 +5117,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "Give a new value to some clients first",
-        "description": "The key keeps its value and gets a `rollout` beside it, which every read and every watch shows; each client decides by `Rollout` which of the two is its own, as `config.live` does. The start, each step and\nthe end are versions of the key. When the last step is over the value is promoted. Starting again replaces a rollout that is under way, and any other write to the key ends it.\n\nThe value is JSON, and is held against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.\n",
+        "description": "The key keeps its value and gets a `rollout` beside it, which every read and every watch shows; each client decides by `Rollout` which of the two is its own, as `config.live` does. The start, each step and\nthe end are versions of the key. When the last step is over the value is promoted. Starting again replaces a rollout that is under way, and any other write to the key ends it.\n\nThe value is JSON, and is checked against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -16265,7 +16265,7 @@ export const document: Record<string, unknown> = {
           },
           {
             "type": "object",
-            "description": "The locks that an election or a group is made of, and only who gets, changes and loses them.",
+            "description": "The locks that an election or a group is made of, and of these only grants, updates and releases.",
             "additionalProperties": false,
             "required": [
               "kind",

@@ -531,7 +531,7 @@ export interface paths {
          *
          *     `reads` are answered as the keys are at the `revision` of the transaction, after its writes, each as `getConfig` would be: one that fails undoes nothing.
          *
-         *     A schema and the values that it asks for can be written together: they are held against the schemas as they will be.
+         *     A schema and the values that it asks for can be written together: they are checked against the schemas as they will be.
          *
          *     Up to 64 conditions and 64 writes in at most 1 MiB; a list writes each key once. A write that is refused (an unknown lease, no room)
          *     refuses all of them. It takes the rights for everything that is named: `config:read` and `lock:read` for conditions, `config:write` and
@@ -765,7 +765,7 @@ export interface paths {
         /**
          * Wait until all parties have arrived
          * @description A barrier is a counter of arrivals under `key`: each `parties` of them are a round, and pass together. It can be used again at once, so arriving a second time
-         *     waits until all are done. All parties name the same number. Who has arrived counts for good, also when it dies; deleting the key resets the barrier, and
+         *     waits until all are done. All parties name the same number. A party that has arrived counts for good, even if it dies; deleting the key resets the barrier, and
          *     answers those who still wait with 404.
          *
          *     The answer is held back for up to `holdMs`. After a 202, ask again with its `ticket`, which only waits; a request without one is another arrival.
@@ -866,7 +866,7 @@ export interface paths {
          * @description The key keeps its value and gets a `rollout` beside it, which every read and every watch shows; each client decides by `Rollout` which of the two is its own, as `config.live` does. The start, each step and
          *     the end are versions of the key. When the last step is over the value is promoted. Starting again replaces a rollout that is under way, and any other write to the key ends it.
          *
-         *     The value is JSON, and is held against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.
+         *     The value is JSON, and is checked against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.
          */
         readonly post: operations["startRollout"];
         readonly delete?: never;

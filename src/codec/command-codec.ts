@@ -9,7 +9,7 @@
  *
  *   layout | kind | name of the principal | fields of the body | 0, or 1 and the name of the request | credential
  *
- * What came out when values were held against their schemas follows at the end (two more layouts): it may differ when the same request is repeated.
+ * What came out when values were checked against their schemas follows at the end (two more layouts): it may differ when the same request is repeated.
  * Optional fields follow those of the body, in four more layouts (`optional-fields.ts`).
  * A command for the audit trail may go on with from where it was sent: address, id of the request.
  *

@@ -114,7 +114,7 @@ export function takePrecondition(reader: ByteReader): Precondition {
   return { kind, revision: toRevision(takeBounded(reader, "body.precondition.revision", anyCount)) };
 }
 
-/** Writes what came out when the values of a command were held against their schemas. */
+/** Writes what came out when the values of a command were checked against their schemas. */
 export function putChecked(writer: ByteWriter, { revision, finding }: Checked): void {
   putBounded(writer, revision, "checked.revision", anyCount);
   putKind(writer, finding, "checked.finding", findings);

@@ -31,7 +31,7 @@ import {
 
 // The place in a list is what is written: append only.
 const leaseKinds = ["existing", "own"] as const satisfies readonly LeaseChoice["kind"][];
-/** A lock that others may hold as well: its limit follows the lease. Who is alone says nothing, as in all logs before there was a limit. */
+/** A lock that others may hold as well: its limit follows the lease. An exclusive acquire has no such field, as in all logs before there was a limit. */
 const sharedKinds = ["sharedExisting", "sharedOwn"] as const;
 const lockKinds = [...leaseKinds, ...sharedKinds];
 const sharedLimit = { min: 2, max: holdersMax };

@@ -56,7 +56,7 @@ export async function openCertificates(config: Settings, logger: EventLogger): P
       use,
       logger,
       parse: (texts) => credentialsIn(texts, ofNode),
-      // At a start they are used all the same: the node can be given others while it runs, and until then it hears what they refuse.
+      // At a start even expired certificates are used: they can be replaced while the node runs.
       refuse: (next) => timeFault(next, Date.now()),
       tell: tellEnd,
     });

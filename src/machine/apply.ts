@@ -148,7 +148,7 @@ function answerOnce(draft: Draft, command: Command, refused: Outcome | undefined
 }
 
 function runChecked(draft: Draft, command: Command): Outcome {
-  // If its lease is due, the number is gone, and that is news since the check.
+  // A key whose lease is due is deleted first, so that a check of the sum against its schema counts as outdated.
   if (command.body.kind === "configAdd") presentKey(draft, command.body.key);
   const refusal = schemaRefusal(draft, command);
   return refusal === undefined ? run(draft, command.body, command.request?.id ?? null) : err(refusal);

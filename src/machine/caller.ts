@@ -38,7 +38,7 @@ export type Credential =
 /** A principal with its credential. Commands carry it, so that both are looked at again when they are applied. */
 export type PrincipalCaller = { readonly kind: "principal"; readonly name: string; readonly credential: Credential };
 
-/** Who is not asked who it is. */
+/** A caller that needs no credential. */
 export type TrustedCaller =
   /** Identity is off on this node, which then listens on loopback only. */
   | { readonly kind: "anyone" }
@@ -49,7 +49,7 @@ export type TrustedCaller =
 export type Caller =
   | TrustedCaller
   | PrincipalCaller
-  /** Who has proven nothing, and is refused everything. */
+  /** A caller without a credential, which is refused everything. */
   | { readonly kind: "nobody" };
 
 /** The caller when identity is off. */
@@ -62,7 +62,7 @@ export function isTrusted(caller: Caller): caller is TrustedCaller {
   return caller.kind === "anyone" || caller.kind === "node";
 }
 
-/** The caller as a command carries it. Who has proven nothing is refused before there is a command. */
+/** The caller as a command carries it. One without a credential is refused before there is a command. */
 export function loggedCaller(caller: Caller): PrincipalCaller | null {
   assert(caller.kind !== "nobody", "a command is proposed for nobody");
   return isTrusted(caller) ? null : caller;

@@ -178,7 +178,7 @@ export type Command = {
   } | null;
   /** Whose rights it takes; null when identity is off, and for the commands of nodes. */
   readonly caller: PrincipalCaller | null;
-  /** What came out when its values were held against their schemas; absent where there was nothing to look at. */
+  /** What came out when its values were checked against their schemas; absent where there was nothing to look at. */
   readonly checked?: Checked;
   /** From where it was sent. Only commands for the audit trail say so, where that is known. */
   readonly origin?: Origin;

@@ -105,7 +105,7 @@ export const historyBytesMax = 256 * 1024 * 1024;
 /** Changes that one entry compacts at most. More than an entry usually adds, so that compaction catches up. */
 export const compactedPerEntryMax = 128;
 
-/** Bytes of values that one entry compacts, with the change that reaches it. More than an entry can supersede, for the same reason. */
+/** Bytes of values that one entry compacts, with the change that reaches it. More than an entry usually supersedes, for the same reason. */
 export const compactedBytesPerEntryMax = 8 * 1024 * 1024;
 
 /** Bytes of versions that policies keep, at which one entry looks at least: some hundred microseconds, with the one that reaches it. */

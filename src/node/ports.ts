@@ -88,7 +88,7 @@ export interface Timers {
 /** What is wrong with a value; `path` leads to the place in it, as a JSON pointer. */
 export type SchemaFault = { readonly path: string; readonly message: string };
 
-/** Why values were not held against a schema. */
+/** Why values were not checked against a schema. */
 export type Unchecked =
   /** The schema cannot be used, or not for these values. */
   | { readonly kind: "unusable"; readonly why: string }

@@ -1,5 +1,5 @@
 /**
- * This file holds values against schemas in a thread, and ends the thread when that takes too much of a processor.
+ * This file checks values against schemas in a thread, and ends the thread when that takes too much of a processor.
  */
 import { once } from "node:events";
 import { createRequire } from "node:module";
@@ -102,7 +102,7 @@ export class SchemaThread {
       if (this.#worker === worker) this.#worker = undefined;
     });
     worker.unref();
-    // It says that it is ready.
+    // Its first message says that it is ready.
     await answerOf(worker);
     return worker;
   }

@@ -21,7 +21,7 @@ async function approve(exchange: Exchange<"approveChange">, context: ApiContext)
   if (!staged.ok) return staged;
   const leftMs = timeLeft(exchange.timeoutMs, context);
   const reads = () => readOptionsOf({ ...exchange, query: {}, timeoutMs: leftMs() });
-  // As it was reviewed, and not as it is: so a repeat is the same transaction, though the first one has deleted it.
+  // The reviewed version is read, not the newest: so a repeat is the same transaction, though the first one has deleted the key.
   const found = await readVersion({ key: staged.value, revision }, reads(), context);
   if (!found.ok && found.error.code !== "compacted" && found.error.code !== "future_revision") return found;
   if (!found.ok || found.value?.modRevision !== revision) {

@@ -67,7 +67,7 @@ async function streamChanges(exchange: Asked, context: ApiContext): Promise<Resu
   const from = first === undefined ? null : toRevision(first);
   if (target === null) return openAuditStream({ caller, from: first, waitMs: query.waitMs, timeoutMs: leftMs() }, context);
   if (query.waitMs !== undefined) {
-    // Who asks for what is there already gets what was acknowledged anywhere.
+    // A client that polls must get every change that any node has acknowledged, so this node catches up first.
     const asks = { kind: "permission", touch: { kind: "config", verb: "read", prefix: "" } } as const;
     const read = await service.read(asks, { caller, consistency: "linearizable", minRevision: null, timeoutMs: leftMs() });
     if (!read.ok) return refuse(read.error, context);

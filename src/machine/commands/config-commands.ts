@@ -20,7 +20,7 @@ import { checkQuota } from "./quota.ts";
 /** Writes a version, tied to the given lease only: a put without one unties the key. */
 export function configPut(draft: Draft, asked: Extract<CommandBody, { readonly kind: "configPut" }>): OutcomeOf<"configPut"> {
   const { principal } = draft.rights;
-  // Who has an identity is the author, whatever the command says.
+  // An authenticated caller is the author, whatever the command says.
   const version = principal === null ? asked : { ...asked, author: principal };
   const previous = presentKey(draft, asked.key);
   const mismatch = checkGuard(draft, asked.guard) ?? checkPrecondition(asked.precondition, previous);

@@ -103,7 +103,7 @@ export function identityBegin(draft: Draft, command: Body<"identityBegin">): Out
   const { tables, wallTimeMs } = draft;
   const found = wayIn(tables, { wallTimeMs });
   if (found !== undefined) return ok(found);
-  // There may be a principal of that name which is no admin: who has its tokens does not become one.
+  // There may be a principal of that name which is no admin: its tokens must not become those of an admin.
   dropTokens(draft, (token) => token.principal === firstAdmin);
   tables.put("principals", firstAdmin, { roles: [adminRole] });
   tables.put("tokens", id, { principal: firstAdmin, digest, expiresAtMs: null, label, createdAtMs: wallTimeMs });

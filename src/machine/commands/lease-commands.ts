@@ -49,7 +49,7 @@ export function leaseRenew(
   const renew = (leaseId: LeaseId): LeaseRenewal => {
     const lease = namedLease(draft, leaseId);
     if (lease === undefined) return { leaseId, ttlMs: null };
-    // From before the cluster asked who calls: only who has `manage:lease` gets here, and it is theirs from now on. So holders that have
+    // A lease from before identity was on: only a caller with `manage:lease` gets here, and owns it from now on. So holders that have
     // that right for a while keep what they hold.
     const { principal } = draft.rights;
     const owned = lease.principal === null && principal !== null ? { ...lease, principal } : lease;

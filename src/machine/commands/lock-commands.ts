@@ -34,7 +34,7 @@ export function lockAcquire(draft: Draft, command: Acquire, requestId: string | 
   const entered = holdToEnter(draft, lock, command);
   if (entered !== undefined) return reenter(draft, entered, command);
   const newest = lock.holders.at(-1);
-  // Who could have the lock beside the present holders does not pass those who wait.
+  // A shared acquire does not overtake waiters, even if the present holders would admit it.
   const isGranted = admits(lock, limit) && (newest === undefined || !isAwaited(draft, name, newest));
   const refusal =
     checkNotHeldBy(draft, { name, lease }) ??
@@ -64,7 +64,7 @@ function holdToEnter(draft: Draft, { holders }: LockRecord, { reentryKey }: Acqu
 /** Counts one more acquire of a hold. Its lease is renewed, because whoever is granted a lock counts the TTL from the request. */
 function reenter(draft: Draft, hold: LockHold, { name, lease, limit, lockDelayMs = 0 }: Acquire): OutcomeOf<"lockAcquire"> {
   const { fence, leaseId } = hold;
-  // Who asks to be alone is not given a hold that others may share.
+  // A reentry is refused when it allows fewer holders than the hold does, or names another lease.
   if (limit < (hold.limit ?? 1) || (lease.kind === "existing" && lease.leaseId !== leaseId))
     return err({ kind: "alreadyHeld", leaseId });
   const count = (hold.count ?? 1) + 1;

@@ -30,7 +30,7 @@ export function identityRecover(draft: Draft, { member, principal, id, digest }:
   }
   meta.recoveryApprovals = [];
   if (tables.get("principals", principal)?.roles.includes(adminRole) !== true) {
-    // Who has a token of somebody without rights does not become an admin by it.
+    // Older tokens of this principal must not become those of an admin.
     for (const [other, token] of [...tables.range("tokens", {})])
       if (token.principal === principal) tables.delete("tokens", other);
     tables.put("principals", principal, { roles: [adminRole] });

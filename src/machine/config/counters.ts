@@ -14,7 +14,7 @@ const wholeNumber = /^[ \t\r\n]*-?(?:0|[1-9][0-9]*)[ \t\r\n]*$/;
 export function sumOf(value: Uint8Array | undefined, { by, min, max }: Addition): Result<number, Refusal> {
   const present = value === undefined ? 0 : numberIn(value);
   if (present === undefined) return err({ kind: "notANumber" });
-  // Of two safe integers: what is not exact is beyond any bound.
+  // Both are safe integers, so a sum that is rounded is beyond `min` or `max` anyway.
   const sum = present + by;
   return sum >= min && sum <= max ? ok(sum) : err({ kind: "outOfRange", value: present, min, max });
 }

@@ -1,5 +1,5 @@
 /**
- * This file keeps the list of rollouts that are under way: when each has its next step, and whether its health key has spoken against it. A
+ * This file keeps the list of rollouts that are under way: when each has its next step, and whether its health key has failed it. A
  * rollout itself is part of the present version of its key (DECISIONS 116).
  */
 import { at } from "../../base/at.ts";

@@ -1,6 +1,6 @@
 /**
  * This file is what apply makes of schemas. It does not read them, because nodes with other versions of a validator would come to other states: the
- * node that proposes a write holds it against the schemas, and says by which revision. Apply sees to it that nothing has changed since
+ * node that proposes a write checks it against the schemas, and says by which revision. Apply sees to it that nothing has changed since
  * (DECISIONS 99).
  */
 import type { Checked, CheckOutdated, Command, Refusal } from "../command.ts";

@@ -37,7 +37,7 @@ export function authorize(tables: TableReader, { caller, wallTimeMs, touches }: 
   return rights === undefined ? err({ kind: "unauthenticated" }) : judge(rights, touches);
 }
 
-/** The rights themselves, if they cover all touches: for who looked at them a moment ago. */
+/** The rights themselves, if they cover all touches: for code that has read them already. */
 export function judge(rights: Rights, touches: readonly Touch[]): Result<Rights, AccessRefusal> {
   for (const touch of touches) if (!covers(rights, touch)) return err(denied(touch));
   return ok(rights);

@@ -28,7 +28,7 @@ export function startLease(draft: Draft, transaction: Transaction, terms: LeaseT
   return leaseId;
 }
 
-/** Restarts a lease's TTL and returns it in ms; undefined when the lease does not exist or is due. Who has just read it passes it. */
+/** Restarts a lease's TTL and returns it in ms; undefined when the lease does not exist or is due. Pass `lease` if it was just read. */
 export function renewLease(
   draft: Draft,
   leaseId: LeaseId,

@@ -78,7 +78,7 @@ export function handOver(draft: Draft, name: string, ended: LockHold): void {
 }
 
 /**
- * After a wait ended: whoever was behind it may be admitted now, beside the present holders. A waiter that is due holds up the others until its
+ * After a wait ended: the waiters after it may be admitted now, beside the present holders. A waiter that is due holds up the others until its
  * own end, which comes here again; so each end looks at one row, however many are due.
  */
 export function closeRanks(draft: Draft, name: string, ended: Ticket): void {

@@ -8,7 +8,7 @@ import type { NodeId } from "../../raft/types.ts";
 import type { Driver } from "../driver.ts";
 import type { WatchHub } from "./watch-hub.ts";
 
-/** Revisions by which a watcher lags before it is spoken for: early enough for the pin to arrive, and never for one that keeps up. */
+/** Revisions by which a watcher lags before a pin is proposed for it: early enough for the pin to arrive, and never for one that keeps up. */
 const lagMin = revisionsKeptMax / 2;
 /** Pins within the life of one: all but one may be lost. */
 const pinsPerLife = 3;

@@ -25,7 +25,7 @@ export type Selection = {
 
 /** The selections of the targets of all watches. */
 export class Selections {
-  /** By identity: who opens many equal watches passes the same array. */
+  /** By identity: many equal watches are opened with the same array. */
   readonly #byTargets = new WeakMap<readonly WatchTarget[], Selection>();
   readonly #withRead: Selection[] = [];
 

@@ -1,5 +1,5 @@
 /**
- * This file proposes commands, and those that write values once these were held against their schemas: again when schemas or values have changed
+ * This file proposes commands, and those that write values once these were checked against their schemas: again when schemas or values have changed
  * before the command was applied.
  */
 import { extended } from "../../base/extended.ts";
@@ -18,7 +18,7 @@ import { Turns } from "./turns.ts";
 /** How often a command is examined and proposed. */
 const roundsMax = 16;
 /** What is wrong with a schema that was examined so often, and each time a value under it had changed before it was written. */
-const neverStill = "cannot be held against values that change all the time: set it with force, and check it then";
+const neverStill = "cannot be checked against values that change all the time: set it with force, and check it then";
 
 type Ports = {
   readonly clock: Clock;

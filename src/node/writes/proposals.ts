@@ -35,7 +35,7 @@ export type ProposalRequest = {
   readonly origin?: Origin;
   /** By what its client named it; null when it did not. */
   readonly request: CommandName | null;
-  /** What came out when its values were held against their schemas, if that was needed. */
+  /** What came out when its values were checked against their schemas, if that was needed. */
   readonly checked?: Checked | undefined;
   readonly deadlineMs: number;
   readonly settle: (end: ProposalEnd) => void;

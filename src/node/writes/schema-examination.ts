@@ -74,7 +74,7 @@ export class SchemaExamination {
     let late: Late | undefined;
     const check: SchemaChecks["check"] = (schema, values) => {
       const answer = this.#checks.check(schema, values, isWanted);
-      // Noted beside the answer, which is not held up: whoever checks what others write all the time has to be faster than they are.
+      // The answer is returned without another await: the check of a new schema must keep up with those who write under it.
       void answer.then((end) => {
         if (end.ok || end.error.kind !== "putOff") return;
         const retryMs = Math.ceil(end.error.retryMs);

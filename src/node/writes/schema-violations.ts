@@ -1,5 +1,5 @@
 /**
- * This file holds values against one schema.
+ * This file checks values against one schema.
  */
 import type { SchemaViolation } from "../../machine/command.ts";
 import type { SchemaChecks, Unchecked } from "../ports.ts";

@@ -19,7 +19,7 @@ export function sequence(...parts: readonly Der[]): Der {
 /** A whole number >= 0, from its bytes. */
 export function integer(bytes: Uint8Array): Der {
   const first = bytes[0] ?? 0;
-  // A first bit would make it negative.
+  // With its highest bit set, the integer would be read as negative.
   return first < 0x80 ? tagged(0x02, bytes) : tagged(0x02, Buffer.of(0), bytes);
 }
 
