@@ -1,9 +1,11 @@
 /**
  * This file tests that no entry does unbounded work where one ending leads to many others, and that walks over whole tables count as work.
  */
+
 import { expect, test } from "vitest";
 import { applyEntries } from "../../src/machine/apply.ts";
 import type { Change } from "../../src/machine/change.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 
@@ -29,7 +31,7 @@ function perEntry(machine: MachineFixture, kind: Change["kind"], first: () => un
 }
 
 test("a lease with many locks that readers wait for hands over a few of them with each entry", () => {
-  const machine = new MachineFixture();
+  const machine = atNewestVersion();
   const { leaseId } = machine.do(make.lease(longMs));
   for (const name of names) machine.do(make.acquireWith(leaseId, name));
   queueReaders(machine);
@@ -37,14 +39,14 @@ test("a lease with many locks that readers wait for hands over a few of them wit
 });
 
 test("writers that expire together let in a bounded number of readers with each entry", () => {
-  const machine = new MachineFixture();
+  const machine = atNewestVersion();
   for (const name of names) machine.do(make.acquire(name, { ttlMs: 1_000 }));
   queueReaders(machine);
   expect(perEntry(machine, "lockGranted", () => machine.advance(2_000).tick())).toEqual([200, 200, 200, 200, 200]);
 });
 
 test("a command that meets many expired holders ends their holds, and leaves what else is on their leases to later entries", () => {
-  const machine = new MachineFixture();
+  const machine = atNewestVersion();
   for (let holder = 0; holder < 20; holder++) {
     const { leaseId } = machine.do(make.acquire("shared", { ttlMs: 1_000, limit: 100 }));
     for (let key = 0; key < 63; key++) machine.do(make.put(`${holder}/${key}`, "x", { lease: leaseId }));
@@ -58,7 +60,7 @@ test("a command that meets many expired holders ends their holds, and leaves wha
 });
 
 test("rows of a table that a command walks through count as work of the turn", () => {
-  const machine = new MachineFixture();
+  const machine = atNewestVersion();
   const putRole = (name: string) => ({ kind: "rolePut", name, grants: [] }) as const;
   for (let role = 0; role < 300; role++) machine.do(putRole(`r${role}`));
   const entries = ["a", "b", "c"].map((name, place) => {
@@ -67,3 +69,9 @@ test("rows of a table that a command walks through count as work of the turn", (
   });
   expect(applyEntries(machine.tables, entries, 256)).toHaveLength(1);
 });
+
+function atNewestVersion(): MachineFixture {
+  const machine = new MachineFixture();
+  machine.apply({ kind: "clusterVersion", version: clusterVersionSupported });
+  return machine;
+}

@@ -28,6 +28,7 @@ import {
   type Ticket,
   toTicket,
 } from "../types.ts";
+import { handOverBoundsSinceVersion } from "../versions.ts";
 
 /** A hold or a wait that ended: others may have the lock now. */
 type Freed = { readonly name: string } & ({ readonly hold: LockHold } | { readonly ticket: Ticket });
@@ -171,7 +172,7 @@ function endHoldings(
   let admitted = 0;
   for (const [key, holding] of holdings) {
     if (draft.meta.historyBytes >= bytesEnd) break;
-    if (admitted >= admittedPerEndingMax) break;
+    if (admitted >= admittedPerEndingMax && draft.meta.clusterVersion >= handOverBoundsSinceVersion) break;
     const name = parseHoldingName(key);
     const hold = endHolding(draft, transaction, { leaseId, name, holding });
     draft.tables.delete("holdings", key);

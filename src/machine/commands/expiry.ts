@@ -10,6 +10,7 @@ import { endedBytesMax, endedPerEntryMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import { type DeadlineOwner, deadlinesAfter, keyAfter, leaseKey, parseDeadlineKey, waiterKey } from "../state/keys.ts";
 import type { TableReader } from "../state/tables.ts";
+import { handOverBoundsSinceVersion } from "../versions.ts";
 import { endDelay, endLease, endWait } from "./endings.ts";
 
 /** Ends leases and waits that are due, until none is left or the bounds of one entry are reached. */
@@ -36,7 +37,7 @@ export function expire(draft: Draft): void {
         const before = meta.revision;
         const ended = endOwner(draft, owner);
         // The ending is one revision, and each waiter that it lets in is another: a writer may make way for a hundred readers.
-        room -= Math.max(ended, meta.revision - before - 1);
+        room -= meta.clusterVersion < handOverBoundsSinceVersion ? ended : Math.max(ended, meta.revision - before - 1);
       }
       if (tables.get("deadlines", key) !== undefined) return;
       meta.dueFrom = keyAfter(key);

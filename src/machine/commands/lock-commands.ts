@@ -18,6 +18,7 @@ import { leaseKey, lockHoldingKey, waiterKey } from "../state/keys.ts";
 import { askGrowth, holdGrowth } from "../state/usage.ts";
 import type { LeaseChoice, LeaseId, LeaseRecord, LockHold, LockRecord, Ticket } from "../types.ts";
 import { termsOf } from "../types.ts";
+import { handOverBoundsSinceVersion } from "../versions.ts";
 import { endDelay, endDueWait, endHold, endWait } from "./endings.ts";
 import { checkLeaseCount, makeRoomForLease } from "./lease-limit.ts";
 import { checkQuota } from "./quota.ts";
@@ -200,7 +201,7 @@ function settleHolders(draft: Draft, name: string): void {
     if (!isDue(leaseOf(draft, hold.leaseId), draft.meta.clusterTimeMs)) continue;
     endHold(draft, { name, hold, reason: "leaseEnded", leavesHoldings });
     // A hundred holders may be due, each with many keys on its lease (DECISIONS 140).
-    leavesHoldings = true;
+    leavesHoldings = draft.meta.clusterVersion >= handOverBoundsSinceVersion;
   }
   const { delay } = readLock(draft.tables, name);
   if (delay !== undefined && isDue(delay, draft.meta.clusterTimeMs)) endDelay(draft, name);
