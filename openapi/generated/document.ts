@@ -5884,7 +5884,7 @@ export const document: Record<string, unknown> = {
           "cluster"
         ],
         "summary": "How every node sees itself",
-        "description": "The node that was asked asks the other members, and waits for a second at most. Answers may be half a second old.",
+        "description": "The node that was asked asks the other members, and waits for a second at most. A learner that has not joined yet is not asked. Answers may be half a second old.",
         "x-codeSamples": [
           {
             "lang": "curl",

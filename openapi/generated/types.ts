@@ -1017,7 +1017,7 @@ export interface paths {
         };
         /**
          * How every node sees itself
-         * @description The node that was asked asks the other members, and waits for a second at most. Answers may be half a second old.
+         * @description The node that was asked asks the other members, and waits for a second at most. A learner that has not joined yet is not asked. Answers may be half a second old.
          */
         readonly get: operations["listNodes"];
         readonly put?: never;

@@ -45,9 +45,11 @@ async function askAll(context: ApiContext, credentials: Credentials): Promise<re
 
 async function ask(
   { ports }: ApiContext,
-  { id, address }: MemberStatus,
+  { id, address, kind, version }: MemberStatus,
   { clusterId, credentials }: { readonly clusterId: string; readonly credentials: Credentials },
 ): Promise<Schemas["ClusterStatus"] | null> {
+  // Until a learner has published itself, its address is only the word of whoever added it, and gets nobody's token (DECISIONS 130).
+  if (kind === "learner" && version === null) return null;
   const call = { url: address.apiUrl, method: "GET", path: "/v1/cluster", headers: credentials, bytes: Buffer.alloc(0) };
   const answer = await ports.callNode({ ...call, timeoutMs: answerMsMax });
   if (!answer.ok || answer.value.status !== 200) return null;
