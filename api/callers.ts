@@ -26,7 +26,7 @@ export function callerOf(
 ): Result<Caller, Problem> | Promise<Result<Caller, Problem>> {
   if (auth === "off") return ok(anyone);
   const token = /^bearer +(\S+)$/i.exec(credentials ?? "")?.[1];
-  const certified = credentials === undefined && request !== null ? certifiedIn(request) : undefined;
+  const certified = credentials === undefined && request !== null ? certifiedIn(request, service) : undefined;
   const proof = certified === undefined ? (token ?? "") : { certified };
   // Our own tokens have no dot.
   const verified = token?.includes(".") ? jwts?.verify(token, request?.socket) : undefined;
@@ -37,15 +37,23 @@ export function callerOf(
 }
 
 /** The headers by which another node recognizes the caller of `request`. */
-export function credentialsOf(request: IncomingMessage): Readonly<Record<string, string>> {
+export function credentialsOf(
+  request: IncomingMessage,
+  { service }: Pick<ApiContext, "service">,
+): Readonly<Record<string, string>> {
   const { authorization } = request.headers;
   if (authorization !== undefined) return { authorization };
-  const certified = certifiedIn(request);
+  const certified = certifiedIn(request, service);
   return certified === undefined ? {} : { [forwardedPrincipal]: certified };
 }
 
-/** The principal that the certificate of the client names. Only a node, by its own certificate, can say it for somebody else. */
-function certifiedIn({ headers, socket }: Pick<IncomingMessage, "headers" | "socket">): string | undefined {
-  const forwarded = callerNodeOf(socket) === undefined ? undefined : headers[forwardedPrincipal];
-  return typeof forwarded === "string" ? forwarded : callerClientOf(socket);
+/** The principal that the certificate of the client names. Only a member, by its own certificate, can say it for somebody else (DECISIONS 130). */
+function certifiedIn(
+  { headers, socket }: Pick<IncomingMessage, "headers" | "socket">,
+  service: ApiContext["service"],
+): string | undefined {
+  const forwarded = headers[forwardedPrincipal];
+  const node = typeof forwarded === "string" ? callerNodeOf(socket) : undefined;
+  const isMember = node !== undefined && service.status().members.some(({ id }) => id === node);
+  return isMember ? String(forwarded) : callerClientOf(socket);
 }

@@ -188,11 +188,12 @@ describe("an API that asks who calls, and knows certificates", () => {
     expect(await known(client("ada"), { authorization: `Bearer ${guarded.admin}` })).toBe("admin");
   });
 
-  test("lets only nodes speak for others", async () => {
+  test("lets only members speak for others", async () => {
     const forAdmin = { "keyhold-forwarded-principal": "admin" };
     expect(await known(client("ada"), forAdmin)).toBe("ada");
-    expect(await known(certificateOf("n2"))).toBe(401);
-    expect(await known(certificateOf("n2"), forAdmin)).toBe("admin");
+    expect(await known(certificateOf("n1"))).toBe(401);
+    expect(await known(certificateOf("n1"), forAdmin)).toBe("admin");
+    expect(await known(certificateOf("n2"), forAdmin), "a node that is no member").toBe(401);
   });
 
   test("does not know a principal any more that was deleted", async () => {

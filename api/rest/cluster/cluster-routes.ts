@@ -33,7 +33,7 @@ export function bindClusterRoutes(router: Router, context: ApiContext): void {
     "listNodes",
     async ({ caller, request }) => {
       const status = look(caller);
-      return status.ok ? json({ nodes: await nodeViews(credentialsOf(request)) }) : status;
+      return status.ok ? json({ nodes: await nodeViews(credentialsOf(request, context)) }) : status;
     },
     { waitsForRoom: "never" },
   );

@@ -8,7 +8,6 @@ import type { NodeId } from "../../../src/node/service.ts";
 import { credentialsOf } from "../../callers.ts";
 import type { ApiContext } from "../../context.ts";
 import { forwardLoop, noLeaderProblem, outcomeUnknownProblem } from "../../contract/problem.ts";
-import type { CallNode } from "../../ports.ts";
 import { answerAfterMs, timeLimitOf, timeoutHeader } from "../../time-limit.ts";
 import { addressOf, forwardedBy, forwardedFor } from "../origin.ts";
 import type { Answer } from "../routing.ts";
@@ -39,12 +38,12 @@ export async function answerAtLeader(
   if (leader === undefined || leader.address.apiUrl === "")
     return err(noLeaderProblem("The cluster has no leader that this node can reach. Nothing was changed."));
   const hop = { nodeId, url: leader.address.apiUrl, timeoutMs: answerAfterMs(limitMs, limitMs) };
-  return forward(exchange, { ...hop, leaderId: leader.id }, context.ports.callNode);
+  return forward(exchange, { ...hop, leaderId: leader.id }, context);
 }
 
 type Hop = { readonly nodeId: string; readonly leaderId: string; readonly url: string; readonly timeoutMs: number };
 
-async function forward({ request, body }: Forwardable, hop: Hop, callNode: CallNode): Promise<Answer> {
+async function forward({ request, body }: Forwardable, hop: Hop, context: ApiContext): Promise<Answer> {
   const bytes = Buffer.from(body === undefined ? "" : JSON.stringify(body));
   const requestId = request.headers["keyhold-request-id"];
   const headers = {
@@ -55,11 +54,18 @@ async function forward({ request, body }: Forwardable, hop: Hop, callNode: CallN
     ...(bytes.length === 0 ? {} : { "content-type": "application/json" }),
     ...(typeof requestId === "string" ? { "keyhold-request-id": requestId } : {}),
     // The leader asks the caller who it is, as this node did.
-    ...credentialsOf(request),
+    ...credentialsOf(request, context),
     [forwardedFor]: addressOf(request),
   };
   const { url, timeoutMs } = hop;
-  const asked = await callNode({ url, timeoutMs, method: request.method ?? "", path: request.url ?? "", headers, bytes });
+  const asked = await context.ports.callNode({
+    url,
+    timeoutMs,
+    method: request.method ?? "",
+    path: request.url ?? "",
+    headers,
+    bytes,
+  });
   if (asked.ok) return ok(asked.value);
   if (!asked.error.left) return err(noLeaderProblem(`The leader ${hop.leaderId} does not answer at ${hop.url}.`));
   return err(
