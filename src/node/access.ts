@@ -81,6 +81,11 @@ export class Access {
     return judge(found.value, touches);
   }
 
+  /** Whether the caller may ask for a command, by this node's state. */
+  allows(caller: Caller, command: CommandBody): boolean {
+    return isTrusted(caller) || this.rights(caller, commandTouches(command)).ok;
+  }
+
   /** Goes on with a command that the caller may ask for, in the time that is left. Apply checks it again. */
   whenAllowed<Value, Options extends CallOptions>(
     command: CommandBody,
@@ -97,6 +102,18 @@ export class Access {
       const timeoutMs = deadlineMs - this.#clock.monotonicMs();
       return timeoutMs > 0 ? goOn({ ...options, timeoutMs }) : err({ kind: "noLeader" });
     });
+  }
+
+  /** As `whenAllowed`, for a command that is never applied: it is judged again by the state that it was answered from. */
+  async whileAllowed<Value>(
+    command: CommandBody,
+    options: CallOptions,
+    goOn: (options: CallOptions) => Promise<Result<Value, ServiceError>>,
+  ): Promise<Result<Value, ServiceError>> {
+    const answer = await this.whenAllowed(command, options, goOn);
+    const rights = this.rights(options.caller, commandTouches(command));
+    // A refusal that is not certain yet must not take the place of the reason why it is not.
+    return rights.ok || (!answer.ok && answer.error.kind !== "schemaViolation") ? answer : rights;
   }
 
   /**

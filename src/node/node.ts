@@ -214,7 +214,7 @@ export class KeyholdNode implements KeyholdService {
   }
 
   check(command: CommandBody, options: CallOptions): Promise<Result<null, ServiceError>> {
-    return this.#access.whenAllowed(command, options, (left) => this.#proposals.check(command, left));
+    return this.#access.whileAllowed(command, options, (left) => this.#proposals.check(command, left));
   }
 
   acquire(command: Acquire, options: AcquireOptions): Promise<Result<Answers["lockAcquire"], ServiceError>> {
@@ -234,7 +234,7 @@ export class KeyholdNode implements KeyholdService {
         // Waits in a queue are bounded by the length of the queue.
         entered.value();
         // In the same call, before anything that follows the enqueueing is published: the grant cannot be missed.
-        const held = { tickets: this.#tickets, ...this.#ports };
+        const held = { tickets: this.#tickets, access: this.#access, ...this.#ports };
         awaitTicket(held, extended(options, { command, endsByMs, queued: result.value }), give);
       };
       contained(() => this.#proposals.propose(command, options, contained(settle, reject), reject), reject)();

@@ -18,6 +18,8 @@ export type Wait = {
   readonly leaseId: LeaseId;
   /** The TTL of a lease that began with the wait; null for a lease that its owner renews. */
   readonly ownTtlMs: number | null;
+  /** Whether its caller may still acquire the lock. Default: always. */
+  readonly isAllowed?: () => boolean;
 };
 /** How a wait ended. */
 export type TicketEnd = OutcomeOf<"lockAcquire">;
@@ -60,7 +62,7 @@ export class TicketWaits {
   }
 
   /**
-   * Calls `settle` when the wait ends, or `lost` when its end may have been missed. Must be called before the changes that
+   * Calls `settle` when the wait ends, or `lost` when its end may have been missed, or may not be told any more. Must be called before the changes that
    * follow the enqueueing are published.
    */
   add(wait: Wait, settle: Settle, lost: () => void = () => undefined): { cancel(): void } {
@@ -90,7 +92,8 @@ export class TicketWaits {
         if (waiter.renewAtMs === undefined) waiter.renewAtMs = nowMs + everyMs / 2;
         if (waiter.renewAtMs > nowMs) continue;
         waiter.renewAtMs = nowMs + everyMs;
-        due.set(leaseId, nowMs + ownTtlMs);
+        if (waiter.wait.isAllowed?.() === false) waiter.lost();
+        else due.set(leaseId, nowMs + ownTtlMs);
       }
     }
     const leaseIds = [...due.keys()];
@@ -126,7 +129,10 @@ export class TicketWaits {
     const waiters = this.#waits.get(key);
     if (waiters === undefined) return;
     this.#waits.delete(key);
-    for (const { wait, settle } of waiters) settle(outcomeOf(change, wait));
+    for (const { wait, settle, lost } of waiters) {
+      if (wait.isAllowed?.() === false) lost();
+      else settle(outcomeOf(change, wait));
+    }
   }
 }
 

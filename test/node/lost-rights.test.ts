@@ -1,0 +1,78 @@
+/**
+ * This file tests what becomes of calls that are under way when their caller loses the right to them.
+ */
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { anyone, type Caller } from "../../src/machine/caller.ts";
+import type { CommandBody } from "../../src/machine/command.ts";
+import { make } from "../machine/machine-fixture.ts";
+import { NodeCluster } from "./node-cluster.ts";
+
+const ada: Caller = { kind: "principal", name: "ada", credential: { kind: "certificate" } };
+const write = { caller: anyone, requestId: null, timeoutMs: 5_000 };
+const takeAway: CommandBody = { kind: "principalPut", name: "ada", roles: [] };
+const giveBack: CommandBody = { kind: "principalPut", name: "ada", roles: ["admin"] };
+
+let cluster: NodeCluster;
+beforeEach(async () => {
+  cluster = new NodeCluster({ logEntriesMax: 1_000 });
+  // Until all have published their versions, the cluster knows no principals.
+  await cluster.tick(100);
+  await run(giveBack);
+});
+afterEach(() => cluster.stop());
+
+async function settled<Value>(promise: Promise<Value>): Promise<Value> {
+  await cluster.tick(30);
+  return promise;
+}
+
+async function run(body: CommandBody): Promise<void> {
+  expect(await settled(cluster.member(0).node.execute(body, write))).toMatchObject({ ok: true });
+}
+
+/** Ada asks a follower for a lock that is taken. */
+function waitForLock(ttlMs: number) {
+  const acquire = {
+    kind: "lockAcquire",
+    name: "l",
+    lease: { kind: "own", ttlMs },
+    waitMs: 600_000,
+    owner: null,
+    limit: 1,
+  } as const;
+  const options = { ...write, caller: ada, requestId: "r-1", holdMs: 60_000, signal: new AbortController().signal };
+  return cluster.member(2).node.acquire(acquire, options);
+}
+
+test("a waiter that has lost its right is not told of its grant, until it asks again with one", async () => {
+  await run(make.acquire("l", { ttlMs: 60_000 }));
+  const waiting = waitForLock(60_000);
+  await cluster.tick(10);
+  await run(takeAway);
+  await run({ kind: "lockBreak", name: "l" });
+  expect(await waiting).toMatchObject({ value: { kind: "queued" } });
+  await run(giveBack);
+  expect(await settled(waitForLock(60_000))).toMatchObject({ value: { kind: "granted" } });
+});
+
+test("the node does not keep the place of a waiter that has lost its right", async () => {
+  await run(make.acquire("l", { ttlMs: 60_000 }));
+  const waiting = waitForLock(500);
+  const queueLength = () => cluster.member(0).node.inside.tables.get("locks", "l")?.queueLength;
+  await cluster.tick(100);
+  expect(queueLength()).toBe(1);
+  await run(takeAway);
+  await cluster.tick(100);
+  expect(queueLength()).toBe(0);
+  expect(await waiting).toMatchObject({ value: { kind: "queued" } });
+});
+
+test("a node that lags tells nobody without the right which values break a schema", async () => {
+  await run(make.put("n/1", '"text"'));
+  const follower = cluster.member(2);
+  follower.away = true;
+  await run(takeAway);
+  const checked = follower.node.check(make.put("_schemas/n/", '{"type":"number"}'), { caller: ada, timeoutMs: 5_000 });
+  follower.away = false;
+  expect(await settled(checked)).toMatchObject({ error: { kind: "permissionDenied" } });
+});
