@@ -98,6 +98,8 @@ export type WatchLimits = {
   readonly progressIntervalMs: number;
   readonly pingIntervalMs: number;
   readonly pingTimeoutMs: number;
+  /** Milliseconds for which a connection stays open without a credential that counts: before it has shown one, and after that has ended. */
+  readonly unknownCallerMs: number;
   readonly messageBytesMax: number;
   /** How long at most a watch from a revision that this node has not reached waits for it. */
   readonly futureWaitMs: number;
@@ -167,6 +169,7 @@ export const defaultApiLimits: FixedApiLimits = {
     progressIntervalMs: 10_000,
     pingIntervalMs: 10_000,
     pingTimeoutMs: 10_000,
+    unknownCallerMs: 5_000,
     messageBytesMax: 64 * 1024,
     futureWaitMs: 5_000,
   },

@@ -5654,7 +5654,7 @@ components:
     LeaseKeepalive:
       type: object
       additionalProperties: false
-      description: Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket.
+      description: Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket, for as long as its caller has some right to their locks.
       required: [leaseIds]
       properties:
         leaseIds: { type: array, minItems: 1, maxItems: 1000, items: { $ref: "#/components/schemas/LeaseId" } }

@@ -3,10 +3,10 @@
  * serves all sockets of the node; it is open while any lease is registered.
  */
 import { unreachable } from "../../src/base/assert.ts";
-import { type Change, type KeyholdService, thisNode, type Watch } from "../../src/node/service.ts";
+import { type Caller, type Change, type KeyholdService, mayKnow, thisNode, type Watch } from "../../src/node/service.ts";
 
-/** Receives the notices about a lease. */
-export type NoticeSink = { send(event: string, json: string): void };
+/** Receives the notices about a lease, as far as its caller may know their locks (DECISIONS 131). */
+export type NoticeSink = { readonly caller: Caller; send(event: string, json: string): void };
 
 /** The leases of all sockets of a node. */
 export type LockNotices = {
@@ -25,7 +25,7 @@ const batchesPerRead = 256;
 const bytesPerRead = 1024 * 1024;
 
 /** Notices for the sockets of one node. */
-export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "position">): LockNotices {
+export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "position" | "rightsOf">): LockNotices {
   const sinksByLease = new Map<string, Set<NoticeSink>>();
   const leasesBySink = new Map<NoticeSink, Set<string>>();
   let watch: Watch | null = null;
@@ -67,7 +67,7 @@ export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "p
     if (sinks === undefined) return;
     for (const sink of [...sinks]) {
       if (notice.event === null) drop(notice.leaseId, sink);
-      else sink.send(notice.event, notice.json);
+      else if (mayHear(service, sink.caller, change)) sink.send(notice.event, notice.json);
     }
   };
   function drain(): void {
@@ -109,6 +109,11 @@ export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "p
     count: (sink) => leasesBySink.get(sink)?.size ?? 0,
     close: closeWatch,
   };
+}
+
+function mayHear(service: Pick<KeyholdService, "rightsOf">, caller: Caller, change: Change): boolean {
+  const rights = service.rightsOf(caller);
+  return rights.ok && "name" in change && mayKnow(rights.value, "lock", change.name);
 }
 
 /** What a change means for the sockets of a lease: a message, the end of the lease (`event` null), or nothing. */

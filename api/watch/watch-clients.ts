@@ -1,6 +1,6 @@
 /**
  * This file is the connected clients of the watch gateway, whatever carries their messages: it makes the session of each, passes messages
- * in both directions, and about once a second ends clients that read nothing.
+ * in both directions, and about once a second ends clients that read nothing, or whose credential has ended.
  */
 
 import type { Caller } from "../../src/node/service.ts";
@@ -122,6 +122,8 @@ type Connected = {
   /** Ends the connection at once, and drops what the client has not read. `why` is logged. */
   cutOff(why: string): void;
   failed(error: unknown, event?: string): void;
+  /** Ends the connection once its credential has not counted for a while; its watches were told of that meanwhile (DECISIONS 131). */
+  endIfUnknown(nowMs: number): void;
 };
 
 function createClient(pipe: ClientPipe, host: SessionHost, locks: LockMessages): Connected {
@@ -150,11 +152,16 @@ function createClient(pipe: ClientPipe, host: SessionHost, locks: LockMessages):
     share: pipe.share,
     setReading: (reading) => pipe.setReading(reading),
   });
+  let unknownSinceMs: number | undefined;
   const client: Connected = {
     session,
     locks,
     outlet,
     failed,
+    endIfUnknown(nowMs) {
+      unknownSinceMs = context.service.rightsOf(pipe.caller).ok ? undefined : (unknownSinceMs ?? nowMs);
+      if (nowMs - (unknownSinceMs ?? nowMs) >= context.limits.watch.unknownCallerMs) pipe.destroy();
+    },
     cutOff(why) {
       if (!pipe.isConnected()) return;
       context.logger.warn({ code: "slow_consumer", peer: pipe.peer }, `a watch client was cut off: ${why}`);
@@ -174,9 +181,10 @@ function lookAfter(clients: ReadonlySet<Connected>, host: SessionHost): void {
   const { slowConsumerMs, slowConsumerContendedMs } = host.context.limits.watch;
   const patienceMs = host.budget.isContended ? slowConsumerContendedMs : slowConsumerMs;
   const nowMs = host.nowMs();
-  for (const { outlet, session, cutOff, failed } of clients) {
+  for (const { outlet, session, cutOff, failed, endIfUnknown } of clients) {
     try {
       if (outlet.busyMs(nowMs) >= patienceMs) cutOff(`nothing was read for ${patienceMs} ms`);
+      endIfUnknown(nowMs);
       session.tick();
     } catch (error) {
       failed(error);

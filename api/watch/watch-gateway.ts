@@ -108,7 +108,7 @@ function createIo(context: ApiContext): Server {
     maxHttpBufferSize: watch.messageBytesMax,
     pingInterval: watch.pingIntervalMs,
     pingTimeout: watch.pingTimeoutMs,
-    connectTimeout: 5_000,
+    connectTimeout: watch.unknownCallerMs,
     perMessageDeflate: false,
     httpCompression: false,
     cleanupEmptyChildNamespaces: true,

@@ -15,7 +15,7 @@ import type { SendBudget, Waiting } from "../send-budget.ts";
 import type { TargetSet, TargetSets } from "../target-sets.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import { type InboundMessage, InboundQueue } from "./inbound-queue.ts";
-import type { LockNotices } from "./lock-notices.ts";
+import type { LockNotices, NoticeSink } from "./lock-notices.ts";
 import type { SocketOutlet } from "./socket-outlet.ts";
 import type { WatchWriter } from "./watch-messages.ts";
 import { admit, type OpenedFor, openFor } from "./watch-opening.ts";
@@ -71,6 +71,7 @@ export class WatchSession implements Worker, Waiting {
   readonly #host: SessionHost;
   readonly #socket: SessionSocket;
   readonly #outlet: SocketOutlet;
+  readonly #noticeSink: NoticeSink;
   readonly #streams = new Map<string, OpenStream>();
   /** Streams that may have something to send, in the order of their turns. */
   readonly #streamsToServe = new Set<WatchStream>();
@@ -84,6 +85,7 @@ export class WatchSession implements Worker, Waiting {
     this.#host = host;
     this.#socket = socket;
     this.#outlet = socket.outlet;
+    this.#noticeSink = { caller: socket.caller, send: (event, json) => socket.outlet.send(event, json) };
     const { inboundMessagesMax: messagesMax, messageBytesMax: bytesMax } = host.context.limits.watch;
     this.#inbound = new InboundQueue({
       share: socket.share,
@@ -251,20 +253,20 @@ export class WatchSession implements Worker, Waiting {
     }
     const leaseIds = parsed.value;
     const max = context.limits.watch.leasesPerSocketMax;
-    const newOnes = leaseIds.filter((leaseId) => !notices.has(leaseId, this.#outlet));
-    if (notices.count(this.#outlet) + newOnes.length > max) {
+    const newOnes = leaseIds.filter((leaseId) => !notices.has(leaseId, this.#noticeSink));
+    if (notices.count(this.#noticeSink) + newOnes.length > max) {
       refuse(invalidRequest(`One socket keeps at most ${max} leases alive.`, "/leaseIds"));
       return;
     }
     const { caller } = this.#socket;
     // Before the renewal, so that no later change is missed. Whose leases they are is known after it.
-    if (caller.kind === "anyone") for (const leaseId of leaseIds) notices.register(leaseId, this.#outlet);
+    if (caller.kind === "anyone") for (const leaseId of leaseIds) notices.register(leaseId, this.#noticeSink);
     const renewed = await context.service.execute<"leaseRenew">(
       { kind: "leaseRenew", leaseIds },
       { caller, requestId: null, timeoutMs: context.limits.requestTimeoutMs },
     );
     if (this.#closed) {
-      notices.unregisterAll(this.#outlet);
+      notices.unregisterAll(this.#noticeSink);
       return;
     }
     if (!renewed.ok) {
@@ -272,8 +274,8 @@ export class WatchSession implements Worker, Waiting {
       return;
     }
     for (const { leaseId, ttlMs } of renewed.value.renewals) {
-      if (ttlMs === null) notices.unregister(leaseId, this.#outlet);
-      else if (caller.kind !== "anyone") notices.register(leaseId, this.#outlet);
+      if (ttlMs === null) notices.unregister(leaseId, this.#noticeSink);
+      else if (caller.kind !== "anyone") notices.register(leaseId, this.#noticeSink);
     }
     reply({ ok: true, renewals: renewed.value.renewals });
   }
@@ -317,7 +319,7 @@ export class WatchSession implements Worker, Waiting {
     this.#inbound.close();
     this.#host.context.slices.remove(this);
     this.#host.budget.forget(this);
-    this.#host.notices.unregisterAll(this.#outlet);
+    this.#host.notices.unregisterAll(this.#noticeSink);
     this.#outlet.close();
   }
 

@@ -17130,7 +17130,7 @@ export const document: Record<string, unknown> = {
       "LeaseKeepalive": {
         "type": "object",
         "additionalProperties": false,
-        "description": "Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket.",
+        "description": "Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket, for as long as its caller has some right to their locks.",
         "required": [
           "leaseIds"
         ],

@@ -3519,7 +3519,7 @@ export interface components {
             /** @constant */
             readonly ok: true;
         };
-        /** @description Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket. */
+        /** @description Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket, for as long as its caller has some right to their locks. */
         readonly LeaseKeepalive: {
             readonly leaseIds: readonly components["schemas"]["LeaseId"][];
         };

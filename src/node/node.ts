@@ -33,7 +33,6 @@ import type {
   KeyholdService,
   NodeStatus,
   Position,
-  Proof,
   ReadOptions,
   ServiceError,
   Watch,
@@ -310,9 +309,9 @@ export class KeyholdNode implements KeyholdService {
     return this.#access.caughtUp(options, () => this.#guarded.visible(options.caller, targets));
   }
 
-  identify(proof: Proof, options: { readonly timeoutMs: number }): Promise<Result<Caller, ServiceError>> {
-    return this.#access.identify(proof, options);
-  }
+  readonly identify: KeyholdService["identify"] = (proof, options) => this.#access.identify(proof, options);
+
+  readonly rightsOf: KeyholdService["rightsOf"] = (caller) => this.#access.rights(caller, []);
 
   look({ caller }: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal> {
     const rights = this.#access.rights(caller, clusterTouches("look"));

@@ -4,7 +4,7 @@
  */
 import type { Result } from "../base/result.ts";
 import type { Origin } from "../machine/audit.ts";
-import type { AccessRefusal, Caller } from "../machine/caller.ts";
+import type { AccessRefusal, Caller, Rights } from "../machine/caller.ts";
 import type { ChangeBatch, WatchTarget } from "../machine/change.ts";
 import type { Answers, CommandBody, Guard, Refusal, StorePosition } from "../machine/command.ts";
 import type { ConfigEntry, LeaseView, LockView, Query, QueryAnswers, QueryRefusal } from "../machine/query.ts";
@@ -34,6 +34,7 @@ export { arrivalAt, hasReached, roundOf } from "../machine/config/barriers.ts";
 export type { PastVersion } from "../machine/config/history.ts";
 export { isRolledBack } from "../machine/config/rollbacks.ts";
 export { hasUnreachableStep } from "../machine/config/rollouts.ts";
+export { mayKnow } from "../machine/identity/authorize.ts";
 export {
   commentBytesMax,
   conditionsMax,
@@ -298,6 +299,8 @@ export interface KeyholdService {
    * more.
    */
   identify(proof: Proof, options: { readonly timeoutMs: number }): Promise<Result<Caller, ServiceError>>;
+  /** What a caller may do by this node's state, for connections that stay open. */
+  rightsOf(caller: Caller): Result<Rights, AccessRefusal>;
   /** What the node knows of itself and its cluster, for a caller that asks. */
   look(options: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal>;
   /**

@@ -110,6 +110,8 @@ export class FaultyService implements KeyholdService {
 
   identify: KeyholdService["identify"] = (token, options) => this.#service.identify(token, options);
 
+  rightsOf: KeyholdService["rightsOf"] = (caller) => this.#service.rightsOf(caller);
+
   look: KeyholdService["look"] = (options) => {
     const seen = this.#service.look(options);
     return seen.ok ? ok(this.status()) : seen;

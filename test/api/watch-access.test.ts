@@ -136,6 +136,45 @@ test("an open connection loses everything with its token", async () => {
   });
 });
 
+test("who keeps a lease alive hears of its locks only while it may know them", async () => {
+  const asAdmin = (method: "POST" | "DELETE", path: string, body?: object) =>
+    sendAs(api.on, api.admin, { method, path, ...(body && { body }) });
+  const manage = { kind: "lease", verbs: ["manage"], prefix: "" } as const;
+  const read = { kind: "lock", verbs: ["read"], exact: "asked" } as const;
+  const [knowing, revoked, other] = [
+    await connected(await api.principal([manage, read])),
+    await connected(await api.principal([manage, read], "revoked")),
+    await connected(await api.principal([manage])),
+  ];
+  const { leaseId } = (await asAdmin("POST", "/v1/locks/asked/acquire", { ttlMs: 60_000 })).body;
+  const renew = (client: WatchClient) => client.ask("lease:keepalive", { leaseIds: [leaseId] });
+  for (const client of [revoked, other, knowing]) await renew(client);
+  await asAdmin("DELETE", "/v1/identity/tokens/revoked");
+  await asAdmin("POST", "/v1/locks/asked/ask", { reason: "why" });
+  await knowing.until(() => knowing.of("lock:asked").length === 1);
+  expect(await renew(knowing)).toMatchObject({ renewals: [{ releaseAsked: { name: "asked" } }] });
+  expect(await renew(revoked)).toMatchObject({ ok: false });
+  expect([await renew(other), other.of("lock:asked"), revoked.of("lock:asked")]).toEqual([
+    { ok: true, renewals: [{ leaseId, ttlMs: 60_000 }] },
+    [],
+    [],
+  ]);
+});
+
+test("a connection is closed some time after its token has ended, and others stay", async () => {
+  const own = await startGuardedApi({ watch: { unknownCallerMs: 1_000 } });
+  onTestFinished(() => own.on.stop());
+  const [staying, leaving] = [
+    new WatchClient(own.on, { auth: { token: await own.principal([]) } }),
+    new WatchClient(own.on, { auth: { token: await own.principal([], "leaving") } }),
+  ];
+  clients.push(staying, leaving);
+  for (const client of [staying, leaving]) await client.until(() => client.of("hello").length === 1);
+  await sendAs(own.on, own.admin, { method: "DELETE", path: "/v1/identity/tokens/leaving" });
+  await expect.poll(() => leaving.socket.disconnected).toBe(true);
+  expect(await staying.ask("watch:close", { watchId: "w" })).toEqual({ ok: true });
+});
+
 test("a connection ends when the key of its JWT is withdrawn", async () => {
   const keys = { current: provider.keys };
   const verifier = newVerifier({ keys });

@@ -79,7 +79,9 @@ export class NaiveModel extends NaiveLocks {
           const lease = this.usable(leaseId);
           if (lease === undefined) return { leaseId, ttlMs: null };
           lease.principal ??= this.caller?.name ?? null;
-          const asked = lease.releaseAsked === undefined ? {} : { releaseAsked: lease.releaseAsked };
+          const { releaseAsked, principal } = lease;
+          const mayHear = (name: string) => principal === this.caller?.name || this.identity.mayKnow(this.caller, "lock", name);
+          const asked = releaseAsked !== undefined && mayHear(releaseAsked.name) ? { releaseAsked } : {};
           return { leaseId, ttlMs: this.renew(leaseId)?.ttlMs ?? null, ...asked };
         };
         return ok({ renewals: body.leaseIds.map(renewal) });

@@ -3,6 +3,7 @@
  */
 import { err, ok } from "../../base/result.ts";
 import type { CommandBody, LeaseRenewal, OutcomeOf } from "../command.ts";
+import { mayKnow } from "../identity/authorize.ts";
 import { namedLease } from "../leases/due.ts";
 import { renewLease, startLease } from "../leases/leases.ts";
 import { begin, commit, type Draft } from "../state/draft.ts";
@@ -56,7 +57,9 @@ export function leaseRenew(
     if (owned !== lease) draft.tables.put("leases", leaseKey(leaseId), owned);
     const ttlMs = renewLease(draft, leaseId, owned) ?? null;
     const { releaseAsked } = lease;
-    return releaseAsked === undefined ? { leaseId, ttlMs } : { leaseId, ttlMs, releaseAsked };
+    const isTold =
+      releaseAsked !== undefined && (owned.principal === principal || mayKnow(draft.rights, "lock", releaseAsked.name));
+    return isTold ? { leaseId, ttlMs, releaseAsked } : { leaseId, ttlMs };
   };
   return ok({ renewals: command.leaseIds.map(renew) });
 }

@@ -29,6 +29,7 @@ export function heardService(service: KeyholdService, touched: () => void): Keyh
     openSnapshot: (targets, options) => service.openSnapshot(targets, options),
     visibleTargets: (targets, options) => heard(service.visibleTargets(targets, options)),
     identify: (token, options) => heard(service.identify(token, options)),
+    rightsOf: (caller) => service.rightsOf(caller),
     look: (options) => service.look(options),
     remainingMs: (leaseId, holds) => service.remainingMs(leaseId, holds),
     position: () => service.position(),
