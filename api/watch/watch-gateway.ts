@@ -37,7 +37,7 @@ export function createWatchGateway(context: ApiContext): WatchGateway {
   const gates = guardConnections(io, context);
   // All clients use /watch; other namespaces are refused.
   io.use((_socket, next) => next(new Error("the namespace is /watch")));
-  io.of(watchNamespace).use((socket, next) => void admitSocket(socket, context, next));
+  io.of(watchNamespace).use(admitOneEach(context));
   io.of(watchNamespace).on("connection", (socket) => {
     const connection = socket.request.socket;
     context.budgets.meter((socket.data as SocketData).caller, connection, connection);
@@ -45,6 +45,8 @@ export function createWatchGateway(context: ApiContext): WatchGateway {
       createPipe(socket, gates.get(socket.conn) ?? missingGate(), () => client.settled()),
     );
     bindMessages(socket, client);
+    // Without its session nothing would look after it.
+    socket.on("disconnect", () => socket.conn.close());
     client.greet();
   });
   context.metrics.addGauge({
@@ -73,6 +75,20 @@ export function createWatchGateway(context: ApiContext): WatchGateway {
     cut() {
       for (const connection of connections) connection.destroy();
     },
+  };
+}
+
+/** A connection has one session. Socket.IO sees to that only once the first is let in, and makes a socket for each that asks before. */
+function admitOneEach(context: ApiContext): (socket: Socket, next: (error?: Error) => void) => void {
+  const taken = new WeakSet<Socket["conn"]>();
+  return (socket, next) => {
+    const { conn } = socket;
+    if (taken.has(conn)) return void conn.close();
+    taken.add(conn);
+    void admitSocket(socket, context, (error) => {
+      if (error !== undefined) taken.delete(conn);
+      next(error);
+    });
   };
 }
 

@@ -3,12 +3,14 @@
  * enough; and sees what becomes of a connection when rights go.
  */
 
+import { connect as connectPlain } from "node:net";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { document } from "../../openapi/generated/document.ts";
 import { newProvider, newVerifier, provider } from "../jwt/provider.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
 import { voidTokens } from "./void-tokens.ts";
 import { WatchClient } from "./watch-client.ts";
+import { handshakeWith, websocketHeaders } from "./watch-fixture.ts";
 
 let api: GuardedApi;
 const clients: WatchClient[] = [];
@@ -46,6 +48,32 @@ describe("a connection", () => {
       [],
     ]);
   });
+});
+
+test.each([
+  ["asks for several sessions at once", ["40/watch,", "40/watch,", "40/watch,"], [], 0],
+  ["leaves its session", ["40/watch,"], ["41/watch,"], 1],
+])("a connection that %s is closed", async (_, first, afterHello, hellos) => {
+  // It must not be closed for the pings that it does not answer.
+  const { on, admin } = await startGuardedApi({ watch: { pingIntervalMs: 3_600_000 } });
+  onTestFinished(() => on.stop());
+  const packets = first.map((packet) => packet + JSON.stringify({ token: admin }));
+  // Masked with zeros, and short enough for a length of one byte.
+  const frames = (texts: readonly string[]) =>
+    Buffer.concat(texts.flatMap((text) => [Buffer.of(0x81, 0x80 + text.length, 0, 0, 0, 0), Buffer.from(text)]));
+  const socket = connectPlain(on.api.port, "127.0.0.1");
+  onTestFinished(() => void socket.destroy());
+  let heard = "";
+  socket.on("data", (part) => {
+    heard += part.toString("latin1");
+  });
+  socket.write(`${handshakeWith(on)}${websocketHeaders}\r\n`);
+  await expect.poll(() => heard).toContain('"sid"');
+  socket.write(frames(packets));
+  await expect.poll(() => heard.split('"hello"').length - 1).toBeGreaterThanOrEqual(hellos);
+  socket.write(frames(afterHello));
+  // A frame that closes, without a reason.
+  await expect.poll(() => [heard.endsWith("\x88\x00"), heard.split('"hello"').length - 1]).toEqual([true, hellos]);
 });
 
 test("every message of a client is tried here", () => {
