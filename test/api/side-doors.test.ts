@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { viewOf } from "../../src/cli/cluster/view.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
+import { until } from "./harness.ts";
 
 let api: GuardedApi;
 beforeEach(async () => {
@@ -32,4 +33,14 @@ test("who may add a learner is not sent the tokens of those who look at the clus
   onTestFinished(() => client.close());
   expect(await viewOf(client)).toMatchObject({ value: { members: [{ id: "x", own: undefined }] } });
   expect(heard).toEqual([]);
+});
+
+test("diffs that wait for a revision keep no other diff waiting", async () => {
+  await sendAs(api.on, api.admin, { method: "PUT", path: "/v1/config/k", body: {} });
+  const diff = (query: string) => sendAs(api.on, api.admin, { method: "GET", path: `/v1/diff/k?from=1${query}` });
+  const waiting = [diff("&minRevision=2"), diff("&minRevision=2")];
+  await until(() => api.on.service.status().pendingReads === 2);
+  expect((await diff("")).status).toBe(200);
+  await sendAs(api.on, api.admin, { method: "PUT", path: "/v1/config/k", body: { a: 1 } });
+  expect(await Promise.all(waiting)).toMatchObject([{ body: { to: 2 } }, { body: { to: 2 } }]);
 });

@@ -17,7 +17,18 @@ import { preconditionOf } from "./json-values.ts";
 
 /** Binds the operations. */
 export function bindHistoryRoutes(router: Router, context: ApiContext): void {
-  router.bind("diffConfig", heavy(diff, context), { waitsForRoom: "beforeMade" });
+  const diffInTurn = heavy(diff, context);
+  router.bind(
+    "diffConfig",
+    async (exchange) => {
+      if (exchange.query.minRevision === undefined) return diffInTurn(exchange);
+      // Before its turn: a revision that never comes would keep all other diffs out.
+      const leftMs = timeLeft(exchange.timeoutMs, context);
+      const reached = await context.service.read({ kind: "self" }, readOptionsOf(exchange));
+      return reached.ok ? diffInTurn({ ...exchange, timeoutMs: leftMs() }) : refuse(reached.error, context);
+    },
+    { waitsForRoom: "beforeMade" },
+  );
   router.bind("rollbackConfig", heavy(rollback, context));
   router.bind("compactHistory", async ({ body, caller, timeoutMs }) => {
     const command = { kind: "historyCompact", revision: toRevision(body.revision) } as const;
