@@ -31,7 +31,9 @@ export function refusedAccess(options: {
   const repeats = new Repeats({ quietMs, keysMax });
   return ({ status, caller, route, address, requestId }) => {
     const principal = caller?.kind === "principal" ? caller.name : null;
-    const suppressed = repeats.note(JSON.stringify([status, principal, address, route]), nowMs());
+    // Only the last address is certain. By made-up ones before it, one caller could take the room of all others.
+    const seen = address.split(", ").at(-1);
+    const suppressed = repeats.note(JSON.stringify([status, principal, seen, route]), nowMs());
     if (suppressed === undefined) return;
     logger.warn({ status, principal, route, address, requestId, suppressed }, "access was refused");
   };

@@ -59,6 +59,8 @@ export async function authenticate(
   const found = await callerOf(`Bearer ${password}`, null, context, leftMs());
   if (found.ok && found.value.kind === "principal" && found.value.name === name)
     return ok({ header: headerOf(call), token: password });
+  // Clients expect 400 here, which by itself is not logged as a refusal.
+  context.responder.noteStatus(call.response, 401);
   const detail = "The password is a token of the principal that is named.";
   return refuse("invalidArgument", detail, "etcdserver: authentication failed, invalid user ID or password");
 }

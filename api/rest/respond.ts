@@ -118,7 +118,8 @@ export function createResponder({ service, metrics, logger, answers, closing, po
       const position = service.position();
       const { leaderUrl } = position;
       // Not for everybody: it may be an address of an inner network.
-      if (leaderUrl !== null && reply.status < 400) headers.push("Keyhold-Leader", leaderUrl);
+      const isKnown = response.caller !== undefined && response.caller.kind !== "nobody";
+      if (leaderUrl !== null && isKnown && reply.status < 400) headers.push("Keyhold-Leader", leaderUrl);
       response.readyLines = commonLines(response.req, position, reply.isPage);
       if (closing()) response.shouldKeepAlive = false;
       response.writeHead(reply.status, headers);

@@ -4,11 +4,12 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { viewOf } from "../../src/cli/cluster/view.ts";
+import { callEtcd } from "./etcd-calls.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
-import { until } from "./harness.ts";
+import { send, until } from "./harness.ts";
 
 let api: GuardedApi;
 beforeEach(async () => {
@@ -43,4 +44,28 @@ test("diffs that wait for a revision keep no other diff waiting", async () => {
   expect((await diff("")).status).toBe(200);
   await sendAs(api.on, api.admin, { method: "PUT", path: "/v1/config/k", body: { a: 1 } });
   expect(await Promise.all(waiting)).toMatchObject([{ body: { to: 2 } }, { body: { to: 2 } }]);
+});
+
+const refusals = () => api.on.logged.filter(({ message }) => message === "access was refused").map(({ fields }) => fields);
+
+test("who claims a new address each time is logged once all the same", async () => {
+  for (const claimed of ["a", "b, c"])
+    await send(api.on, "GET", "/v1/config/k", { headers: { "keyhold-forwarded-by": "n2", "keyhold-forwarded-for": claimed } });
+  expect(refusals()).toMatchObject([{ address: "a, 127.0.0.1" }]);
+});
+
+test("a wrong password at /v3 is logged, and a large one is not read", async () => {
+  const signIn = (password: string) => callEtcd(api.on, "/auth/authenticate", { name: "admin", password });
+  await signIn("guess");
+  expect(refusals()).toMatchObject([{ status: 401, route: "/v3/auth/authenticate" }]);
+  expect(await signIn("x".repeat(100_000))).toMatchObject({ body: { message: expect.stringContaining("65536") } });
+});
+
+test("the address of the leader is told to those who have said who they are", async () => {
+  const position = { ...api.on.service.position(), leaderUrl: "http://10.0.0.7:7001" };
+  vi.spyOn(api.on.service, "position").mockReturnValue(position);
+  for (const path of ["/livez", "/readyz", "/version"])
+    expect((await fetch(api.on.url + path)).headers.get("keyhold-leader"), path).toBe(null);
+  const self = await sendAs(api.on, api.admin, { method: "GET", path: "/v1/identity/self" });
+  expect(self.headers["keyhold-leader"]).toBe("http://10.0.0.7:7001");
 });
