@@ -121,6 +121,8 @@ export class Draws {
     const page = { prefix: this.#one(prefixes), after: this.#random() < 0.7 ? null : this.#name(), limit: 100 };
     return this.#one<() => Query>([
       () => ({ kind: "config", key: this.#name(), revision }),
+      () => ({ kind: "configVersion", key: this.#name(), revision: this.#held.oldRevision }),
+      () => ({ kind: "configHistory", key: this.#name(), before: null, limit: 100, bytesMax: 100_000 }),
       () => ({ kind: "configList", ...page, revision, bytesMax: 100_000 }),
       () => ({ kind: "lock", name: this.#name(), queueLimit: 10 }),
       () => ({ kind: "fence", name: this.#name(), fence: toFence(this.#one(this.#held.holds).fence) }),

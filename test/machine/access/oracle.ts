@@ -169,7 +169,7 @@ class Judge {
     const isDenied = !result.ok && result.error.kind === "permissionDenied";
     if (isDenied) {
       const hidden =
-        query.kind === "config"
+        "key" in query
           ? !this.#may("read", "config", query.key)
           : query.kind === "lock" || query.kind === "fence"
             ? !this.#may("read", "lock", query.name)

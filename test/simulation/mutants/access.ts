@@ -52,6 +52,30 @@ export const accessMutants: readonly Mutant[] = [
     suite: oracle,
   },
   {
+    name: "history-without-a-right",
+    why: "the versions that a key had are shown to who may not read it",
+    edits: [edit(touches, 'case "configHistory":', 'case "configHistory": if (query.kind !== "config") return nothing;')],
+    suite: oracle,
+  },
+  {
+    name: "health-key-without-a-right",
+    why: "a rollout tells what a key says that its author may not read",
+    edits: [edit(touches, 'one("config", "read", healthKey)', "nothing")],
+    suite: oracle,
+  },
+  {
+    name: "only-the-first-lock-asked-about",
+    why: "the right to one lock takes others along",
+    edits: [edit(touches, "body.names.flatMap(", "body.names.slice(0, 1).flatMap(")],
+    suite: oracle,
+  },
+  {
+    name: "guard-without-a-right",
+    why: "a write tells the fence of a lock that its author may not read",
+    edits: [edit(touches, '[...touches, ...one("lock", "read", guard.name)]', "touches")],
+    suite: oracle,
+  },
+  {
     name: "lease-of-anybody",
     why: "who knows the id of a lease may end it, and so the locks of others",
     edits: [
