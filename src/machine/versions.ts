@@ -10,7 +10,7 @@ import { changesRules, type KeyWrite, policyScope, writesOf } from "./rule-keys.
 /** The newest cluster version that this software can apply. Raise it with every new command or rule of apply. */
 export const clusterVersionSupported = 5;
 
-/** From which cluster version on hand-overs count in the bounds of an entry (DECISIONS 140). */
+/** From which cluster version on hand-overs count in the bounds of an entry (DECISIONS 128). */
 export const handOverBoundsSinceVersion = 5;
 
 /** From which cluster version on a command may be proposed. */

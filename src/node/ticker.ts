@@ -1,6 +1,6 @@
 /**
  * This file gives a node its ticks. One that is at rest takes several at a time, so that it wakes about as often as heartbeats are due
- * (DECISIONS 138).
+ * (DECISIONS 127).
  */
 import { nextDeadline } from "../machine/reads/lookups.ts";
 import type { TableReader } from "../machine/state/tables.ts";

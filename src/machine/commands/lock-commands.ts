@@ -200,7 +200,7 @@ function settleHolders(draft: Draft, name: string): void {
   for (const hold of readLock(draft.tables, name).holders) {
     if (!isDue(leaseOf(draft, hold.leaseId), draft.meta.clusterTimeMs)) continue;
     endHold(draft, { name, hold, reason: "leaseEnded", leavesHoldings });
-    // A hundred holders may be due, each with many keys on its lease (DECISIONS 140).
+    // A hundred holders may be due, each with many keys on its lease (DECISIONS 128).
     leavesHoldings = draft.meta.clusterVersion >= handOverBoundsSinceVersion;
   }
   const { delay } = readLock(draft.tables, name);
