@@ -95,3 +95,13 @@ test("a schema under which others write all the time is refused with the way out
   isOver = true;
   await others;
 });
+
+test("policies that are set together, or at the same time, count against their limit together", async () => {
+  const policies = (name: string, length: number) =>
+    make.transaction([], Object.fromEntries(Array.from({ length }, (_, i) => [`_policies/${name}${i}`, "{}"])));
+  const ends = await Promise.all([run(0, policies("a", 20)), run(0, policies("b", 20)), run(0, policies("c", 25))]);
+  expect(ends.map((end) => end?.ok)).toEqual([true, true, false]);
+  expect(await run(0, policies("c", 24))).toMatchObject({ ok: true });
+  expect(await run(0, policies("c", 1)), "one that is there").toMatchObject({ ok: true });
+  expect(await run(0, policies("d", 1))).toMatchObject({ error: { kind: "schemaViolation" } });
+});
