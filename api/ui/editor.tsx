@@ -9,6 +9,7 @@ import { client } from "./cluster.ts";
 import { isJson, pretty } from "./json-text.ts";
 import { Problem } from "./parts.tsx";
 import { readStored, type Stored } from "./stored.ts";
+import { failedWrite } from "./words.ts";
 
 /** Somebody wrote `theirs` after this edit began; undefined when the key is gone. */
 type Conflict = { readonly theirs: Stored | undefined };
@@ -38,10 +39,7 @@ export function Editor(props: {
       ...(leaseId === null ? {} : { leaseId }),
     });
     if (written.ok) return onDone(true);
-    if (written.error.code !== "revision_mismatch") {
-      const why = "detail" in written.error ? written.error.detail : undefined;
-      return setProblem(`Nothing was written: ${why ?? written.error.code}`);
-    }
+    if (written.error.code !== "revision_mismatch") return setProblem(failedWrite(written.error));
     const now = await readStored(name);
     setConflict({ theirs: now.ok ? now.value : undefined });
   };

@@ -51,3 +51,9 @@ export function quoted(text: string): string {
 export function keyPath(key: string): string {
   return encodeURIComponent(key).replaceAll("%2F", "/");
 }
+
+/** Why a write failed. It says that nothing was written only where that is known. */
+export function failedWrite({ code, detail }: { readonly code: string; readonly detail: string }): string {
+  const isOpen = code === "outcome_unknown" || code === "aborted" || code === "bad_response";
+  return `${isOpen ? "It may or may not have been written" : "Nothing was written"}: ${detail}`;
+}

@@ -7,6 +7,7 @@ import { pretty } from "../../api/ui/json-text.ts";
 import { ratesBetween, sampleOf } from "../../api/ui/rates.ts";
 import { type Branch, treeOf } from "../../api/ui/tree.ts";
 import { typeText } from "../../api/ui/type-text.ts";
+import { failedWrite } from "../../api/ui/words.ts";
 
 describe("the health of a cluster", () => {
   const node = (id: string, role: "leader" | "follower" | "away", term = 4): NodeView => {
@@ -112,4 +113,9 @@ test("a schema is written as a type", () => {
   expect(typeText(schema, write)).toBe(
     '{\n  key: <Key>\n  ttlMs?: integer 500..1000  // How long.\n  owner?: string | null\n  kinds?: ("a" | "b")[]\n}',
   );
+});
+
+test("of a write whose outcome is unknown, the page does not say that nothing was written", () => {
+  expect(failedWrite({ code: "outcome_unknown", detail: "No answer." })).toBe("It may or may not have been written: No answer.");
+  expect(failedWrite({ code: "no_leader", detail: "Nobody leads." })).toBe("Nothing was written: Nobody leads.");
 });
