@@ -1,11 +1,12 @@
 /**
- * This file shows one key: its value, and who wrote it when; and lets people change it, if they ask for that.
+ * This file shows one key: its value, who wrote it when, and its history; and lets people change it, if they ask for that.
  */
 
 import { useEffect, useState } from "preact/hooks";
 import { base, client } from "./cluster.ts";
 import { Decisions } from "./decisions.tsx";
 import { Editor } from "./editor.tsx";
+import { History } from "./history.tsx";
 import { isJson, tokensOf } from "./json-text.ts";
 import { keys } from "./keys.ts";
 import { Confirm, Problem, Ways } from "./parts.tsx";
@@ -19,6 +20,8 @@ export function EntryView({ name }: { readonly name: string }) {
   const [stored, setStored] = useState<Stored>();
   const [mode, setMode] = useState<"view" | "edit" | "delete">("view");
   const [problem, setProblem] = useState<string>();
+  // In a large store not every key is followed, so a rollback has the value read again.
+  const [rollbacks, setRollbacks] = useState(0);
   const modRevision = info?.modRevision;
   useEffect(() => {
     // Whoever edits goes on from what he began with; a save finds out about the change.
@@ -32,7 +35,7 @@ export function EntryView({ name }: { readonly name: string }) {
     return () => {
       isWanted = false;
     };
-  }, [name, modRevision, mode]);
+  }, [name, modRevision, mode, rollbacks]);
 
   const remove = async () => {
     const removed = await client.config.delete(name, stored === undefined ? {} : { expect: { revision: stored.revision } });
@@ -72,6 +75,7 @@ export function EntryView({ name }: { readonly name: string }) {
       )}
       {stored !== undefined && <Decisions name={name} revision={stored.revision} />}
       {info !== undefined && <Facts info={info} />}
+      {mode !== "edit" && <History name={name} revision={stored?.revision} onWritten={() => setRollbacks(rollbacks + 1)} />}
       <Ways
         title="The same with"
         ways={[

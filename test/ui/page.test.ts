@@ -105,6 +105,49 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await page.context().close();
   });
 
+  test("lists the versions of a key in pages, and rolls back only over what was compared", async () => {
+    const path = "/v1/config/app/past";
+    const first = await call(node.apiUrl, { method: "PUT", path, json: { size: 0 }, headers: { "keyhold-comment": "to begin" } });
+    for (let size = 1; size <= 10; size++) await put("app/past", { size });
+    const look = { colorScheme: "dark", width: 390 } as const;
+    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/past`, look);
+    const rows = () => page.getByRole("region", { name: "Difference" }).locator("tbody tr").allInnerTexts();
+    const stored = async () => (await call(node.apiUrl, { path }))?.body;
+    await page.getByRole("button", { name: "Older versions" }).click();
+    await see(page, "to begin");
+    await page.getByRole("button", { name: `Compare revision ${first?.body["modRevision"]}` }).click();
+    await expect.poll(rows).toEqual(["/size\t0\t10"]);
+    await put("app/past", { size: 11, idle: 5 });
+    await see(page, '"idle"');
+    await rollBack(page);
+    await see(page, "somebody has changed the key since you compared");
+    await expect.poll(rows).toEqual(["/size\t0\t11", "/idle\tnothing\t5"]);
+    expect(await stored()).toMatchObject({ version: 12 });
+    expect(await findings(page)).toEqual([]);
+    expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
+    await rollBack(page);
+    await see(page, "Version 13");
+    expect(await stored()).toMatchObject({ value: { size: 0 }, comment: "it was better" });
+    expect(objections).toEqual([]);
+    await page.context().close();
+  });
+
+  test("brings a deleted key back, and says why when it cannot", async () => {
+    await put("app/gone/pool", "many");
+    await call(node.apiUrl, { method: "DELETE", path: "/v1/config/app/gone/pool" });
+    await put("_schemas/app/gone/", { type: "integer" });
+    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/gone/pool`);
+    await page.getByRole("button", { name: "Compare" }).click();
+    await rollBack(page);
+    await see(page, /Nothing was written: .* must be integer/);
+    expect(await findings(page)).toEqual([]);
+    await put("_schemas/app/gone/", { type: "string" });
+    await rollBack(page);
+    expect(await page.getByTestId("value").innerText()).toBe('"many"');
+    expect(objections).toEqual([]);
+    await page.context().close();
+  });
+
   test("counts down as the cluster does, and breaks a lock for whoever types its name", async () => {
     await call(node.apiUrl, { method: "POST", path: "/v1/locks/job/acquire", json: { ttlMs: 50_000, owner: "me" } });
     const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#locks`);
@@ -251,6 +294,13 @@ test.skipIf(!hasBrowser)(
     }
   },
 );
+
+/** Rolls back to the version that is compared. */
+async function rollBack(page: Page): Promise<void> {
+  await page.getByRole("button", { name: "Roll back to version" }).click();
+  await page.getByRole("dialog").getByLabel("Reason").fill("it was better");
+  await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
+}
 
 /** As an admin: makes a role, a principal and its token, and revokes that. */
 async function giveAndTakeBack(page: Page, api: GuardedApi): Promise<void> {
