@@ -69,6 +69,12 @@ export function LocksView() {
           )}
         </div>
       )}
+      {/* The cluster does not record what a lock was taken for, so the page cannot mark elections or groups. */}
+      <p class="soft note">
+        Elections and groups are locks too. In an election the holder is the leader, shown by its value, and those who wait are
+        the other candidates. The members of a group hold the locks below its name: search for <code>workers/</code> to see those
+        of <code>workers</code>, each with its value as the holder.
+      </p>
       <Ways
         title="The same with"
         ways={[

@@ -178,6 +178,23 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await page.context().close();
   });
 
+  test("shows leaders, candidates and members of groups by their values, and says how to read them", async () => {
+    const post = (path: string, json: object) => call(node.apiUrl, { method: "POST", path, json: { ttlMs: 60_000, ...json } });
+    await post("/v1/elections/scheduler/campaign", { value: "host-a" });
+    await post("/v1/groups/workers/join", { member: "w1", value: "host-c" });
+    const candidate = post("/v1/elections/scheduler/campaign", { value: "host-b", waitMs: 60_000 });
+    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#locks`);
+    await see(page, "Elections and groups are locks too");
+    expect(await page.getByTestId("lock-workers/w1").innerText()).toContain("host-c");
+    expect(await page.getByTestId("lock-scheduler").innerText()).toContain("host-a");
+    await page.getByTestId("lock-scheduler").getByRole("button", { name: "1" }).click();
+    await see(page, "host-b");
+    await call(node.apiUrl, { method: "DELETE", path: "/v1/locks/scheduler/holder" });
+    await candidate;
+    expect(objections).toEqual([]);
+    await page.context().close();
+  });
+
   test("has nothing that axe objects to, in light and in dark, wide and narrow; nor have the references", async () => {
     await call(node.apiUrl, { method: "POST", path: "/v1/locks/axe/acquire", json: { ttlMs: 60_000, owner: "me" } });
     for (const { seen, ...look } of [
