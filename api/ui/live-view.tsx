@@ -127,8 +127,13 @@ function wordsOf(event: WatchEvent): readonly [verb: string, subject: string, re
     case "leaseEnded":
       return ["ended", event.leaseId, event.reason];
     default:
-      return event satisfies never;
+      return wordsOfUnknown(event satisfies never);
   }
+}
+
+/** A page may stay open while its node is upgraded, and then hears of kinds of events that it does not know. */
+function wordsOfUnknown({ kind, ...fields }: { readonly kind: string }): ReturnType<typeof wordsOf> {
+  return [kind, "", shown(fields)];
 }
 
 function shown(value: unknown): string {

@@ -8,6 +8,7 @@ import { chmodSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { putAt, startFakeWatchNode } from "../client/fake-watch-node.ts";
 import { freeBasePort } from "../cluster/ports.ts";
 import { keyholdMain } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
@@ -375,4 +376,19 @@ describe("what cannot be done is one line and a code", () => {
     const { status, stdout, stderr } = spawnSync("bash", ["-c", script], { env: { ...process.env, ...env }, encoding: "utf8" });
     expect([status, stdout, stderr]).toEqual([0, "xxx", ""]);
   });
+});
+
+test("watch prints an event of a kind that a newer node added with all its fields, and goes on", async () => {
+  const node = await startFakeWatchNode((session) => {
+    session.accept(41);
+    session.events([{ revision: 41, wallTimeMs: 0, events: [{ kind: "configRenamed", key: "a", to: "b" } as never] }, putAt(42)]);
+  });
+  const watch = new Running(["watch", "--changes"], { env: { ...env, KEYHOLD_ENDPOINTS: node.url } });
+  try {
+    await printed(watch, "42 a = 42");
+    expect(watch.stdout).toBe('41 configRenamed {"key":"a","to":"b"}\n42 a = 42\n');
+  } finally {
+    await node.close();
+  }
+  await watch.end();
 });

@@ -45,6 +45,19 @@ async function take(items: AsyncIterable<WatchItem>, count: number): Promise<str
   return told;
 }
 
+test("an event of a kind that a newer node added is passed on as it came, and the watch goes on", async () => {
+  const unknown = { kind: "configRenamed", key: "a", to: "b" };
+  const node = await startNode((session) => {
+    session.accept(41);
+    session.events([{ revision: 41, wallTimeMs: 0, events: [unknown as never] }, putAt(42)]);
+  });
+  const events: unknown[] = [];
+  for await (const item of watch([node], { from: "now" })) {
+    if (item.kind === "events" && events.push(...item.events) === 2) break;
+  }
+  expect(events).toEqual([unknown, expect.objectContaining({ kind: "configPut" })]);
+});
+
 test("a hook is told when a watch loses its node", async () => {
   const first = await startNode((session) => {
     session.accept(41);

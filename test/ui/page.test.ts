@@ -195,6 +195,19 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await page.context().close();
   });
 
+  test("shows a change of a kind that a newer node added", async () => {
+    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#live`);
+    await page.routeWebSocket(/socket\.io/, (socket) => {
+      socket.connectToServer().onMessage((message) => socket.send(String(message).replace('"configPut"', '"configRenamed"')));
+    });
+    await page.reload();
+    await see(page, "Every change from now on");
+    await put("app/renamed", 1);
+    await see(page, /configRenamed.*"key":"app\/renamed"/);
+    expect(objections).toEqual([]);
+    await page.context().close();
+  });
+
   test("has nothing that axe objects to, in light and in dark, wide and narrow; nor have the references", async () => {
     await call(node.apiUrl, { method: "POST", path: "/v1/locks/axe/acquire", json: { ttlMs: 60_000, owner: "me" } });
     for (const { seen, ...look } of [

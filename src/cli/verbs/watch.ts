@@ -107,6 +107,11 @@ function sentenceOf(event: WatchEvent): string {
     case "memberRemoved":
       return `${event.id} removed`;
     default:
-      return event satisfies never;
+      return sentenceOfUnknown(event satisfies never);
   }
+}
+
+/** A newer node may send kinds of events that this command does not know. */
+function sentenceOfUnknown({ kind, ...fields }: { readonly kind: string }): string {
+  return `${kind} ${shownValue(fields)}`;
 }
