@@ -12,7 +12,7 @@ import { keys } from "./keys.ts";
 import { Confirm, Problem, Ways } from "./parts.tsx";
 import { goTo, linkTo } from "./place.ts";
 import { readStored, type Stored } from "./stored.ts";
-import { count, keyPath, moment, quoted, size } from "./words.ts";
+import { count, isUnknown, keyPath, moment, quoted, size } from "./words.ts";
 
 /** The key `name`. */
 export function EntryView({ name }: { readonly name: string }) {
@@ -43,7 +43,7 @@ export function EntryView({ name }: { readonly name: string }) {
     if (removed.ok) goTo("config");
     else
       setProblem(
-        `It was not deleted: ${removed.error.code === "revision_mismatch" ? "somebody has changed it" : removed.error.code}.`,
+        `It ${isUnknown(removed.error) ? "may or may not have been" : "was not"} deleted: ${removed.error.code === "revision_mismatch" ? "somebody has changed it" : removed.error.code}.`,
       );
   };
 

@@ -7,7 +7,7 @@ import type { Lock } from "../../openapi/client/index.ts";
 import { base, client } from "./cluster.ts";
 import { type Heard, Remaining, usePolled } from "./countdown.tsx";
 import { Confirm, Empty, Problem, Ways } from "./parts.tsx";
-import { count, moment, quoted } from "./words.ts";
+import { count, isUnknown, moment, quoted } from "./words.ts";
 
 const locksMax = 500;
 
@@ -23,7 +23,11 @@ export function LocksView() {
   const breakHold = async (name: string, reason: string) => {
     setBreaking(undefined);
     const broken = await client.locks.break(name, reason === "" ? {} : { reason });
-    setProblem(broken.ok ? undefined : `${name} was not broken: ${broken.error.code}.`);
+    setProblem(
+      broken.ok
+        ? undefined
+        : `${name} ${isUnknown(broken.error) ? "may or may not have been" : "was not"} broken: ${broken.error.code}.`,
+    );
   };
   const locks = heard?.value.items ?? [];
   return (

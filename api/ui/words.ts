@@ -53,7 +53,11 @@ export function keyPath(key: string): string {
 }
 
 /** Why a write failed. It says that nothing was written only where that is known. */
-export function failedWrite({ code, detail }: { readonly code: string; readonly detail: string }): string {
-  const isOpen = code === "outcome_unknown" || code === "aborted" || code === "bad_response";
-  return `${isOpen ? "It may or may not have been written" : "Nothing was written"}: ${detail}`;
+export function failedWrite(error: { readonly code: string; readonly detail: string }): string {
+  return `${isUnknown(error) ? "It may or may not have been written" : "Nothing was written"}: ${error.detail}`;
+}
+
+/** Whether a write that failed may have happened all the same. */
+export function isUnknown({ code }: { readonly code: string }): boolean {
+  return code === "outcome_unknown" || code === "aborted" || code === "bad_response";
 }
