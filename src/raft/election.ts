@@ -78,6 +78,8 @@ export function answerVote(raft: Raft, message: VoteAsked): void {
   const granted = mayVote && !promised && upToDate && !isQuarantined(raft);
   if (preVote) {
     if (granted && raft.role.kind === "preCandidate" && ranksBefore(raft, message)) giveWay(raft);
+    // The asker has no leader either, and cannot win this node's vote. This node may have asked too early, while the other still had one.
+    if (!upToDate && raft.role.kind === "preCandidate") campaignEarlyOnce(raft);
     // A granted answer carries the requested term; a refusal carries the current one, so that a candidate that lags learns it.
     const term = granted ? message.term : raft.currentTerm;
     raft.held.push({ kind: "preVoteResponse", from: raft.options.id, to: message.from, term, voteGranted: granted });
@@ -153,7 +155,7 @@ function giveWay(raft: Raft): void {
   raft.electionTimeout = half + nextBelow(raft.random, half);
 }
 
-/** The vote is probably split: draws a short random timeout from now, which differs from that of other candidates. */
+/** The vote is probably split, or nobody else can win it: draws a short random timeout from now, which differs from that of other candidates. */
 function campaignEarlyOnce(raft: Raft): void {
   if (raft.campaignedEarly) return;
   raft.campaignedEarly = true;

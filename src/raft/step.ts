@@ -259,10 +259,10 @@ function onPeerUnreachable(raft: Raft, peer: NodeId): void {
   // This node has promised to wait: the leader may be alive although the connection broke, and serve reads on that promise.
   if (honorsLease(raft) || isPromised(raft)) return;
   // A dead process closes its connections: no need to wait for silence. If the others still hear the leader, they refuse
-  // the PreVote, and its next heartbeat makes it our leader again.
+  // the PreVote, and its next heartbeat makes it our leader again. Of those that campaign at the same moment, all but one give way.
   setLeader(raft, null);
   raft.electionElapsed = 0;
-  raft.electionTimeout = 1 + nextBelow(raft.random, Math.max(1, Math.floor(raft.options.electionTicks / 2)));
+  raft.electionTimeout = 1 + nextBelow(raft.random, Math.ceil(raft.options.electionTicks / 8));
 }
 
 function onSnapshotReceived(raft: Raft, input: { from: NodeId; term: Term; snapshot: SnapshotMeta }): void {

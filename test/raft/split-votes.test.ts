@@ -45,6 +45,13 @@ describe("pre-candidates of one moment", () => {
   });
 });
 
+test("a pre-candidate that was refused asks again soon when one with a shorter log has no leader either", () => {
+  const fixture = createFixture({ id: "n1", log: [1, 1] });
+  turnDurably(fixture, { kind: "campaignWanted" });
+  turnDurably(fixture, hears(n2, 2, { kind: "preVoteRequest", lastLogIndex: index(1), lastLogTerm: term(1) }));
+  expect(fixture.raft.electionTimeout - fixture.raft.electionElapsed).toBeLessThanOrEqual(5);
+});
+
 describe("a candidate whose votes went elsewhere", () => {
   const refused = (from: NodeId, inTerm: number) => hears(from, inTerm, { kind: "voteResponse", voteGranted: false });
 
