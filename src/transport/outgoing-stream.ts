@@ -8,6 +8,7 @@ import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import { type AnswerGuard, UnwantedAnswer } from "../intake/answer-guard.ts";
 import type { NodeId } from "../raft/types.ts";
 import { type Admission, type Claim, countsIn } from "./claim.ts";
+import { momentMs, type Patience } from "./companions.ts";
 import { pingFrame } from "./frame.ts";
 import { callerHeaders, checkAnswerer, type Identity, refusedForGoodStatus, streamPath } from "./handshake.ts";
 import { openCall, type PeerCall, readText, textLengthMax, unproven } from "./peer-call.ts";
@@ -88,6 +89,7 @@ export class OutgoingStream {
   #outbox: Buffer[] = [];
   #outboxBytes = 0;
   #flushComing = false;
+  #moment: NodeJS.Timeout | undefined;
   #backoffMs = backoffMsMin;
   #sentFrames = 0;
   #sentFramesAtBeat = 0;
@@ -125,11 +127,12 @@ export class OutgoingStream {
     return false;
   }
 
-  /** False when the frame was dropped. All frames of one turn leave in one write after it; one that `mayWait` leaves with the next, or at the next beat. */
-  send(frame: Buffer, { mayWait } = { mayWait: false }): boolean {
+  /** False when the frame was dropped. All frames of one turn leave in one write after it; one with patience leaves with the next, or when that is over. */
+  send(frame: Buffer, patience: Patience = "none"): boolean {
     const attempt = this.#openAttempt();
     if (attempt === null || !this.#fits(frame, attempt)) return this.drop();
-    if (!mayWait && !this.#flushComing) {
+    if (patience === "moment") this.#moment ??= setTimeout(() => this.#flush(), momentMs);
+    if (patience === "none" && !this.#flushComing) {
       this.#flushComing = true;
       process.nextTick(() => this.#flush());
     }
@@ -319,6 +322,8 @@ export class OutgoingStream {
   }
 
   #clearOutbox(): void {
+    clearTimeout(this.#moment);
+    this.#moment = undefined;
     this.#outbox = [];
     this.#outboxBytes = 0;
   }

@@ -9,6 +9,7 @@ import type { ChunkAnswer, ChunkHeader } from "./chunk.ts";
 import { ChunkClient } from "./chunk-client.ts";
 import type { OnSnapshotChunk } from "./chunk-route.ts";
 import { type Admission, type Admit, admitAll, type Claim, type SelfClaim, type StartNews } from "./claim.ts";
+import { Companions } from "./companions.ts";
 import { frameBytesMax } from "./frame.ts";
 import type { GenesisAnswer } from "./genesis.ts";
 import type { Identity } from "./handshake.ts";
@@ -108,13 +109,13 @@ export class HttpTransport implements AsyncDisposable {
   readonly #guests = new Set<NodeId>();
   readonly #closing = new Set<Promise<void>>();
   readonly #unreachable = new Set<NodeId>();
+  readonly #companions = new Companions();
   readonly #starts: StartExchange;
   readonly #server: PeerServer;
   readonly #timer: NodeJS.Timeout;
   readonly #refusals = new Repeats({ quietMs: 10_000, keysMax: 256 });
   #refused = 0;
   #beats = 0;
-  #acknowledged: Extract<Message, { readonly kind: "appendEntriesAccepted" }> | undefined;
   #closed: Promise<void> | null = null;
 
   private constructor(options: HttpTransportOptions, parts: { identity: Identity; server: PeerServer; timer: NodeJS.Timeout }) {
@@ -147,7 +148,10 @@ export class HttpTransport implements AsyncDisposable {
       listen,
       headersTimeoutMs: Math.ceil(peerTimeoutMs),
       ownUrl: options.ownUrl ?? (() => null),
-      onMessage: options.onMessage,
+      onMessage: (message) => {
+        transport.#companions.received(message, performance.now());
+        return options.onMessage(message);
+      },
       onStarts: (from, report) => transport.#starts.receive(from, report),
       onSnapshotChunk: options.onSnapshotChunk ?? refuseChunk,
       isRemoved: options.isRemoved ?? (() => false),
@@ -274,17 +278,9 @@ export class HttpTransport implements AsyncDisposable {
     // For a peer that is down, messages are not even encoded.
     if (!stream.accepts) return stream.drop();
     const frame = encodeMessage(message);
-    if (frame.byteLength <= frameBytesMax) return stream.send(frame, { mayWait: this.#repeatsAcknowledgement(message) });
+    if (frame.byteLength <= frameBytesMax) return stream.send(frame, this.#companions.patienceOf(message, performance.now()));
     this.#options.onEvent?.({ kind: "frameTooLarge", peer: message.to, messageKind: message.kind, bytes: frame.byteLength });
     return stream.drop();
-  }
-
-  /** Notes an acknowledgement, and says whether it equals the last one, as that of a new commit index does (DECISIONS 122). */
-  #repeatsAcknowledgement(message: Message): boolean {
-    if (message.kind !== "appendEntriesAccepted") return false;
-    const last = this.#acknowledged;
-    this.#acknowledged = message;
-    return last?.to === message.to && last.term === message.term && last.matchIndex === message.matchIndex;
   }
 
   #beat(): void {

@@ -7,7 +7,7 @@ import { connect as connectTcp } from "node:net";
 import { createInterface } from "node:readline";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, describe, expect, test } from "vitest";
-import { type Message, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
+import { type Message, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { streamPath } from "../../src/transport/handshake.ts";
 import { encodeMessage } from "../../src/transport/wire.ts";
 import { oneScript } from "../one-script.ts";
@@ -246,6 +246,19 @@ describe("when the other side misbehaves", () => {
     expect([await leavesAtOnce(1, 5), await leavesAtOnce(2, 5), await leavesAtOnce(2, 5)]).toEqual([true, true, false]);
     if (cause === "the next message") expect(await leavesAtOnce(2, 6)).toBe(true);
     await expect.poll(() => b.received).toEqual(sent);
+  });
+
+  test("the news of a commit that waits for further entries arrives without them, long before a beat", async () => {
+    const [a, b] = [await open("n1", { peerTimeoutMs: 600_000 }), await open("n2", { peerTimeoutMs: 600_000 })];
+    await connect(a, "n2", b.address.peerUrl);
+    const place = { from: n1, to: n2, term: toTerm(1), prevLogIndex: toLogIndex(0), prevLogTerm: toTerm(0) };
+    const entry = { index: toLogIndex(1), term: toTerm(1), clusterTimeMs: toClusterTimeMs(0), wallTimeMs: 0 };
+    const news: Message = { kind: "appendEntries", ...place, entries: [], leaderCommit: toLogIndex(0) };
+    const append: Message = { ...news, entries: [{ ...entry, payload: { kind: "noop" } }] };
+    for (const message of [append, append]) a.transport.send(message);
+    await new Promise(process.nextTick);
+    a.transport.send(news);
+    await expect.poll(() => b.received).toEqual([append, append, news]);
   });
 
   test("a frozen link is given up by both ends, and used again after it heals", async () => {

@@ -96,6 +96,6 @@ export function commit(draft: Draft, transaction: Transaction): void {
 function appendChanges({ tables }: Draft, record: ChangeRecord): void {
   const key = changesKey(record.revision);
   // No row is there before the first revision of it, and the disk need not be asked.
-  const before = record.revision % numbersPerRow === 0 ? undefined : tables.get("changes", key);
-  tables.replace("changes", key, { record: before?.concat(record) ?? [record], growth: changeRecordBytes(record) });
+  const before = record.revision % numbersPerRow === 0 ? [] : (tables.get("changes", key) ?? []);
+  tables.replace("changes", key, { record: [...before, record], growth: changeRecordBytes(record) });
 }

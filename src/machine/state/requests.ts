@@ -92,7 +92,7 @@ function append(draft: Draft, request: Pick<RequestRecord, "id" | "fingerprint" 
   // No row is there before the first request of it, and the disk need not be asked.
   const before = order % numbersPerRow === 0 ? undefined : tables.get("requests", key);
   const ids = before === undefined ? undefined : tables.get("requestOrder", key);
-  tables.replace("requests", key, { record: before?.concat(record) ?? [record], growth: requestShareBytes });
+  tables.replace("requests", key, { record: [...(before ?? []), record], growth: requestShareBytes });
   tables.put("requestOrder", key, withId(ids, id));
   tables.requestIds.put(tables, id, key);
 }
