@@ -8,8 +8,8 @@ import type { SharedMessage } from "./shared-message.ts";
 /** The socket, as far as an outlet uses it. */
 export type Channel = {
   emit(event: string, json: string): void;
-  /** Sends the frame of `message` without copying it. */
-  emitShared(message: SharedMessage): void;
+  /** Sends the frames of `messages` in one write, without copying them. */
+  emitShared(messages: readonly SharedMessage[]): void;
   /** Whether the kernel has taken everything that was sent. */
   idle(): boolean;
 };
@@ -26,6 +26,9 @@ export type SocketOutletOptions = {
   readonly onOverflow: () => void;
 };
 
+/** Bytes of gathered messages from which on no other joins them. */
+const gatheredBytesMax = 16 * 1024;
+
 /** Sends to one socket and counts what is unread. */
 export class SocketOutlet {
   /** Bytes sent and not acknowledged, over all watches of the socket. */
@@ -36,6 +39,9 @@ export class SocketOutlet {
   #smallBytes = 0;
   #busySinceMs: number | null = null;
   #closed = false;
+  /** Shared messages that leave with the next `flush`. */
+  #gathered: SharedMessage[] = [];
+  #gatheredBytes = 0;
 
   constructor(options: SocketOutletOptions) {
     this.#options = options;
@@ -46,6 +52,11 @@ export class SocketOutlet {
     return this.#pendingBytes === 0 || this.#options.channel.idle();
   }
 
+  /** Whether what is gathered is small enough for another message to leave with it. */
+  get gathersMore(): boolean {
+    return this.#gatheredBytes < gatheredBytesMax;
+  }
+
   /** Milliseconds for which the kernel has not taken everything. */
   busyMs(nowMs: number): number {
     return this.#busySinceMs === null ? 0 : nowMs - this.#busySinceMs;
@@ -53,14 +64,25 @@ export class SocketOutlet {
 
   /** Sends a small message at once, however much is unread. */
   send(event: string, json: string): void {
+    this.flush();
     this.#options.channel.emit(event, json);
     this.countSmall(Buffer.byteLength(json));
   }
 
-  /** Sends a message of any size; only while `idle`. */
+  /** Sends a message of any size with the next `flush`; only while `idle`. */
   sendShared(message: SharedMessage): void {
-    this.#options.channel.emitShared(message);
-    this.#count(message.head.length + message.tail.length);
+    this.#gathered.push(message);
+    this.#gatheredBytes += message.head.length + message.tail.length;
+  }
+
+  /** Sends what is gathered: one write costs as much as the making of many messages. */
+  flush(): void {
+    if (this.#gathered.length === 0) return;
+    const [messages, bytes] = [this.#gathered, this.#gatheredBytes];
+    this.#gathered = [];
+    this.#gatheredBytes = 0;
+    this.#options.channel.emitShared(messages);
+    this.#count(bytes);
   }
 
   /** Counts a small message that was not sent through the outlet. */

@@ -2,7 +2,9 @@
  * This file is the connection of one Socket.IO client as the sessions see it. What many sockets are sent alike goes straight to the
  * connection as a finished frame: passing it through Socket.IO, Engine.IO and `ws` costs several times as much as writing it.
  */
+
 import type { Socket } from "socket.io";
+import { at } from "../../src/base/at.ts";
 import type { Caller } from "../../src/node/service.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import type { InboundGate } from "./inbound-gate.ts";
@@ -35,8 +37,8 @@ export function createPipe(socket: Socket, { gate, share }: GuardedConnection, s
     caller: (socket.data as SocketData).caller,
     channel: {
       emit: (event, json) => socket.emit(event, new Preencoded(json)),
-      emitShared: (message) => {
-        writeFrame(socket, message);
+      emitShared: (messages) => {
+        writeFrames(socket, messages);
         if (waits || connection.writableLength === 0) return;
         waits = true;
         // The callback of an empty write runs when everything before it was taken; `drain` is emitted only after large writes.
@@ -57,22 +59,24 @@ export function createPipe(socket: Socket, { gate, share }: GuardedConnection, s
  * Frames stay in order: what the layers above the connection were given is written already, or waits in their buffer, and then this
  * one waits there too. Frames of the server have no mask, and nothing is compressed, so the bytes are the same for all sockets.
  */
-function writeFrame(socket: Socket, { frame }: SharedMessage): void {
+function writeFrames(socket: Socket, messages: readonly SharedMessage[]): void {
   const { conn } = socket;
   if (bufferedPackets(socket) > 0) {
-    const options = { compress: false, wsPreEncodedFrame: [...frame] };
-    conn.write("", options);
+    for (const { frame } of messages) {
+      const options = { compress: false, wsPreEncodedFrame: [...frame] };
+      conn.write("", options);
+    }
     return;
   }
   const connection = socket.request.socket;
   if (conn.readyState !== "open" || !connection.writable) return;
-  const [first, second] = frame;
-  if (second === undefined) {
-    if (first !== undefined) connection.write(first);
+  const only = messages.length === 1 ? messages[0]?.frame : undefined;
+  if (only?.length === 1) {
+    connection.write(at(only, 0));
     return;
   }
   connection.cork();
-  for (const part of frame) connection.write(part);
+  for (const { frame } of messages) for (const part of frame) connection.write(part);
   connection.uncork();
 }
 

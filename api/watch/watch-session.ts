@@ -101,14 +101,14 @@ export class WatchSession implements Worker, Waiting {
     this.#inbound.push(message);
   }
 
-  /** A turn: some messages of the client, and one large message to it. */
+  /** A turn: some messages of the client, and one write to it, of small messages and at most one large. */
   serve(nowMs: number): boolean {
     if (this.#closed) return false;
     try {
       const endMs = nowMs + this.#host.context.limits.watch.sliceMs;
       this.#inbound.look(() => this.#host.nowMs() >= endMs);
       if (this.#tickDue) this.#tick(nowMs);
-      const sendsMore = this.#sendNext(nowMs);
+      const sendsMore = this.#sendNext({ nowMs, endMs });
       return !this.#closed && (this.#inbound.isReady || sendsMore);
     } catch (error) {
       this.#socket.failed(error);
@@ -129,21 +129,24 @@ export class WatchSession implements Worker, Waiting {
   }
 
   /** True when there is more to send, and it can be sent now. */
-  #sendNext(nowMs: number): boolean {
-    const [stream] = this.#streamsToServe;
+  #sendNext({ nowMs, endMs }: { readonly nowMs: number; readonly endMs: number }): boolean {
     // `outletIdle` continues.
-    if (stream === undefined || !this.#outlet.idle) return false;
+    if (this.#streamsToServe.size === 0 || !this.#outlet.idle) return false;
     if (!this.#host.budget.hasRoom) {
       this.#host.budget.wait(this);
       return false;
     }
-    this.#streamsToServe.delete(stream);
-    try {
-      if (stream.step(nowMs)) this.#streamsToServe.add(stream);
-    } catch (error) {
-      this.#socket.watchFailed(error);
-      stream.fail({ code: "internal", detail: "This node failed to read what the watch selects; the error is in its log." });
+    for (const stream of [...this.#streamsToServe]) {
+      this.#streamsToServe.delete(stream);
+      try {
+        if (stream.step(nowMs)) this.#streamsToServe.add(stream);
+      } catch (error) {
+        this.#socket.watchFailed(error);
+        stream.fail({ code: "internal", detail: "This node failed to read what the watch selects; the error is in its log." });
+      }
+      if (!this.#outlet.gathersMore || !this.#outlet.idle || this.#host.nowMs() >= endMs) break;
     }
+    this.#outlet.flush();
     return this.#streamsToServe.size > 0 && this.#outlet.idle;
   }
 

@@ -3,6 +3,7 @@
  */
 import { expect, test } from "vitest";
 import { SendBudget } from "../../api/send-budget.ts";
+import { SharedTail } from "../../api/watch/shared-message.ts";
 import { SocketOutlet } from "../../api/watch/socket-outlet.ts";
 import { WatchCredit } from "../../api/watch/watch-credit.ts";
 
@@ -15,6 +16,26 @@ function outlet(): SocketOutlet {
     onOverflow: () => undefined,
   });
 }
+
+test("messages of many watches leave in one write, and before whatever is sent after them", () => {
+  const writes: string[] = [];
+  const gathering = new SocketOutlet({
+    channel: {
+      emit: (event) => writes.push(event),
+      emitShared: (messages) => writes.push(messages.map(({ watchId }) => watchId).join()),
+      idle: () => true,
+    },
+    ...{ budget: new SendBudget(1), smallBytesMax: 100, nowMs: () => 0, onOverflow: () => undefined },
+  });
+  const tail = new SharedTail("watch:events", Buffer.alloc(10_000));
+  gathering.sendShared(tail.messageFor("a", false));
+  expect(gathering.gathersMore).toBe(true);
+  gathering.sendShared(tail.messageFor("b", false));
+  expect(gathering.gathersMore).toBe(false);
+  gathering.send("watch:error", "{}");
+  gathering.flush();
+  expect(writes).toEqual(["a,b", "watch:error"]);
+});
 
 test("small messages are acknowledged at half of the window, and each acknowledgement gives that half back", () => {
   const credit = new WatchCredit({ windowPackets: 8, windowBytes: 1_000_000 }, outlet());

@@ -160,10 +160,12 @@ export class SocketPair {
       });
     return {
       emit: (event, json) => send(event, json.length, () => JSON.parse(json)),
-      emitShared: ({ event, head, tail }) => {
-        // To the end of the packet `["event",{...}]`.
-        const packet = `["${event}",${head}${tail.toString()}`;
-        send(event, packet.length, () => (JSON.parse(packet) as readonly unknown[])[1]);
+      emitShared: (messages) => {
+        for (const { event, head, tail } of messages) {
+          // To the end of the packet `["event",{...}]`.
+          const packet = `["${event}",${head}${tail.toString()}`;
+          send(event, packet.length, () => (JSON.parse(packet) as readonly unknown[])[1]);
+        }
       },
       idle: () => !this.#writing && this.#unreadBytes <= this.#kernelBytes,
     };
