@@ -28,7 +28,7 @@ export function growthRows(keysMax: number): readonly Row[] {
     ...[1, 3, 5].map((nodes) =>
       loadRow({ id: `nodes-${nodes}`, work: "put", clients: 64, title: `put, a cluster of ${nodes}`, nodes }),
     ),
-    ...[100, 1_000, 5_000].map((watchers) => watchRow({ id: `watchers-${watchers}`, watchers, rate: 4 })),
+    ...[100, 1_000, 5_000].map((watchers) => watchRow({ id: `watchers-${watchers}`, watchers, each: 1, rate: 4 })),
     ...keysOf.flatMap((keys) =>
       (["put", "get"] as const).map((work) =>
         loadRow({

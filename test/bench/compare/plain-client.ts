@@ -15,8 +15,8 @@ export type PlainClient = {
   readonly put: (key: string, value: string) => Promise<void>;
   /** Whether the node itself has the key, whatever the others have. */
   readonly has: (key: string) => Promise<boolean>;
-  /** Opens `count` watches of all keys under `prefix`, and tells what each of them hears; settles once all are there. */
-  readonly watch: (count: number, prefix: string, onText: (text: string) => void) => Promise<void>;
+  /** Opens watches of all keys under `prefix`, so many on each of some connections, and tells what each of them hears; settles once all are there. */
+  readonly watch: (counts: readonly number[], prefix: string, onText: (text: string) => void) => Promise<void>;
   readonly close: () => void;
 };
 
@@ -36,12 +36,10 @@ function ofKeyhold(url: string): PlainClient {
       if (status !== 200 && status !== 201) throw new Error(`put answered ${status} ${body.slice(0, 200)}`);
     },
     has: async (key) => (await http.send({ method: "GET", path: `/v1/config/${key}?consistency=stale` })).status === 200,
-    watch: async (count, prefix, onText) => {
+    watch: async (counts, prefix, onText) => {
       const open = { targets: [{ kind: "config", prefix }], from: "now" };
       const onEvents = (text: Buffer) => onText(text.toString("latin1"));
-      for (let index = 0; index < count; index += 1) {
-        watchers.push(new RawWatcher({ port: Number(new URL(url).port), open, onEvents }));
-      }
+      for (const each of counts) watchers.push(new RawWatcher({ port: Number(new URL(url).port), open, each, onEvents }));
       await until("all watches are open", openMsMax, () => watchers.every((watcher) => watcher.synced) || undefined);
     },
     close: () => {
@@ -51,20 +49,19 @@ function ofKeyhold(url: string): PlainClient {
   };
 }
 
-/** Watches that share a connection, as they do in etcd's own client; so many of them to one. */
-const watchesOfConnection = 83;
-
 function ofEtcd(url: string): PlainClient {
   const client = new EtcdClient(url);
   const watching: EtcdClient[] = [];
   return {
     put: async (key, value) => void (await client.put(key, value)),
     has: (key) => client.get(key, { serializable: true }),
-    watch: async (count, prefix, onText) => {
-      const connections = Array.from({ length: Math.ceil(count / watchesOfConnection) }, () => new EtcdClient(url));
-      watching.push(...connections);
-      const watches = Array.from({ length: count }, (_, index) => connections[index % connections.length]);
-      await Promise.all(watches.map((connection) => connection?.watch(prefix, onText)));
+    watch: async (counts, prefix, onText) => {
+      const opened = counts.flatMap((length) => {
+        const connection = new EtcdClient(url);
+        watching.push(connection);
+        return Array.from({ length }, () => connection.watch(prefix, onText));
+      });
+      await Promise.all(opened);
     },
     close: () => {
       for (const each of [client, ...watching]) each.close();

@@ -6,7 +6,7 @@ import type { DoorName } from "./doors.ts";
 import { measureIdle } from "./idle.ts";
 import type { LoadCrew } from "./load-crew.ts";
 import type { System, SystemName } from "./systems.ts";
-import { measureDelivery } from "./watch-delivery.ts";
+import { type DeliveryOptions, measureDelivery } from "./watch-delivery.ts";
 import { measureWriteGaps } from "./write-gap.ts";
 
 /** What one measurement found, by name; the unit is the end of the name. */
@@ -107,8 +107,8 @@ export const rows: readonly Row[] = [
     measure: ({ system, scale }) => measureIdle(system, scale.seconds),
   },
   ...loads.map(loadRow),
-  watchRow({ watchers: 100, rate: 100 }),
-  watchRow({ watchers: 1_000, rate: 20 }),
+  // Watches of one program share a connection, in the clients of both systems; a crowd of programs has one each.
+  ...[83, 1].flatMap((each) => [watchRow({ watchers: 100, each, rate: 100 }), watchRow({ watchers: 1_000, each, rate: 20 })]),
   {
     id: "write-gap",
     title: "kill -9 of the leader: no acknowledged write for",
@@ -142,16 +142,15 @@ export function loadRow(load: Load): Row {
   };
 }
 
-/** How many watchers hear how many changes a second. */
-type WatchPlan = { readonly id?: string; readonly watchers: number; readonly rate: number };
+type WatchPlan = Omit<DeliveryOptions, "seconds"> & { readonly id?: string };
 
 /** A row of changes on their way to many watchers. */
-export function watchRow({ id, watchers, rate: changes }: WatchPlan): Row {
+export function watchRow({ id, watchers, each, rate: changes }: WatchPlan): Row {
   return {
-    id: id ?? `watch-${watchers}`,
-    title: `${watchers.toLocaleString("en-US")} watchers, ${changes} changes a second: put to handler`,
+    id: id ?? `watch-${watchers}-by-${each}`,
+    title: `${watchers.toLocaleString("en-US")} watches, ${each} to a connection, ${changes} changes a second: put to handler`,
     verdict: latency,
     pairs: systems,
-    measure: ({ system, scale }) => measureDelivery(system, { watchers, rate: changes, seconds: scale.seconds }),
+    measure: ({ system, scale }) => measureDelivery(system, { watchers, each, rate: changes, seconds: scale.seconds }),
   };
 }

@@ -8,8 +8,13 @@ import { processorSeconds } from "../../cluster/processor-time.ts";
 import type { Measured } from "./rows.ts";
 import type { System, SystemName } from "./systems.ts";
 
-/** How many watchers hear how many changes a second. */
-export type DeliveryOptions = { readonly watchers: number; readonly rate: number; readonly seconds: number };
+/** How many watchers, of which `each` share a connection, hear how many changes a second. */
+export type DeliveryOptions = {
+  readonly watchers: number;
+  readonly each: number;
+  readonly rate: number;
+  readonly seconds: number;
+};
 
 /** What the process that watches is told. */
 export type DeliveryJob = DeliveryOptions & {

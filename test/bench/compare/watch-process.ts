@@ -30,7 +30,9 @@ process.once("message", async (job: DeliveryJob) => {
   };
   const shareOf = (index: number) =>
     Math.floor((job.watchers * (index + 1)) / clients.length) - Math.floor((job.watchers * index) / clients.length);
-  await Promise.all(clients.map((client, index) => client.watch(shareOf(index), "watched/", hear)));
+  const countsOf = (count: number) =>
+    Array.from({ length: Math.ceil(count / job.each) }, (_, index) => Math.min(job.each, count - index * job.each));
+  await Promise.all(clients.map((client, index) => client.watch(countsOf(shareOf(index)), "watched/", hear)));
 
   const cpuBefore = process.cpuUsage();
   const beginMs = performance.now();
