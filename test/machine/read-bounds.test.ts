@@ -180,3 +180,11 @@ test("no question touches more than a bounded number of rows", () => {
     { numRuns: 800 },
   );
 });
+
+test("a key that is not there is looked for in history only at an old revision", () => {
+  const machine = new MachineFixture();
+  machine.do(make.put("a", "1"));
+  machine.do(make.put("b", "1"));
+  const rowsAt = (revision: number) => rowsOf(machine.tables, { kind: "config", key: "none", revision: toRevision(revision) });
+  expect(rowsAt(1) - rowsAt(2)).toBe(1);
+});

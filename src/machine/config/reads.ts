@@ -12,7 +12,10 @@ import type { ConfigRecord, Revision } from "../types.ts";
 export function configAt(tables: TableReader, key: string, revision: Revision): ConfigRecord | undefined {
   const current = tables.get("config", key);
   if (current !== undefined && current.modRevision <= revision) return current;
-  for (const span of spansAfter(revision, readMeta(tables).revision)) {
+  const newest = readMeta(tables).revision;
+  // No version has ended later than now.
+  if (revision === newest) return undefined;
+  for (const span of spansAfter(revision, newest)) {
     for (const [, version] of tables.range("history", { ...historyEndedAfter(span, key, revision), limit: 1 })) {
       // The first one that ended later: it was there at the revision, or nothing was.
       return version.modRevision <= revision ? version : undefined;
