@@ -2869,7 +2869,7 @@ components:
       in: header
       description: |
         Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-        different request under it answers 422.
+        different request under it answers 422. Each principal has names of its own.
       schema: { $ref: "#/components/schemas/IdempotencyKey" }
     RequestSince:
       name: Keyhold-Request-Since

@@ -8253,7 +8253,7 @@ export const document: Record<string, unknown> = {
       "IdempotencyKey": {
         "name": "Idempotency-Key",
         "in": "header",
-        "description": "Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a\ndifferent request under it answers 422.\n",
+        "description": "Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a\ndifferent request under it answers 422. Each principal has names of its own.\n",
         "schema": {
           "$ref": "#/components/schemas/IdempotencyKey"
         }

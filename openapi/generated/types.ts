@@ -4568,7 +4568,7 @@ export interface components {
         readonly IfMatch: string;
         /**
          * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-         *     different request under it answers 422.
+         *     different request under it answers 422. Each principal has names of its own.
          */
         readonly IdempotencyKey: components["schemas"]["IdempotencyKey"];
         /**
@@ -5160,7 +5160,7 @@ export interface operations {
                 readonly "Keyhold-Comment"?: string;
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -5278,7 +5278,7 @@ export interface operations {
                 readonly "If-Match"?: components["parameters"]["IfMatch"];
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -5350,7 +5350,7 @@ export interface operations {
                 readonly "Keyhold-Comment"?: string;
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -5511,7 +5511,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -5632,7 +5632,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -5907,7 +5907,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -6013,7 +6013,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -6161,7 +6161,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -6232,7 +6232,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -6293,7 +6293,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -6495,7 +6495,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -6956,7 +6956,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -7053,7 +7053,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -7280,7 +7280,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -7392,7 +7392,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -7472,7 +7472,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -7621,7 +7621,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -7707,7 +7707,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -7789,7 +7789,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -7964,7 +7964,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -8074,7 +8074,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -8159,7 +8159,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -8255,7 +8255,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -8334,7 +8334,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -8411,7 +8411,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -9172,7 +9172,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -9259,7 +9259,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -9381,7 +9381,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -9455,7 +9455,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -9515,7 +9515,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -9648,7 +9648,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
@@ -9721,7 +9721,7 @@ export interface operations {
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422.
+                 *     different request under it answers 422. Each principal has names of its own.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**

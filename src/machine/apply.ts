@@ -45,7 +45,7 @@ import { authorize } from "./identity/authorize.ts";
 import { commandTouches } from "./identity/touches.ts";
 import { type Draft, newDraft } from "./state/draft.ts";
 import { metaKey } from "./state/keys.ts";
-import { forgetRequests, recallRequest, rememberRequest, waitingTicket } from "./state/requests.ts";
+import { forgetRequests, ownRequest, recallRequest, rememberRequest, waitingTicket } from "./state/requests.ts";
 import type { TableWriter } from "./state/tables.ts";
 
 /** A committed entry whose command is decoded (`codec/command-codec.ts`). */
@@ -134,24 +134,25 @@ function answerCaller(draft: Draft, command: Command): Outcome {
 
 /** The first outcome of a request, a refusal as well. What is refused for want of a right does not learn of an earlier outcome. */
 function answerOnce(draft: Draft, command: Command, refused: Outcome | undefined): Outcome {
-  const { request, body } = command;
-  if (request === null) return refused ?? runChecked(draft, command);
+  const { body } = command;
+  if (command.request === null) return refused ?? runChecked(draft, command, null);
+  const request = ownRequest(draft, command.request);
   const remembered = recallRequest(draft, request);
   if (refused !== undefined) {
     if (remembered === undefined) rememberRequest(draft, request, refused);
     return refused;
   }
   if (remembered !== undefined) return repeated(draft, { request, body }, remembered);
-  const outcome = runChecked(draft, command);
+  const outcome = runChecked(draft, command, request.id);
   if (outcome.ok || outcome.error.kind !== "checkOutdated") rememberRequest(draft, request, outcome);
   return outcome;
 }
 
-function runChecked(draft: Draft, command: Command): Outcome {
+function runChecked(draft: Draft, command: Command, requestId: string | null): Outcome {
   // A key whose lease is due is deleted first, so that a check of the sum against its schema counts as outdated.
   if (command.body.kind === "configAdd") presentKey(draft, command.body.key);
   const refusal = schemaRefusal(draft, command);
-  return refusal === undefined ? run(draft, command.body, command.request?.id ?? null) : err(refusal);
+  return refusal === undefined ? run(draft, command.body, requestId) : err(refusal);
 }
 
 /** The answer to a repeated request. A repeated acquire that is still queued stays queued, and its lease is renewed (DECISIONS 34). */

@@ -60,6 +60,8 @@ export const keptSinceVersion = 4;
 export const approvalsSinceVersion = 5;
 /** From which cluster version on a change says that the lease with which something ended has expired. */
 export const expirySinceVersion = 5;
+/** From which cluster version on each principal has request ids of its own (DECISIONS 150). */
+export const ownRequestsSinceVersion = 5;
 /** From which cluster version on commands have optional fields, and transactions compare versions and values. */
 const optionalFieldsSinceVersion = 5;
 

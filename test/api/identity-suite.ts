@@ -162,7 +162,7 @@ export function describeIdentity(unguarded: () => TestApi): void {
     expect((await as(other, "GET", "/v1/config/tied/a")).status).toBe(404);
   });
 
-  test("what a request did is told to nobody else who knows its Idempotency-Key", async () => {
+  test("the same Idempotency-Key of another principal names another request", async () => {
     const grants = [{ kind: "config", verbs: ["write"], prefix: "" }] as const;
     const [one, other] = [await api().principal(grants), await api().principal(grants)];
     const put = (token: string) =>
@@ -172,7 +172,7 @@ export function describeIdentity(unguarded: () => TestApi): void {
       });
     const first = await put(one);
     expect((await put(one)).body).toEqual(first.body);
-    expect(outcome(await put(other))).toEqual([422, "request_mismatch"]);
+    expect([first.body["version"], (await put(other)).body["version"], (await put(other)).body["version"]]).toEqual([1, 2, 2]);
   });
 
   test("the author of a version is the principal", async () => {

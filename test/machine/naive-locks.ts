@@ -15,7 +15,7 @@ export abstract class NaiveLocks extends NaiveStore {
   waits: Wait[] = [];
   /** Why the hold that ends now is broken. */
   protected comment: string | undefined;
-  requests: { id: string; fingerprint: string; outcome: Outcome }[] = [];
+  requests: { id: string; fingerprint: string; principal: string | undefined; outcome: Outcome }[] = [];
 
   constructor(portions = { endedPerEntry: Number.POSITIVE_INFINITY, holdingsPerEnding: Number.POSITIVE_INFINITY }) {
     super();

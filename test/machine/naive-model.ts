@@ -29,7 +29,17 @@ export class NaiveModel extends NaiveLocks {
     return outcome;
   }
 
-  #answerOnce({ request, body, caller }: Command): Outcome {
+  /** The first who uses an id has it; other principals have one with their name before it. */
+  #requestOf({ request, caller }: Command) {
+    if (request === null) return null;
+    const first = this.requests.find((one) => one.id === request.id)?.principal;
+    const isOthers = first !== undefined && caller !== null && first !== caller.name;
+    return { ...request, id: isOthers ? `${caller.name}\u0002${request.id}` : request.id, principal: caller?.name };
+  }
+
+  #answerOnce(command: Command): Outcome {
+    const { body, caller } = command;
+    const request = this.#requestOf(command);
     const before = this.requests.find((one) => one.id === request?.id);
     const denial = this.identity.denial(caller, body, this.wallTimeMs);
     if (denial !== undefined && request !== null && before === undefined)

@@ -2,6 +2,7 @@
  * This file tests that a named request happens once, whatever it came to, and for how long that is remembered.
  */
 import { describe, expect, test } from "vitest";
+import type { CommandBody } from "../../src/machine/command.ts";
 import { forgottenPerEntryMax, requestAgeMsMax, requestsMax } from "../../src/machine/limits.ts";
 import { rememberedRequest } from "../../src/machine/state/requests.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
@@ -145,5 +146,67 @@ describe("the memory of requests", () => {
     expect(requestOutcome(fixture.tables, "first")).toBeUndefined();
     expect(requestOutcome(fixture.tables, "third")).toBeUndefined();
     expect(requestOutcome(fixture.tables, "waiting")).toMatchObject(queued);
+  });
+});
+
+describe("a request id that two principals use", () => {
+  const mismatch = { ok: false, error: { kind: "requestMismatch" } };
+
+  /** Fingerprints are of the principal as well. A null asks with identity off. */
+  function machineAt(version: number) {
+    const fixture = new MachineFixture();
+    fixture.apply({ kind: "clusterVersion", version });
+    for (const name of ["ann", "bob"]) fixture.do({ kind: "principalPut", name, roles: ["admin"] });
+    fixture.do({ kind: "principalPut", name: "eve", roles: [] });
+    const ask = (name: string | null, body: CommandBody) => {
+      fixture.caller = name === null ? null : { kind: "principal", name, credential: { kind: "certificate" } };
+      return fixture.request("r", body, `${name} ${body.kind}`);
+    };
+    return { fixture, ask, add: (name: string | null) => ask(name, make.add("k", 1)) };
+  }
+
+  test("names a request of each, whatever became of the first", () => {
+    const { ask, add } = machineAt(5);
+    expect(ask("eve", make.revoke("l9"))).toMatchObject({ error: { kind: "leaseNotFound" } });
+    expect(["ann", "bob", "ann", "bob"].map(add)).toMatchObject([1, 2, 1, 2].map((value) => ({ value: { value } })));
+    expect([ask("ann", make.remove("k")), ask("eve", make.renew("l9"))]).toMatchObject([mismatch, mismatch]);
+  });
+
+  test("is remembered for the second after it was forgotten for the first", () => {
+    const { fixture, add } = machineAt(5);
+    add("ann");
+    fixture.advance(requestAgeMsMax);
+    add("bob");
+    fixture.advance(1).tick();
+    expect(["bob", "ann", "bob"].map(add)).toMatchObject([2, 3, 2].map((value) => ({ value: { value } })));
+  });
+
+  test("tells each how its own wait has ended", () => {
+    const { fixture, ask } = machineAt(5);
+    fixture.do(make.acquire("n"));
+    const wait = (name: string) => ask(name, make.acquire("n", { waitMs: 1_000 }));
+    wait("ann");
+    wait("bob");
+    fixture.do(make.breakLock("n"));
+    expect([wait("bob"), wait("ann")]).toMatchObject([{ value: { kind: "queued" } }, { value: { kind: "granted" } }]);
+    fixture.do(make.breakLock("n"));
+    expect(wait("bob")).toMatchObject({ value: { kind: "granted", ticket: 3 } });
+  });
+
+  test("is one request before cluster version 5, and its repeat after the upgrade does nothing", () => {
+    const { fixture, add } = machineAt(4);
+    const first = add("ann");
+    expect(add("bob")).toMatchObject(mismatch);
+    fixture.apply({ kind: "clusterVersion", version: 5 });
+    expect([add("ann"), fixture.revision]).toEqual([first, 1]);
+  });
+
+  test.each([
+    ["ann", null],
+    [null, "ann"],
+  ])("is not carried out twice by nodes of which one asks for no token: as %s, then as %s", (first, second) => {
+    const { add } = machineAt(5);
+    add(first);
+    expect(add(second)).toMatchObject(mismatch);
   });
 });

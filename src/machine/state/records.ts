@@ -113,6 +113,8 @@ export type NodeRecord = {
 export type RequestRecord = {
   readonly id: string;
   readonly fingerprint: string;
+  /** Who asked; absent when identity was off, and before cluster version 5. */
+  readonly principal?: string;
   /** Of a queued acquire: replaced once, when the wait ends. */
   readonly outcome: Outcome;
   /** Of the first use, or of the end of its wait. */

@@ -4,7 +4,7 @@
  */
 import type { TableReader } from "./tables.ts";
 
-/** No id has a control character. */
+/** No id has this character. */
 const separator = "\u0001";
 
 /** Ids as a row of `requestOrder` holds them. */

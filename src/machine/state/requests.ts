@@ -7,6 +7,7 @@ import { err } from "../../base/result.ts";
 import type { Command, Outcome } from "../command.ts";
 import { forgottenPerEntryMax, numbersPerRow, requestAgeMsMax, requestsMax } from "../limits.ts";
 import type { Ticket } from "../types.ts";
+import { ownRequestsSinceVersion } from "../versions.ts";
 import type { Draft } from "./draft.ts";
 import { requestsKey } from "./keys.ts";
 import type { RequestRecord } from "./records.ts";
@@ -15,6 +16,27 @@ import type { TableWriter } from "./tables.ts";
 import { requestShareBytes } from "./usage.ts";
 
 type Request = NonNullable<Command["request"]>;
+
+/** Between a principal and an id. Neither has a control character. */
+const principalEnd = "\u0002";
+
+/**
+ * The request of the present command as it is remembered: under its id, unless another principal has used that first. Then the name of its
+ * own principal comes before the id (DECISIONS 150).
+ */
+export function ownRequest(draft: Draft, request: Request): Request {
+  const principal = askerOf(draft);
+  if (principal === undefined) return request;
+  const { tables } = draft;
+  const id = principal + principalEnd + request.id;
+  const first = rememberedRequest(tables, request.id)?.principal ?? principal;
+  // The request of the first principal may have been forgotten since.
+  return first !== principal || tables.requestIds.rowOf(tables, id) !== undefined ? { ...request, id } : request;
+}
+
+function askerOf({ meta, asked }: Draft): string | undefined {
+  return meta.clusterVersion < ownRequestsSinceVersion ? undefined : asked.caller?.name;
+}
 
 /**
  * What the request was answered before, requestMismatch under another body, requestForgotten when it may have been answered
@@ -45,7 +67,7 @@ function mayBeForgotten({ meta }: Draft, { since }: Request): boolean {
 
 /** Remembers the outcome, also a refusal: the same request must not succeed later. */
 export function rememberRequest(draft: Draft, request: Request, outcome: Outcome): void {
-  append(draft, { id: request.id, fingerprint: request.fingerprint, outcome });
+  append(draft, { id: request.id, fingerprint: request.fingerprint, outcome }, askerOf(draft));
 }
 
 /** Replaces "queued" by how the wait ended. Its time in memory starts again, for the client may ask only now. */
@@ -58,7 +80,7 @@ export function amendRequest(
   const record = rememberedRequest(draft.tables, requestId);
   if (record === undefined || waitingTicket(record.outcome) !== ticket) return;
   remove(draft, record);
-  append(draft, { ...record, outcome });
+  append(draft, { ...record, outcome }, record.principal);
 }
 
 /** Forgets the oldest requests that are past the bounds, a few at a time. */
@@ -75,19 +97,28 @@ export function forgetRequests(draft: Draft): void {
       remove(draft, record);
       // The order of use is the order of the indexes.
       if (waitingTicket(record.outcome) === undefined) meta.requestForgottenIndex = record.index;
-      else append(draft, record);
+      else append(draft, record, record.principal);
     }
     meta.requestFirst += 1;
   }
 }
 
-function append(draft: Draft, request: Pick<RequestRecord, "id" | "fingerprint" | "outcome">): void {
+function append(
+  draft: Draft,
+  request: Pick<RequestRecord, "id" | "fingerprint" | "outcome">,
+  principal: string | undefined,
+): void {
   const { tables, meta } = draft;
   const order = meta.requestNext;
   if (meta.requestFirst === order) meta.requestOldestMs = meta.clusterTimeMs;
   meta.requestNext += 1;
   const { id, fingerprint, outcome } = request;
-  const record: RequestRecord = { id, fingerprint, outcome, clusterTimeMs: meta.clusterTimeMs, index: meta.appliedIndex, order };
+  const { clusterTimeMs, appliedIndex: index } = meta;
+  // Field by field: each named request comes by here, on every node.
+  const record: RequestRecord =
+    principal === undefined
+      ? { id, fingerprint, outcome, clusterTimeMs, index, order }
+      : { id, fingerprint, principal, outcome, clusterTimeMs, index, order };
   const key = requestsKey(order);
   // No row is there before the first request of it, and the disk need not be asked.
   const before = order % numbersPerRow === 0 ? undefined : tables.get("requests", key);
