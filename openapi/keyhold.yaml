@@ -1231,6 +1231,7 @@ paths:
       description: |
         Tries once, in one log entry: either all locks are granted, each with a fence of its own, or none is, and `lock_held` names the first that is taken.
         It never holds one lock while it waits for another, so it cannot deadlock; to wait, queue for the lock that was named, and ask for the others with its lease.
+        While hundreds of expired holds of these locks are still being ended, it can answer `lock_held` with `remainingMs` 0: ask again.
 
         With `ttlMs`, or with the lease that a hold owns, the locks also end together: releasing or breaking any of them ends all, and the lease.
       parameters:

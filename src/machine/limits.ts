@@ -34,6 +34,8 @@ export const queueLengthMax = 10_000;
 export const holdersMax = 100;
 /** Locks that one command acquires. Fewer than `holdingsPerEndingMax`, so that they end in one revision unless their queues are long. */
 export const locksTogetherMax = 32;
+/** Changes after which such a command ends no more expired holds. Each of its locks may have one, with a lease of its own. */
+export const settledPerAcquireMax = 256;
 /** How often a holder may have acquired its lock without releasing it: more is a recursion without an end. */
 export const holdCountMax = 1_000;
 /** Milliseconds that a lock may stay closed after its holder was lost. Nobody can shorten that, so it is short. */

@@ -59,6 +59,36 @@ test("a command that meets many expired holders ends their holds, and leaves wha
   expect([...machine.tables.range("leases", {})]).toHaveLength(1);
 });
 
+test.each([
+  { expired: "a hundred holders", holders: 100, keys: 0, kind: "lockReleased", most: 328 },
+  { expired: "a holder with many keys", holders: 1, keys: 63, kind: "configDeleted", most: 378 },
+] as const)("locks that are acquired together, each with $expired, are freed over several entries", (each) => {
+  const machine = atNewestVersion();
+  const all = Array.from({ length: 32 }, (_, number) => `n${number}`);
+  // What expires first is of the locks that the command looks at last.
+  for (const name of all.toReversed())
+    for (let holder = 0; holder < each.holders; holder++) {
+      const { leaseId } = machine.do(make.acquire(name, { ttlMs: 1_000, limit: 100 }));
+      for (let key = 0; key < each.keys; key++) machine.do(make.put(`${name}/${key}`, "x", { lease: leaseId }));
+    }
+  let outcome: unknown;
+  const ended = perEntry(machine, each.kind, () => {
+    outcome = machine.advance(2_000).run(make.acquireAll(all));
+  });
+  expect(Math.max(...ended)).toBe(each.most);
+  expect(outcome).toMatchObject({ error: { kind: "lockHeld", remainingMs: 0 } });
+  expect(machine.run(make.acquireAll(all)).ok).toBe(true);
+});
+
+test("locks that are acquired together are granted at once when each has one expired holder", () => {
+  const machine = atNewestVersion();
+  const all = Array.from({ length: 32 }, (_, number) => `n${number}`);
+  // These keep expiry busy.
+  for (let lease = 0; lease < 200; lease++) machine.do(make.lease(1_000));
+  for (const name of all) machine.do(make.acquire(name, { ttlMs: 1_000 }));
+  expect(machine.advance(2_000).do(make.acquireAll(all)).fences).toHaveLength(32);
+});
+
 test("rows of a table that a command walks through count as work of the turn", () => {
   const machine = atNewestVersion();
   const putRole = (name: string) => ({ kind: "rolePut", name, grants: [] }) as const;

@@ -10,7 +10,7 @@ import { noteDone } from "../identity/audit-trail.ts";
 import { isDue, namedLease, waits } from "../leases/due.ts";
 import { checkHoldable } from "../leases/holdings.ts";
 import { remainingMs, renewLease } from "../leases/leases.ts";
-import { holdCountMax, queueLengthMax } from "../limits.ts";
+import { holdCountMax, queueLengthMax, settledPerAcquireMax } from "../limits.ts";
 import { admits, type Granted, grant, readLock, updateHold } from "../locks/locks.ts";
 import { enqueue, isAwaited } from "../locks/queue.ts";
 import { addChange, begin, commit, type Draft } from "../state/draft.ts";
@@ -81,8 +81,10 @@ export function lockAcquireAll(
   { names, lease, owner }: Extract<CommandBody, { readonly kind: "lockAcquireAll" }>,
 ): OutcomeOf<"lockAcquireAll"> {
   if (lease.kind === "own") makeRoomForLease(draft);
+  const firstBatch = draft.batches.length;
   for (const name of names) {
-    settleHolders(draft, name);
+    // Beyond the bound an expired hold keeps its lock until a later entry has ended it (DECISIONS 151).
+    if (maySettleMore(draft, firstBatch)) settleHolders(draft, name);
     if (lease.kind === "existing") settleWaitOf(draft, name, lease.leaseId);
     const taken = checkNotHeldBy(draft, { name, lease }) ?? checkPlace(draft, { lock: readLock(draft.tables, name), waitMs: 0 });
     if (taken !== undefined) return err(taken.kind === "lockHeld" ? { ...taken, name } : taken);
@@ -103,6 +105,11 @@ export function lockAcquireAll(
   }
   const { leaseId, ttlMs } = at(grants, 0);
   return ok({ fences: grants.map(({ fence }) => fence), leaseId, ttlMs });
+}
+
+function maySettleMore({ meta, batches }: Draft, firstBatch: number): boolean {
+  if (meta.clusterVersion < handOverBoundsSinceVersion) return true;
+  return batches.slice(firstBatch).reduce((sum, { changes }) => sum + changes.length, 0) < settledPerAcquireMax;
 }
 
 /** Gives the hold with this lease and fence another owner. */
