@@ -3749,7 +3749,7 @@ components:
         revision: { $ref: "#/components/schemas/Revision" }
     AuditAction:
       type: string
-      enum: [rolePut, roleDeleted, principalPut, principalLimited, principalDeleted, tokenCreated, tokenRevoked, adminCreated, identityRecovered, lockBroken, memberAdded, memberPromoted, memberRemoved, storeRestored]
+      enum: [rolePut, roleDeleted, principalPut, principalLimited, principalDeleted, tokenCreated, tokenRevoked, adminCreated, identityRecovered, lockBroken, holdReleased, waitCancelled, leaseRevoked, memberAdded, memberPromoted, memberRemoved, storeRestored]
     AuditRecord:
       type: object
       required: [number, at, action, target, about, principal, tokenId, address, requestId]
@@ -3757,10 +3757,10 @@ components:
         number: { type: integer, minimum: 1 }
         at: { type: string, format: date-time }
         action: { $ref: "#/components/schemas/AuditAction" }
-        target: { type: string, description: "The name of the role, principal or lock, or the id of the token, member or store." }
+        target: { type: string, description: "The name of the role, principal or lock, or the id of the token, lease, member or store." }
         about:
           type: array
-          description: "Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken."
+          description: "Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken, whose lease, hold or wait was ended, the lock that owned a revoked lease."
           items: { type: string }
         principal: { type: [string, "null"], description: "Who did it. Null when identity was off, or when a node did it by itself." }
         tokenId: { type: [string, "null"], description: "The id of the token that proved it; never the token itself." }
@@ -3768,7 +3768,7 @@ components:
           type: [string, "null"]
           description: |
             From where it was asked for. When a node forwarded the request to the leader: what that node says, and then its own address. Only the last one is
-            what the leader has seen itself.
+            what the leader has seen itself. Null for `holdReleased` and `waitCancelled`.
         requestId: { type: [string, "null"], description: "`Keyhold-Request-Id` of the request." }
     AuditPage:
       type: object

@@ -3,6 +3,7 @@
  */
 import { ok, type Result } from "../../src/base/result.ts";
 import { type LeaseId, leaseTtlMsMax, parseLeaseId } from "../../src/node/service.ts";
+import { originOf } from "../rest/origin.ts";
 import { type Call, headerOf, presentRevision, readOptions, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { base64, leaseOf, numberOf } from "./keys.ts";
@@ -40,7 +41,7 @@ export async function revoke({ ID: id }: LeaseRequest, call: Call): Promise<Resu
   if (!leaseId.ok) return leaseId;
   const revoked = await call.context.service.execute<"leaseRevoke">(
     { kind: "leaseRevoke", leaseId: leaseId.value },
-    writeOptions(call),
+    { ...writeOptions(call), origin: originOf(call.response.req, call.context) },
   );
   return revoked.ok ? ok({ header: headerOf(call, revoked.value.revision) }) : refused(revoked.error, call);
 }

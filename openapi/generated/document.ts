@@ -11567,6 +11567,9 @@ export const document: Record<string, unknown> = {
           "adminCreated",
           "identityRecovered",
           "lockBroken",
+          "holdReleased",
+          "waitCancelled",
+          "leaseRevoked",
           "memberAdded",
           "memberPromoted",
           "memberRemoved",
@@ -11600,11 +11603,11 @@ export const document: Record<string, unknown> = {
           },
           "target": {
             "type": "string",
-            "description": "The name of the role, principal or lock, or the id of the token, member or store."
+            "description": "The name of the role, principal or lock, or the id of the token, lease, member or store."
           },
           "about": {
             "type": "array",
-            "description": "Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken.",
+            "description": "Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken, whose lease, hold or wait was ended, the lock that owned a revoked lease.",
             "items": {
               "type": "string"
             }
@@ -11628,7 +11631,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "From where it was asked for. When a node forwarded the request to the leader: what that node says, and then its own address. Only the last one is\nwhat the leader has seen itself.\n"
+            "description": "From where it was asked for. When a node forwarded the request to the leader: what that node says, and then its own address. Only the last one is\nwhat the leader has seen itself. Null for `holdReleased` and `waitCancelled`.\n"
           },
           "requestId": {
             "type": [

@@ -1833,15 +1833,15 @@ export interface components {
             readonly revision: components["schemas"]["Revision"];
         };
         /** @enum {string} */
-        readonly AuditAction: "rolePut" | "roleDeleted" | "principalPut" | "principalLimited" | "principalDeleted" | "tokenCreated" | "tokenRevoked" | "adminCreated" | "identityRecovered" | "lockBroken" | "memberAdded" | "memberPromoted" | "memberRemoved" | "storeRestored";
+        readonly AuditAction: "rolePut" | "roleDeleted" | "principalPut" | "principalLimited" | "principalDeleted" | "tokenCreated" | "tokenRevoked" | "adminCreated" | "identityRecovered" | "lockBroken" | "holdReleased" | "waitCancelled" | "leaseRevoked" | "memberAdded" | "memberPromoted" | "memberRemoved" | "storeRestored";
         readonly AuditRecord: {
             readonly number: number;
             /** Format: date-time */
             readonly at: string;
             readonly action: components["schemas"]["AuditAction"];
-            /** @description The name of the role, principal or lock, or the id of the token, member or store. */
+            /** @description The name of the role, principal or lock, or the id of the token, lease, member or store. */
             readonly target: string;
-            /** @description Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken. */
+            /** @description Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken, whose lease, hold or wait was ended, the lock that owned a revoked lease. */
             readonly about: readonly string[];
             /** @description Who did it. Null when identity was off, or when a node did it by itself. */
             readonly principal: string | null;
@@ -1849,7 +1849,7 @@ export interface components {
             readonly tokenId: string | null;
             /**
              * @description From where it was asked for. When a node forwarded the request to the leader: what that node says, and then its own address. Only the last one is
-             *     what the leader has seen itself.
+             *     what the leader has seen itself. Null for `holdReleased` and `waitCancelled`.
              */
             readonly address: string | null;
             /** @description `Keyhold-Request-Id` of the request. */

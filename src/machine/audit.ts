@@ -1,6 +1,6 @@
 /**
- * This file says what the audit trail tells: one record for each thing that was done to identity, to members, or to the lock of somebody else. It
- * never holds a value.
+ * This file says what the audit trail tells: one record for each thing that was done to identity, to members, or to the lock or lease of somebody
+ * else. It never holds a value.
  */
 import type { CommandBody } from "./command.ts";
 
@@ -9,7 +9,8 @@ export type AuditAction =
   | ("rolePut" | "roleDeleted" | "principalPut" | "principalLimited" | "principalDeleted")
   | ("tokenCreated" | "tokenRevoked" | "adminCreated" | "identityRecovered")
   | ("memberAdded" | "memberPromoted" | "memberRemoved")
-  | ("lockBroken" | "storeRestored");
+  | ("lockBroken" | "holdReleased" | "waitCancelled" | "leaseRevoked")
+  | "storeRestored";
 
 /**
  * The trail has two rings, in each of which the oldest record makes room for a new one: whoever may break one lock can do so without end, and
@@ -19,9 +20,11 @@ export const auditRings = ["administration", "locks"] as const;
 /** One of them. */
 export type AuditRing = (typeof auditRings)[number];
 
+const lockActions: ReadonlySet<AuditAction> = new Set(["lockBroken", "holdReleased", "waitCancelled", "leaseRevoked"]);
+
 /** Where a record is kept. */
 export function ringOf(action: AuditAction): AuditRing {
-  return action === "lockBroken" ? "locks" : "administration";
+  return lockActions.has(action) ? "locks" : "administration";
 }
 
 /** From where a command was sent, and the id that its request has in logs and answers. */
@@ -40,9 +43,9 @@ export type Actor = {
 /** What was done. */
 export type Deed = {
   readonly action: AuditAction;
-  /** The name of the role, principal or lock, or the id of the token, member or store. */
+  /** The name of the role, principal or lock, or the id of the token, lease, member or store. */
   readonly target: string;
-  /** Other names that it is about: the roles that a principal was given, or the leases that it may have, the principal of a token, the store that was saved, the members that approved, why a lock was broken. */
+  /** Other names that it is about: the roles that a principal was given, or the leases that it may have, the principal of a token, the store that was saved, the members that approved, why a lock was broken, whose lease it was and the lock that owned it. */
   readonly about: readonly string[];
 };
 
@@ -58,9 +61,10 @@ export type AuditRecord = Actor &
 const auditedKinds: ReadonlySet<CommandBody["kind"]> = new Set([
   ...(["rolePut", "roleDelete", "principalPut", "principalLimit", "principalDelete"] as const),
   ...(["tokenCreate", "tokenRevoke", "identityBegin", "identityRecover", "lockBreak", "membershipAsk"] as const),
+  "leaseRevoke",
 ]);
 
-/** Whether the trail tells of a command, if it succeeds. */
+/** Whether a command says from where it was sent, for the trail. Releases and cancels do not: they are many, and rarely told of. */
 export function isForAudit({ kind }: CommandBody): boolean {
   return auditedKinds.has(kind);
 }

@@ -50,6 +50,8 @@ export const commandSinceVersion = {
 export const callerSinceVersion = 2;
 /** From which cluster version on there is an audit trail, and commands for it say from where they were sent. */
 export const auditSinceVersion = 3;
+/** From which cluster version on the trail tells who ended a lease, a hold or a wait that is not its own (DECISIONS 152). */
+export const endingsAuditedSinceVersion = 5;
 /** From which cluster version on a lock may have several holders. */
 const sharedSinceVersion = 2;
 /** From which cluster version on the values of some keys are schemas for others (`config/schemas.ts`). */

@@ -45,6 +45,22 @@ export function describeAudit(): void {
     expect(await newest()).toMatchObject({ action: "memberAdded", target: "n9", principal: "admin", address: "127.0.0.1" });
   });
 
+  test("a lease of somebody else that is revoked is told of, alone and in a batch", async () => {
+    const token = await api().principal([{ kind: "lock", verbs: ["acquire"], prefix: "" }], "holder");
+    const acquire = { method: "POST", path: "/v1/locks/held/acquire", body: { ttlMs: 10_000 } } as const;
+    for (const revoke of [
+      (leaseId: unknown) => admin("DELETE", `/v1/leases/${String(leaseId)}`),
+      (leaseId: unknown) => admin("POST", "/v1/batch", { operations: [{ operation: "revokeLease", leaseId }] }),
+    ]) {
+      const { leaseId } = (await sendAs(api().on, token, acquire)).body;
+      const requestId = (await revoke(leaseId)).headers["keyhold-request-id"];
+      expect(await newest()).toMatchObject({
+        ...{ action: "leaseRevoked", target: leaseId, about: ["holder", "held"] },
+        ...{ principal: "admin", tokenId: "first", address: "127.0.0.1", requestId },
+      });
+    }
+  });
+
   test("who claims to be a node cannot hide its own address", async () => {
     const headers = { authorization: `Bearer ${api().admin}`, "keyhold-forwarded-by": "n2", "keyhold-forwarded-for": "10.0.0.7" };
     await send(api().on, "PUT", "/v1/identity/roles/r", { headers, body: { grants: [] } });

@@ -82,6 +82,28 @@ test("each thing that was done has one record, and what was refused, or changed 
   ]);
 });
 
+test.each([
+  { version: 4, records: [] },
+  { version: 5, records: ["4 waitCancelled n bob", "5 holdReleased n bob", "6 leaseRevoked l6 bob m", "7 leaseRevoked l1"] },
+])("who ends a wait, a hold or a lease that is not its own is told of from version 5 on: $version", ({ version, records }) => {
+  const fixture = machine();
+  fixture.apply({ kind: "clusterVersion", version });
+  fixture.do({ kind: "principalPut", name: "bob", roles: ["admin"] });
+  fixture.do(make.lease(10_000));
+  fixture.caller = { kind: "principal", name: "bob", credential: { kind: "certificate" } };
+  fixture.do(make.acquire("n"));
+  fixture.do(make.acquire("n", { waitMs: 1_000 }));
+  run(fixture, make.cancel("n", 3));
+  run(fixture, make.release("n", "l2", 2));
+  fixture.do(make.acquire("m"));
+  run(fixture, make.revoke("l6"));
+  run(fixture, make.revoke("l1"));
+  // What is refused, and what is the caller's own.
+  run(fixture, make.revoke("l1"));
+  fixture.do(make.revoke(fixture.do(make.lease(10_000)).leaseId));
+  expect([fixture.revision, told(fixture, { after: 3 }).reverse()]).toEqual([10, records]);
+});
+
 test("a repeated request is told of once", () => {
   const fixture = machine();
   fixture.do(make.acquire("n"));

@@ -9,8 +9,9 @@ import type { CommandBody } from "../../src/machine/command.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toFence } from "../../src/machine/types.ts";
 import { commandSinceVersion } from "../../src/machine/versions.ts";
-import type { SoftwareVersion } from "../../src/node/writes/version-gate.ts";
-import { make } from "../machine/machine-fixture.ts";
+import { type SoftwareVersion, softwareVersion, VersionGate } from "../../src/node/writes/version-gate.ts";
+import { toNodeId } from "../../src/raft/types.ts";
+import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { DriverCluster, type Machine } from "./driver-cluster.ts";
 
 const older: SoftwareVersion = { supported: 1, commandSince: commandSinceVersion };
@@ -123,4 +124,18 @@ test("a command that apply could not read is not proposed: it would stop every n
   expect(cluster.n1.driver.pending.proposals).toBe(before);
   cluster.tick(3);
   expect(cluster.n1.fatal).toEqual([]);
+});
+
+test("a revoke says from where it was sent only once all nodes can read that", () => {
+  const gate = new VersionGate(toNodeId("n1"), softwareVersion);
+  const origin = { address: "10.0.0.7", requestId: "q-1" };
+  const fixture = new MachineFixture();
+  const origins = [4, 5].map((version) => {
+    fixture.apply({ kind: "clusterVersion", version });
+    return [breakLock, make.revoke("l1")].map((body) => gate.originOf({ origin, body }, fixture.tables));
+  });
+  expect(origins).toEqual([
+    [{ origin }, {}],
+    [{ origin }, { origin }],
+  ]);
 });

@@ -18,7 +18,8 @@ import { preconditionOf, versionOf } from "../config/json-values.ts";
 import { jsonText, readPosition } from "../exchange-options.ts";
 import { grant, renew, revoke } from "../locks/lease-routes.ts";
 import { acquire, neverAborted, release, verify } from "../locks/lock-routes.ts";
-import type { Answer } from "../routing.ts";
+import { originOf } from "../origin.ts";
+import type { Answer, Exchange } from "../routing.ts";
 
 /** An operation that satisfies the document. */
 export type BatchOperation = Schemas["BatchOperation"];
@@ -76,10 +77,11 @@ export function readsOnly({ operation }: BatchOperation): boolean {
 /** The answer that a request of its own would have had. Rejects for unexpected errors only. */
 export function carryOut(
   operation: BatchOperation,
-  asked: Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">>,
+  asked: Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & Pick<Exchange<"runBatch">, "request">,
   context: ApiContext,
 ): Promise<Answer> {
-  const reads: ReadOptions = { consistency: "linearizable", minRevision: null, ...asked };
+  const { caller, timeoutMs, isWanted } = asked;
+  const reads: ReadOptions = { consistency: "linearizable", minRevision: null, caller, timeoutMs, isWanted };
   switch (operation.operation) {
     case "getConfig":
       return getEntry(operation, reads, context);
@@ -103,8 +105,10 @@ export function carryOut(
       return grant(operation, writeOptionsOf(operation, asked), context);
     case "keepAliveLease":
       return renew(operation.leaseId, writeOptionsOf({}, asked), context);
-    case "revokeLease":
-      return revoke(operation.leaseId, writeOptionsOf(operation, asked), context);
+    case "revokeLease": {
+      const options = extended(writeOptionsOf(operation, asked), { origin: originOf(asked.request, context) });
+      return revoke(operation.leaseId, options, context);
+    }
     default:
       return unreachable(operation);
   }

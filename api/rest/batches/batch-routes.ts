@@ -133,7 +133,8 @@ export class BatchAnswers {
     if (isRead && !this.#hasRoom) return this.text(this.#noRoom());
     const isWanted = (): boolean => this.#hasRoom && !this.#exchange.response.destroyed;
     try {
-      const answer = await carryOut(operation, { caller: this.#exchange.caller, timeoutMs, isWanted }, this.#context);
+      const { caller, response } = this.#exchange;
+      const answer = await carryOut(operation, { caller, timeoutMs, isWanted, request: response.req }, this.#context);
       if (!isRead) return this.text(answer);
       // Others may have taken the room while this one was read.
       if (!this.#hasRoom) return this.text(this.#noRoom());

@@ -2,6 +2,7 @@
  * This file answers /v1/leases.
  */
 import { at } from "../../../src/base/at.ts";
+import { extended } from "../../../src/base/extended.ts";
 import { ok } from "../../../src/base/result.ts";
 import type { WriteOptions } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
@@ -11,6 +12,7 @@ import { ownerOf } from "../../contract/labels.ts";
 import { allLeaseIds, leaseIdOf } from "../../contract/lease-id.ts";
 import { leaseShape } from "../../contract/wire-format.ts";
 import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
+import { originOf } from "../origin.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
 
 /** Binds the operations on leases; keepalive first, because it is the most frequent. */
@@ -76,7 +78,7 @@ async function getLease(exchange: Exchange<"getLease">, context: ApiContext): Pr
 }
 
 async function revokeLease(exchange: Exchange<"revokeLease">, context: ApiContext): Promise<Answer> {
-  return revoke(exchange.path.id, writeOptionsOf(exchange), context);
+  return revoke(exchange.path.id, extended(writeOptionsOf(exchange), { origin: originOf(exchange.request, context) }), context);
 }
 
 /** Ends the lease named `id`, and answers what a revoke answers. */

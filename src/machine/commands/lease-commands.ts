@@ -3,6 +3,7 @@
  */
 import { err, ok } from "../../base/result.ts";
 import type { CommandBody, LeaseRenewal, OutcomeOf } from "../command.ts";
+import { noteEnding } from "../identity/audit-trail.ts";
 import { mayKnow } from "../identity/authorize.ts";
 import { namedLease } from "../leases/due.ts";
 import { renewLease, startLease } from "../leases/leases.ts";
@@ -39,6 +40,7 @@ export function leaseRevoke(
   const { leaseId } = command;
   const lease = namedLease(draft, leaseId);
   if (lease === undefined) return err({ kind: "leaseNotFound", leaseId });
+  noteEnding(draft, lease, { action: "leaseRevoked", target: leaseId });
   return ok({ revision: endLease(draft, { leaseId, lease, reason: "revoked", ownReason: "leaseEnded" }).revision });
 }
 

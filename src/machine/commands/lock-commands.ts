@@ -6,7 +6,7 @@ import { assert } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { CommandBody, Guard, OutcomeOf, Refusal } from "../command.ts";
-import { noteDone } from "../identity/audit-trail.ts";
+import { noteDone, noteEnding } from "../identity/audit-trail.ts";
 import { isDue, namedLease, waits } from "../leases/due.ts";
 import { checkHoldable } from "../leases/holdings.ts";
 import { remainingMs, renewLease } from "../leases/leases.ts";
@@ -118,10 +118,10 @@ export function lockProclaim(
   command: Extract<CommandBody, { readonly kind: "lockProclaim" }>,
 ): OutcomeOf<"lockProclaim"> {
   const { name, owner } = command;
-  const hold = namedHold(draft, command);
-  if (!hold.ok) return hold;
+  const found = namedHold(draft, command);
+  if (!found.ok) return found;
   const full = checkQuota(draft, holdGrowth({ name, owner, principal: null }));
-  return full === undefined ? ok({ revision: updateHold(draft, name, { ...hold.value, owner }) }) : err(full);
+  return full === undefined ? ok({ revision: updateHold(draft, name, { ...found.value.hold, owner }) }) : err(full);
 }
 
 /** Ends the hold with this lease and fence, once it was released as often as acquired; refused with the fence that holds now when it is another one. */
@@ -132,20 +132,23 @@ export function lockRelease(
   const { name } = command;
   const found = namedHold(draft, command);
   if (!found.ok) return found;
-  const hold = found.value;
+  const { hold, lease } = found.value;
+  noteEnding(draft, lease, { action: "holdReleased", target: name });
   const count = (hold.count ?? 1) - 1;
   if (count > 0) return ok({ revision: updateHold(draft, name, { ...hold, count }), count });
   return ok({ revision: endHold(draft, { name, hold, reason: "released" }) });
 }
 
+type NamedHold = { readonly hold: LockHold; readonly lease: LeaseRecord };
+
 /** The hold that a command names, if it has the lock and is the caller's. */
-function namedHold(draft: Draft, { name, leaseId, fence }: Guard & { readonly leaseId: LeaseId }): Result<LockHold, Refusal> {
+function namedHold(draft: Draft, { name, leaseId, fence }: Guard & { readonly leaseId: LeaseId }): Result<NamedHold, Refusal> {
   settleHolders(draft, name);
   const { holders } = readLock(draft.tables, name);
   const hold = holders.find((holder) => holder.fence === fence && holder.leaseId === leaseId);
-  if (hold === undefined || namedLease(draft, leaseId) === undefined)
-    return err({ kind: "notHolder", fence: holders[0]?.fence ?? null });
-  return ok(hold);
+  const lease = hold === undefined ? undefined : namedLease(draft, leaseId);
+  if (hold === undefined || lease === undefined) return err({ kind: "notHolder", fence: holders[0]?.fence ?? null });
+  return ok({ hold, lease });
 }
 
 /** Takes a waiter out of the queue. */
@@ -156,7 +159,9 @@ export function lockCancel(
   const { name, ticket } = command;
   const record = draft.tables.get("waiters", waiterKey(name, ticket));
   const isWaiting = record !== undefined && waits(draft.tables, record, draft.meta.clusterTimeMs);
-  if (!isWaiting || namedLease(draft, record.leaseId) === undefined) return err({ kind: "ticketNotFound", ticket });
+  const lease = isWaiting ? namedLease(draft, record.leaseId) : undefined;
+  if (!isWaiting || lease === undefined) return err({ kind: "ticketNotFound", ticket });
+  noteEnding(draft, lease, { action: "waitCancelled", target: name });
   return ok({ revision: endWait(draft, { name, record, reason: "cancelled" }) });
 }
 

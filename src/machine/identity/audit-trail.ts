@@ -7,11 +7,20 @@ import { auditRecordsMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import { type AuditPosition, askedKey, auditKey, auditRange, parseAuditKey } from "../state/keys.ts";
 import type { TableReader } from "../state/tables.ts";
-import { auditSinceVersion } from "../versions.ts";
+import type { LeaseRecord } from "../types.ts";
+import { auditSinceVersion, endingsAuditedSinceVersion } from "../versions.ts";
 
 /** Adds what the present command has done. Beyond `auditRecordsMax` the oldest record of the same ring goes. */
 export function noteDone(draft: Draft, deed: Deed): void {
   note(draft, deed, actorOf(draft.asked));
+}
+
+/** Adds that the present command ends a lease, or a hold or wait on it, unless the lease is its caller's own. */
+export function noteEnding(draft: Draft, lease: LeaseRecord, { action, target }: Omit<Deed, "about">): void {
+  const { principal } = draft.rights;
+  if (principal === null || principal === lease.principal || draft.meta.clusterVersion < endingsAuditedSinceVersion) return;
+  const about = [lease.principal, action === "leaseRevoked" ? lease.ownedByLock : null];
+  noteDone(draft, { action, target, about: about.filter((name) => name !== null) });
 }
 
 /** Notes who asks for a change of these members: the entry that makes it knows no callers. */

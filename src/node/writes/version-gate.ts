@@ -11,6 +11,7 @@ import {
   clusterVersionSupported,
   commandSinceVersion,
   contentSinceVersion,
+  endingsAuditedSinceVersion,
 } from "../../machine/versions.ts";
 import { membersOf, type RaftStatus } from "../../raft/index.ts";
 import type { Entry, NodeId, Term } from "../../raft/types.ts";
@@ -66,8 +67,9 @@ export class VersionGate {
   }
 
   /** From where a command was sent, as far as it may say so yet. */
-  originOf({ origin }: Pick<NewCommand, "origin">, tables: TableReader): Pick<NewCommand, "origin"> {
-    return origin === undefined || readMeta(tables).clusterVersion < auditSinceVersion ? {} : { origin };
+  originOf({ origin, body }: Pick<NewCommand, "origin" | "body">, tables: TableReader): Pick<NewCommand, "origin"> {
+    const since = body.kind === "leaseRevoke" ? endingsAuditedSinceVersion : auditSinceVersion;
+    return origin === undefined || readMeta(tables).clusterVersion < since ? {} : { origin };
   }
 
   /** Throws UnsupportedClusterVersion when the state is of a version that this software does not know. */

@@ -38,7 +38,7 @@ export const termMutants: readonly Mutant[] = [
   {
     name: "proclamation-unheard",
     why: "observers keep the old address of the leader",
-    edits: [edit("src/machine/commands/lock-commands", "{ ...hold.value, owner }", "hold.value")],
+    edits: [edit("src/machine/commands/lock-commands", "{ ...found.value.hold, owner }", "found.value.hold")],
   },
   {
     name: "break-without-its-reason",
