@@ -64,6 +64,8 @@ export const approvalsSinceVersion = 5;
 export const expirySinceVersion = 5;
 /** From which cluster version on each principal has request ids of its own (DECISIONS 150). */
 export const ownRequestsSinceVersion = 5;
+/** From which cluster version on it takes the right to delete a key to put it on a lease (DECISIONS 153). */
+export const tiesTakeDeleteSinceVersion = 5;
 /** From which cluster version on commands have optional fields, and transactions compare versions and values. */
 const optionalFieldsSinceVersion = 5;
 

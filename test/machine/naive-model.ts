@@ -7,15 +7,12 @@
 import { err, ok } from "../../src/base/result.ts";
 import type { Command, CommandBody, Outcome } from "../../src/machine/command.ts";
 import { type LeaseId, parseLeaseId, type Revision, toFence, toRevision, toTicket } from "../../src/machine/types.ts";
-import { NaiveIdentity } from "./naive-identity.ts";
 import { NaiveLocks } from "./naive-locks.ts";
 import type { Body, Hold, Lease, Wait } from "./naive-records.ts";
 import { admits, heldBy, optional } from "./naive-records.ts";
 
 /** The model; its fields are there to be looked at. */
 export class NaiveModel extends NaiveLocks {
-  readonly identity = new NaiveIdentity();
-
   /** A portion of what is due ends; then the command, if any, runs. */
   step(entry: { nowMs: number; wallTimeMs: number; command: Command | undefined }): Outcome | undefined {
     this.nowMs = entry.nowMs;

@@ -7,6 +7,7 @@ import type { PrincipalCaller } from "../../src/machine/caller.ts";
 import type { Change } from "../../src/machine/change.ts";
 import type { Outcome, Refusal } from "../../src/machine/command.ts";
 import { type ConfigRecord, type LeaseId, type Revision, toFence, toRevision } from "../../src/machine/types.ts";
+import { NaiveIdentity } from "./naive-identity.ts";
 import type { Body, Hold, Key, Lease, Version } from "./naive-records.ts";
 import { byText, isMet, mismatch, versionOf } from "./naive-records.ts";
 import { breachOf, NaiveRetention, protectedBy, type Wanted } from "./naive-rules.ts";
@@ -29,6 +30,7 @@ export abstract class NaiveStore {
   caller: PrincipalCaller | null = null;
   /** All keys as they were at each revision, by key. */
   keysAt: Key[][] = [[]];
+  readonly identity = new NaiveIdentity();
   readonly retention = new NaiveRetention();
   protected open: Change[] = [];
 
@@ -55,6 +57,15 @@ export abstract class NaiveStore {
     if (guard === undefined || isMet(this, { kind: "fence", ...guard })) return undefined;
     const holder = this.holds.find(({ name, leaseId }) => name === guard.name && this.lease(leaseId) !== undefined);
     return { kind: "notHolder", fence: holder === undefined ? null : toFence(holder.fence) };
+  }
+
+  /** Why a key cannot be put on a lease. */
+  #untied(key: string, leaseId: LeaseId | null, old: ConfigRecord | undefined): Outcome | undefined {
+    if (leaseId === null || leaseId === old?.leaseId) return undefined;
+    if (this.usable(leaseId) === undefined) return err({ kind: "leaseNotFound", leaseId });
+    if (old === undefined || (old.leaseId !== null && this.usable(old.leaseId) !== undefined)) return undefined;
+    const mayDelete = this.identity.may(this.caller, { verb: "delete", kind: "config", name: key });
+    return mayDelete ? undefined : err({ kind: "permissionDenied", verb: "delete", resource: "config", name: key });
   }
 
   #breach(...wanted: readonly Wanted[]): Outcome | undefined {
@@ -128,8 +139,8 @@ export abstract class NaiveStore {
     const { leaseId } = body;
     const breach = this.#breach({ key: body.key, version: body, isConditional: hasCondition(body) });
     if (breach !== undefined) return breach;
-    if (leaseId !== null && leaseId !== old?.leaseId && this.usable(leaseId) === undefined)
-      return err({ kind: "leaseNotFound", leaseId });
+    const untied = this.#untied(body.key, leaseId, old);
+    if (untied !== undefined) return untied;
     const { version, createRevision, modRevision } = this.putKey(body, old);
     this.commit();
     return ok({ created: old === undefined, version, createRevision, modRevision });
@@ -148,8 +159,8 @@ export abstract class NaiveStore {
     const put = { key, value: new TextEncoder().encode(`${value}`), contentType, comment, leaseId: asked };
     const breach = this.#breach({ key, version: put, isConditional: true });
     if (breach !== undefined) return breach;
-    if (asked !== null && asked !== leaseId && this.usable(asked) === undefined)
-      return err({ kind: "leaseNotFound", leaseId: asked });
+    const untied = this.#untied(key, asked, old);
+    if (untied !== undefined) return untied;
     const { version, createRevision, modRevision } = this.putKey(put, old);
     this.commit();
     return ok({ created: old === undefined, version, createRevision, modRevision, value });
@@ -191,9 +202,8 @@ export abstract class NaiveStore {
     const breach = this.#breach(...wanted);
     if (breach !== undefined) return breach;
     for (const { write, old } of chosen) {
-      const leaseId = write.kind === "put" ? write.leaseId : null;
-      if (leaseId !== null && leaseId !== old?.leaseId && this.usable(leaseId) === undefined)
-        return err({ kind: "leaseNotFound", leaseId });
+      const untied = this.#untied(write.key, write.kind === "put" ? write.leaseId : null, old);
+      if (untied !== undefined) return untied;
     }
     for (const { write, old } of chosen) {
       if (write.kind === "put") this.putKey(write, old);

@@ -8,13 +8,15 @@ import type { CommandBody, ConfigWritten, Guard, OutcomeOf, Precondition, Refusa
 import { numberValue, sumOf } from "../config/counters.ts";
 import { type ConfigVersion, deleteKey, putKey } from "../config/entries.ts";
 import { policyRefusal } from "../config/policies.ts";
-import { liveLease } from "../leases/due.ts";
+import { covers, denied } from "../identity/authorize.ts";
+import { liveLease, namedLease } from "../leases/due.ts";
 import { addHolding, checkHoldable, removeHolding } from "../leases/holdings.ts";
 import { liveHolders } from "../locks/locks.ts";
 import { begin, commit, type Draft, type Transaction } from "../state/draft.ts";
 import { configHoldingKey } from "../state/keys.ts";
 import { presentBytes, putGrowth } from "../state/usage.ts";
 import type { ConfigRecord, LeaseId } from "../types.ts";
+import { tiesTakeDeleteSinceVersion } from "../versions.ts";
 import { checkQuota } from "./quota.ts";
 
 /** Writes a version, tied to the given lease only: a put without one unties the key. */
@@ -166,8 +168,18 @@ export function holds(precondition: Precondition, record: ConfigRecord | undefin
  * Why a key cannot be on its lease, on which the same transaction puts `others` before it; undefined when it can. A key may stay on the lease that
  * it is on, whoever has that: else nobody but the owner could change its value and leave it as lasting as it was.
  */
-export function checkTie(draft: Draft, { previous, version: { leaseId } }: Put, others = 0): Refusal | undefined {
-  return leaseId === null || leaseId === previous?.leaseId ? undefined : checkHoldable(draft, leaseId, others);
+export function checkTie(draft: Draft, put: Put, others = 0): Refusal | undefined {
+  const { leaseId } = put.version;
+  if (leaseId === null || leaseId === put.previous?.leaseId) return undefined;
+  return checkHoldable(draft, leaseId, others) ?? checkMayEnd(draft, put);
+}
+
+/** A key ends with its lease, so to tie one that is there takes the right to delete it, unless the caller could end it already (DECISIONS 153). */
+function checkMayEnd(draft: Draft, { key, previous }: Put): Refusal | undefined {
+  if (previous === undefined || draft.meta.clusterVersion < tiesTakeDeleteSinceVersion) return undefined;
+  if (previous.leaseId !== null && namedLease(draft, previous.leaseId) !== undefined) return undefined;
+  const touch = { kind: "config", verb: "delete", exact: key } as const;
+  return covers(draft.rights, touch) ? undefined : denied(touch);
 }
 
 function untie(draft: Draft, tie: { readonly key: string; readonly leaseId: LeaseId }): void {

@@ -3,7 +3,8 @@
  * target of a new kind does not compile until it has its line here.
  *
  * Leases are not listed. Whose lease it is belongs to the state, so commands and queries ask `mayUseLease` and `maySeeLease` where they find
- * one, and go on as if there were none. What a write says of the value before it, or an acquire of the present holder, is part of the right
+ * one, and go on as if there were none. Whether a put on a lease takes `delete` depends on the state as well (`checkTie`).
+ * What a write says of the value before it, or an acquire of the present holder, is part of the right
  * to write or to acquire.
  */
 import { unreachable } from "../../base/assert.ts";

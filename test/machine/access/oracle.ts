@@ -14,6 +14,7 @@ import { measuredAnswer } from "../../../src/machine/reads/answer.ts";
 import { leaseKey } from "../../../src/machine/state/keys.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
 import { type LeaseId, type LeaseRecord, toRevision } from "../../../src/machine/types.ts";
+import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { MachineFixture, make } from "../machine-fixture.ts";
 import { NaiveIdentity } from "../naive-identity.ts";
@@ -75,6 +76,8 @@ function world(): { readonly fixture: MachineFixture; readonly held: Held } {
   // Identity becomes what each attempt says.
   fixture.caller = null;
   fixture.do({ kind: "principalPut", name: "me", roles: ["tried"] });
+  // Only now, or the values above would have had to be checked against the one that is named like a schema.
+  fixture.apply({ kind: "clusterVersion", version: clusterVersionSupported });
   return { fixture, held: { ...held, oldRevision } };
 }
 
@@ -108,8 +111,9 @@ class Judge {
   }
 
   #command(body: CommandBody, outcome: Outcome, changes: readonly Change[]): boolean {
-    const denial = this.#identity.denial(me, body, 0);
     const isDenied = !outcome.ok && outcome.error.kind === "permissionDenied";
+    // Whether a key would be tied depends on all else that can refuse the command. One that was is judged by its change.
+    const denial = this.#identity.denial(me, body, 0) ?? (isDenied ? this.#deniedTie(body, outcome.error.name) : undefined);
     check(isDenied === (denial !== undefined), `refused: ${isDenied}, granted: ${denial === undefined}`);
     // A refusal names what was asked for, and nothing else.
     if (isDenied) check(JSON.stringify(outcome.error) === JSON.stringify(denial), "another refusal than the one for it");
@@ -126,13 +130,28 @@ class Judge {
     return !isDenied;
   }
 
+  /** The refusal of a command that puts `key` on a lease, and so could end it without the right to. */
+  #deniedTie(body: CommandBody, key: string): object | undefined {
+    const writes = body.kind === "transaction" ? [...body.writes, ...body.otherwise] : [body];
+    const ties = writes.some((one) => "key" in one && one.key === key && "leaseId" in one && one.leaseId !== null);
+    return ties && !this.#mayEndKey(key)
+      ? { kind: "permissionDenied", verb: "delete", resource: "config", name: key }
+      : undefined;
+  }
+
+  #mayEndKey(key: string): boolean {
+    const before = this.#before.get("config", key);
+    if (before === undefined || this.#may("delete", "config", key)) return true;
+    return before.leaseId !== null && this.#isMine(this.#leaseOf(before.leaseId));
+  }
+
   #mayChange(change: Change, why: { readonly body: CommandBody; readonly endsLease: boolean }): boolean {
     switch (change.kind) {
       case "configPut": {
         const { leaseId, author } = change.record;
         // Whoever may write a key may leave it on the lease that it has.
-        const isTied =
-          leaseId === null || leaseId === this.#before.get("config", change.key)?.leaseId || this.#isMine(this.#leaseOf(leaseId));
+        const stays = leaseId === null || leaseId === this.#before.get("config", change.key)?.leaseId;
+        const isTied = stays || (this.#isMine(this.#leaseOf(leaseId)) && this.#mayEndKey(change.key));
         return this.#may("write", "config", change.key) && isTied && (author === "me" || why.body.kind !== "configPut");
       }
       case "configDeleted":

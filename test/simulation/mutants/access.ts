@@ -94,6 +94,12 @@ export const accessMutants: readonly Mutant[] = [
     suite: oracle,
   },
   {
+    name: "key-ended-without-delete",
+    why: "who may only write a key ends it with a lease of its own",
+    edits: [edit("src/machine/commands/config-commands", 'verb: "delete", exact: key', 'verb: "write", exact: key')],
+    suite: oracle,
+  },
+  {
     name: "tied-key-taken-over",
     why: "a key can be tied to the lease of another, and ends with it",
     edits: [
