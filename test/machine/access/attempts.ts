@@ -13,7 +13,8 @@ import { bytes, make } from "../machine-fixture.ts";
 
 /** Names of keys and of locks. */
 export const names = ["a", "a/", "a/b", "a/b/c", "a/bc", "ab", "b", "b/a", "_schemas/a/", "ä", "\u{10ffff}"];
-const prefixes = ["", "_schemas/", "a", "a/", "a/b", "a/b/", "b", "z", "ä"];
+/** Of grants, of lists and of policies. */
+export const prefixes = ["", "_schemas/", "a", "a/", "a/b", "a/b/", "b", "z", "ä"];
 
 /** What a principal tries. */
 export type Attempt =
@@ -119,19 +120,28 @@ export class Draws {
   #query(): Query {
     const revision = this.#random() < 0.7 ? null : this.#held.oldRevision;
     const page = { prefix: this.#one(prefixes), after: this.#random() < 0.7 ? null : this.#name(), limit: 100 };
-    return this.#one<() => Query>([
-      () => ({ kind: "config", key: this.#name(), revision }),
-      () => ({ kind: "configVersion", key: this.#name(), revision: this.#held.oldRevision }),
-      () => ({ kind: "configHistory", key: this.#name(), before: null, limit: 100, bytesMax: 100_000 }),
-      () => ({ kind: "configList", ...page, revision, bytesMax: 100_000 }),
-      () => ({ kind: "lock", name: this.#name(), queueLimit: 10 }),
-      () => ({ kind: "fence", name: this.#name(), fence: toFence(this.#one(this.#held.holds).fence) }),
-      () => ({ kind: "lockList", ...page }),
-      () => ({ kind: "lease", leaseId: this.#one(this.#held.leases) }),
-      () => ({ kind: "leaseList", after: null, limit: 100 }),
-      () => ({ kind: "tokenList", after: null, limit: 100 }),
-      () => ({ kind: "auditList", before: null, after: null, principal: null, action: null, limit: 100 }),
-    ])();
+    const all = { after: null, limit: 100 };
+    // A new kind of query does not compile until it is drawn here.
+    const draws: Record<Query["kind"], () => Query> = {
+      config: () => ({ kind: "config", key: this.#name(), revision }),
+      configVersion: () => ({ kind: "configVersion", key: this.#name(), revision: this.#held.oldRevision }),
+      configHistory: () => ({ kind: "configHistory", key: this.#name(), before: null, limit: 100, bytesMax: 100_000 }),
+      configList: () => ({ kind: "configList", ...page, revision, bytesMax: 100_000 }),
+      policies: () => ({ kind: "policies" }),
+      lock: () => ({ kind: "lock", name: this.#name(), queueLimit: 10 }),
+      fence: () => ({ kind: "fence", name: this.#name(), fence: toFence(this.#one(this.#held.holds).fence) }),
+      lockList: () => ({ kind: "lockList", ...page }),
+      lease: () => ({ kind: "lease", leaseId: this.#one(this.#held.leases) }),
+      leaseList: () => ({ kind: "leaseList", ...all }),
+      roleList: () => ({ kind: "roleList", ...all }),
+      principalList: () => ({ kind: "principalList", ...all }),
+      tokenList: () => ({ kind: "tokenList", ...all }),
+      wayIn: () => ({ kind: "wayIn" }),
+      auditList: () => ({ kind: "auditList", before: null, principal: null, action: null, ...all }),
+      self: () => ({ kind: "self" }),
+      permission: () => ({ kind: "permission", touch: { kind: "config", verb: this.#one(verbs), exact: this.#name() } }),
+    };
+    return this.#one(Object.values(draws))();
   }
 
   #name(): string {

@@ -4,21 +4,22 @@
  */
 import { at } from "../../../src/base/at.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
-import type { PrincipalCaller, ResourceKind, Verb } from "../../../src/machine/caller.ts";
+import { nameOfScope, type PrincipalCaller, type ResourceKind, type Verb } from "../../../src/machine/caller.ts";
 import type { Change, WatchTarget } from "../../../src/machine/change.ts";
 import type { CommandBody, Outcome } from "../../../src/machine/command.ts";
 import { authorize, visibleTargets } from "../../../src/machine/identity/authorize.ts";
 import { targetTouches } from "../../../src/machine/identity/touches.ts";
-import type { Query } from "../../../src/machine/query.ts";
+import type { Query, QueryAnswers } from "../../../src/machine/query.ts";
 import { measuredAnswer } from "../../../src/machine/reads/answer.ts";
-import { leaseKey } from "../../../src/machine/state/keys.ts";
+import { leaseKey, metaKey } from "../../../src/machine/state/keys.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
 import { type LeaseId, type LeaseRecord, toRevision } from "../../../src/machine/types.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { MachineFixture, make } from "../machine-fixture.ts";
 import { NaiveIdentity } from "../naive-identity.ts";
-import { type Attempt, Draws, type Held, names } from "./attempts.ts";
+import { type Attempt, Draws, type Held, names, prefixes } from "./attempts.ts";
 import { LayeredTables } from "./layered-tables.ts";
 
 /** Pairs of a role and an attempt; how many of them were refused for want of a right. */
@@ -78,6 +79,9 @@ function world(): { readonly fixture: MachineFixture; readonly held: Held } {
   fixture.do({ kind: "principalPut", name: "me", roles: ["tried"] });
   // Only now, or the values above would have had to be checked against the one that is named like a schema.
   fixture.apply({ kind: "clusterVersion", version: clusterVersionSupported });
+  // They ask for nothing, and have no keys of their own that lists would show.
+  const policies = prefixes.map((prefix) => ({ prefix, policy: {}, keys: 1, bytes: 1, countedTo: null }));
+  fixture.tables.put("meta", metaKey, { ...readMeta(fixture.tables), policies });
   return { fixture, held: { ...held, oldRevision } };
 }
 
@@ -196,7 +200,9 @@ class Judge {
               ? readable(query.kind === "configList" ? "config" : "lock", query.prefix, query.after).length === 0
               : query.kind === "auditList"
                 ? !this.#may("read", "audit", "")
-                : query.kind === "tokenList" && !this.#may("read", "identity", "");
+                : query.kind === "policies"
+                  ? !this.#readsAnyKey()
+                  : isOfIdentity(query) && !this.#may("read", "identity", "");
       check(hidden, "refused what may be read");
       return false;
     }
@@ -213,13 +219,31 @@ class Judge {
       );
     }
     if (query.kind === "auditList") check(this.#may("read", "audit", ""), "showed the audit trail");
-    if (query.kind === "tokenList") check(this.#may("read", "identity", ""), "listed tokens");
+    if (isOfIdentity(query)) check(this.#may("read", "identity", ""), "showed identity");
+    if (query.kind === "policies") this.#checkPolicies(value as QueryAnswers["policies"]);
+    if (query.kind === "permission") {
+      const { verb, kind } = query.touch;
+      const { allowed } = value as QueryAnswers["permission"];
+      check(allowed === this.#may(verb, kind, nameOfScope(query.touch)), `told that it is allowed: ${allowed}`);
+    }
     if (query.kind === "lease") {
       const lease = this.#leaseOf(query.leaseId);
       check((value !== null) === (lease.principal === "me" || this.#may("read", "lease", "")), "showed a lease, or hid it");
     }
     this.#checkTold(value);
     return true;
+  }
+
+  /** A policy tells how much there is under its prefix, so it is shown to whoever may read all of that. */
+  #checkPolicies(policies: QueryAnswers["policies"]): void {
+    const shown = JSON.stringify(policies.map(({ prefix }) => prefix));
+    const expected = prefixes.filter((name) => this.#identity.may(me, { verb: "read", kind: "config", name, toAll: true }));
+    check(shown === JSON.stringify(expected), `showed the policies ${shown}, not ${JSON.stringify(expected)}`);
+  }
+
+  /** Every grant that is drawn is for one of these. */
+  #readsAnyKey(): boolean {
+    return [...names, ...prefixes].some((name) => this.#may("read", "config", name));
   }
 
   #watch(target: WatchTarget, tables: TableReader): boolean {
@@ -286,6 +310,10 @@ class Judge {
     const made = { principal: "me", ownedByLock: null } as LeaseRecord;
     return this.#before.get("leases", leaseKey(leaseId)) ?? made;
   }
+}
+
+function isOfIdentity({ kind }: Query): boolean {
+  return ["roleList", "principalList", "tokenList", "wayIn"].includes(kind);
 }
 
 function selects(target: WatchTarget): (name: string) => boolean {

@@ -100,6 +100,18 @@ export const accessMutants: readonly Mutant[] = [
     suite: oracle,
   },
   {
+    name: "policy-counts-hidden-keys",
+    why: "who may read one name is told how much there is under all that begin like it",
+    edits: [
+      edit(
+        "src/machine/reads/answer",
+        'covers(rights, { kind: "config", verb: "read", prefix })',
+        'covers(rights, { kind: "config", verb: "read", exact: prefix })',
+      ),
+    ],
+    suite: oracle,
+  },
+  {
     name: "tied-key-taken-over",
     why: "a key can be tied to the lease of another, and ends with it",
     edits: [
