@@ -1,11 +1,10 @@
 /**
- * This file sends every message of the watch protocol as somebody without a token, with one that does not count, with too little, and with just
- * enough; and sees what becomes of a connection when rights go.
+ * This file tests what a socket is shown of names and leases, and what becomes of a connection when rights go. Every message is tried as every
+ * kind of caller in `access-suite.ts`.
  */
 
 import { connect as connectPlain } from "node:net";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { document } from "../../openapi/generated/document.ts";
 import { newProvider, newVerifier, provider } from "../jwt/provider.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
 import { voidTokens } from "./void-tokens.ts";
@@ -74,19 +73,6 @@ test.each([
   socket.write(frames(afterHello));
   // A frame that closes, without a reason.
   await expect.poll(() => [heard.endsWith("\x88\x00"), heard.split('"hello"').length - 1]).toEqual([true, hellos]);
-});
-
-test("every message of a client is tried here", () => {
-  const messages = (document["x-socket-io"] as unknown as { readonly clientToServer: object }).clientToServer;
-  expect(Object.keys(messages).sort()).toEqual([
-    "lease:keepalive",
-    "lock:acquire",
-    "lock:proclaim",
-    "lock:release",
-    "watch:ack",
-    "watch:close",
-    "watch:open",
-  ]);
 });
 
 test("watch:open shows what may be read, refuses where that is nothing, and takes no right to open for one to close", async () => {
