@@ -1,6 +1,7 @@
 /**
  * This file bounds what one principal may ask of this node each second, so that a program which runs wild does not take the time of the others.
- * Renewals and releases are never refused: without them a program in trouble would lose its locks, or keep them from everybody else.
+ * Real renewals and releases are never refused: without them a program in trouble would lose its locks, or keep them from everybody else
+ * (`holder-writes.ts`).
  */
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -50,6 +51,18 @@ export class PrincipalBudgets {
     return usedUp;
   }
 
+  /** Whether the caller has a budget. */
+  binds(caller: Caller): caller is Extract<Caller, { readonly kind: "principal" }> {
+    const { requestsPerSecond, bytesPerSecond } = this.#limits;
+    return caller.kind === "principal" && (requestsPerSecond > 0 || bytesPerSecond > 0);
+  }
+
+  /** Takes a request that was answered already, whether or not there is room. */
+  overdraw(caller: Caller): void {
+    const used = this.#of(caller);
+    if (used !== undefined) used.requests += 1;
+  }
+
   /** Charges what passes on a connection until `lasting` closes. */
   meter(caller: Caller, connection: Socket, lasting: Pick<Socket | ServerResponse, "once">): void {
     if (this.#limits.bytesPerSecond === 0 || caller.kind !== "principal") return;
@@ -77,8 +90,8 @@ export class PrincipalBudgets {
   }
 
   #of(caller: Caller): Used | undefined {
+    if (!this.binds(caller)) return undefined;
     const { requestsPerSecond, bytesPerSecond } = this.#limits;
-    if (caller.kind !== "principal" || (requestsPerSecond === 0 && bytesPerSecond === 0)) return undefined;
     const nowMs = this.#nowMs();
     const used = this.#used.get(caller.name) ?? { requests: 0, bytes: 0, atMs: nowMs };
     const seconds = (nowMs - used.atMs) / 1_000;

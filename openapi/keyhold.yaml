@@ -3185,7 +3185,7 @@ components:
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/HeaderTooLargeProblem" } } }
     RateLimited:
-      description: "`rate_limited`: the principal has used up what it may use each second on this node. Nothing was done. Renewals and releases are never refused for it."
+      description: "`rate_limited`: the principal has used up what it may use each second on this node. Nothing was done. Renewals and releases are refused for it only when they name no lease, hold or wait that the caller has."
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }

@@ -9,6 +9,7 @@ import type { ServiceError } from "../../src/node/service.ts";
 import { type Description, describeAccess } from "./access-problem.ts";
 import type { ContractFault } from "./contract-parameters.ts";
 import { describeHold } from "./hold-problem.ts";
+import { type RateLimited, rateLimited } from "./refused-request.ts";
 import type { Reply } from "./reply.ts";
 import { retry, retryExtension, retryHeaders } from "./retry.ts";
 import { describeRule } from "./rule-problem.ts";
@@ -163,7 +164,8 @@ export function withRetry(problem: Pick<Problem, "code" | "detail">, retryMs: nu
 }
 
 /** The problem for an error of the service. `newestRevision` is this node's. */
-export function serviceProblem(error: ServiceError, newestRevision: number): Problem {
+export function serviceProblem(error: ServiceError | RateLimited, newestRevision: number): Problem {
+  if (error.kind === "rateLimited") return rateLimited(error);
   return { code: codeByServiceError[error.kind], ...describe(error, newestRevision) };
 }
 

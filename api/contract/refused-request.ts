@@ -38,6 +38,9 @@ export type UsedUp = {
   readonly retryAfterMs: number;
 };
 
+/** The same beside the errors of the service. */
+export type RateLimited = UsedUp & { readonly kind: "rateLimited" };
+
 /** The principal has used up its budget; nothing was done. */
 export function rateLimited({ limit, max, retryAfterMs }: UsedUp): Problem {
   const detail = `Nothing was done. ${limit} of one principal is bounded by ${max} on each node.`;

@@ -1,6 +1,7 @@
 /**
  * This file holds what every call of etcd's clients has: who asks, how long it may take, and the state that it reads.
  */
+
 import { createHash } from "node:crypto";
 import { type Err, ok, type Result } from "../../src/base/result.ts";
 import {
@@ -14,6 +15,7 @@ import {
 } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import { serviceProblem } from "../contract/problem.ts";
+import type { RateLimited } from "../contract/refused-request.ts";
 import type { AppResponse } from "../native-classes.ts";
 import { type Fault, refuse, refuseWith } from "./faults.ts";
 import { entryBytes, type KeyRange } from "./keys.ts";
@@ -55,7 +57,7 @@ export function readOptions({ caller, leftMs, response }: Call, consistency: Rea
 }
 
 /** A refusal of the service, as a call is told. */
-export function refused(error: ServiceError, { context }: Pick<Call, "context">): Err<Fault> {
+export function refused(error: ServiceError | RateLimited, { context }: Pick<Call, "context">): Err<Fault> {
   return refuseWith(serviceProblem(error, context.service.position().revision));
 }
 

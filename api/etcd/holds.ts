@@ -2,10 +2,12 @@
  * This file takes and gives back locks for etcd's clients, which know a hold by a key: its lock, its lease and its fence. There is no such key in
  * config.
  */
+
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { type Fence, type LeaseId, type LockHold, type ServiceError, toFence, waitMsMax } from "../../src/node/service.ts";
 import { keyFault } from "../contract/key-path.ts";
 import { tooManyOpen } from "../contract/refused-request.ts";
+import { executeForHolder } from "../holder-writes.ts";
 import { signalOf } from "../rest/locks/lock-routes.ts";
 import { type Call, headerOf, readOptions, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse, refuseWith } from "./faults.ts";
@@ -97,7 +99,7 @@ export async function holderOf(name: string, call: Call): Promise<Result<LockHol
 
 /** Gives a hold back. One that is over already is no fault: it is what was asked for. */
 export async function release(hold: Hold, call: Call): Promise<Result<object, Fault>> {
-  const released = await call.context.service.execute<"lockRelease">({ kind: "lockRelease", ...hold }, writeOptions(call));
+  const released = await executeForHolder<"lockRelease">({ kind: "lockRelease", ...hold }, writeOptions(call), call.context);
   return released.ok || released.error.kind === "notHolder" ? ok({ header: headerOf(call) }) : refused(released.error, call);
 }
 

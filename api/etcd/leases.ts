@@ -1,8 +1,10 @@
 /**
  * This file answers what etcd's clients ask of leases. A lease is the number of the revision that granted it; times are whole seconds.
  */
+
 import { ok, type Result } from "../../src/base/result.ts";
 import { type LeaseId, leaseTtlMsMax, parseLeaseId } from "../../src/node/service.ts";
+import { executeForHolder } from "../holder-writes.ts";
 import { originOf } from "../rest/origin.ts";
 import { type Call, headerOf, presentRevision, readOptions, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
@@ -39,9 +41,10 @@ type LeaseRequest = Read<typeof leaseRequest>;
 export async function revoke({ ID: id }: LeaseRequest, call: Call): Promise<Result<object, Fault>> {
   const leaseId = leaseOf(id);
   if (!leaseId.ok) return leaseId;
-  const revoked = await call.context.service.execute<"leaseRevoke">(
+  const revoked = await executeForHolder<"leaseRevoke">(
     { kind: "leaseRevoke", leaseId: leaseId.value },
     { ...writeOptions(call), origin: originOf(call.response.req, call.context) },
+    call.context,
   );
   return revoked.ok ? ok({ header: headerOf(call, revoked.value.revision) }) : refused(revoked.error, call);
 }
@@ -53,7 +56,7 @@ export async function keepAlive({ ID: id }: LeaseRequest, call: Call): Promise<R
   const leaseId = leaseOf(id);
   if (!leaseId.ok) return answer(0);
   const command = { kind: "leaseRenew", leaseIds: [leaseId.value] } as const;
-  const renewed = await call.context.service.execute<"leaseRenew">(command, writeOptions(call));
+  const renewed = await executeForHolder<"leaseRenew">(command, writeOptions(call), call.context);
   return renewed.ok ? answer(renewed.value.renewals[0]?.ttlMs ?? 0) : refused(renewed.error, call);
 }
 

@@ -17,6 +17,7 @@ import {
 } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
+import type { RateLimited } from "../contract/refused-request.ts";
 import type { Reply } from "../contract/reply.ts";
 import { fewAtOnce } from "./few-at-once.ts";
 import { jsonHeaders } from "./respond.ts";
@@ -87,7 +88,7 @@ export function readPosition(text: string): StorePosition {
 }
 
 /** An error of the service as a failed answer. */
-export function refuse(error: ServiceError, context: ApiContext): Result<never, Problem> {
+export function refuse(error: ServiceError | RateLimited, context: ApiContext): Result<never, Problem> {
   if (error.kind === "quotaExceeded") context.responder.noteFull();
   return err(serviceProblem(error, context.service.position().revision));
 }

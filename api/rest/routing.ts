@@ -207,7 +207,7 @@ const alwaysServed: ReadonlySet<OperationId> = new Set([
   "runBatch",
 ]);
 
-/** Whether an operation is answered also when its principal has used up its budget, or the node is overloaded. */
+/** Whether an operation is answered also when its principal has used up its budget, or the node is overloaded; but see `holder-writes.ts`. */
 export function isAlwaysServed(id: OperationId): boolean {
   return alwaysServed.has(id);
 }

@@ -10,6 +10,7 @@ import type { ContractFault, Schemas } from "../contract/contract.ts";
 import { allLeaseIds } from "../contract/lease-id.ts";
 import { invalidByContract, invalidRequest, type Problem, problemShape, serviceProblem } from "../contract/problem.ts";
 import type { WatchEnd } from "../contract/watch-end.ts";
+import { executeForHolder } from "../holder-writes.ts";
 import type { Leave } from "../places.ts";
 import type { SendBudget, Waiting } from "../send-budget.ts";
 import type { TargetSet, TargetSets } from "../target-sets.ts";
@@ -264,9 +265,10 @@ export class WatchSession implements Worker, Waiting {
     const { caller } = this.#socket;
     // Before the renewal, so that no later change is missed. Whose leases they are is known after it.
     if (caller.kind === "anyone") for (const leaseId of leaseIds) notices.register(leaseId, this.#noticeSink);
-    const renewed = await context.service.execute<"leaseRenew">(
+    const renewed = await executeForHolder<"leaseRenew">(
       { kind: "leaseRenew", leaseIds },
       { caller, requestId: null, timeoutMs: context.limits.requestTimeoutMs },
+      context,
     );
     if (this.#closed) {
       notices.unregisterAll(this.#noticeSink);

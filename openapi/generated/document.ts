@@ -9762,7 +9762,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "RateLimited": {
-        "description": "`rate_limited`: the principal has used up what it may use each second on this node. Nothing was done. Renewals and releases are never refused for it.",
+        "description": "`rate_limited`: the principal has used up what it may use each second on this node. Nothing was done. Renewals and releases are refused for it only when they name no lease, hold or wait that the caller has.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"

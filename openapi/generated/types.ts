@@ -4263,7 +4263,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["HeaderTooLargeProblem"];
             };
         };
-        /** @description `rate_limited`: the principal has used up what it may use each second on this node. Nothing was done. Renewals and releases are never refused for it. */
+        /** @description `rate_limited`: the principal has used up what it may use each second on this node. Nothing was done. Renewals and releases are refused for it only when they name no lease, hold or wait that the caller has. */
         readonly RateLimited: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];

@@ -35,7 +35,8 @@ export const budgetOptions = {
     max: 1_000_000,
     unit: "requests",
     default: 0,
-    reason: "What one principal may ask of this node each second; 0 is no bound. Renewals and releases are always answered.",
+    reason:
+      "What one principal may ask of this node each second; 0 is no bound. Renewals and releases of what it has are always answered.",
   },
   principalBytesPerSecond: {
     kind: "integer",

@@ -199,6 +199,9 @@ export type SchemaViolation = {
   readonly message: string;
 };
 
+/** What keeps a lock or gives it back. */
+export type HolderCommand = Extract<CommandBody, { readonly kind: "leaseRenew" | "leaseRevoke" | "lockRelease" | "lockCancel" }>;
+
 /** What a command is made of before it is written: its fingerprint comes with the bytes. */
 export type NewCommand = Pick<Command, "caller" | "checked" | "origin" | "body"> & { readonly request: CommandName | null };
 

@@ -5,9 +5,10 @@ import { Buffer } from "node:buffer";
 import { hash, timingSafeEqual } from "node:crypto";
 import { err, ok, type Result } from "../base/result.ts";
 import { type AccessRefusal, type Caller, isTrusted, type PrincipalCaller, type Rights, type Touch } from "../machine/caller.ts";
-import type { CommandBody } from "../machine/command.ts";
+import type { CommandBody, HolderCommand } from "../machine/command.ts";
 import { authorize, judge } from "../machine/identity/authorize.ts";
 import { clusterTouches, commandTouches } from "../machine/identity/touches.ts";
+import { namesUsable } from "../machine/reads/lookups.ts";
 import { readMeta } from "../machine/state/meta.ts";
 import type { TableReader } from "../machine/state/tables.ts";
 import { contained } from "./contained.ts";
@@ -63,6 +64,8 @@ export class Access {
   readonly #clock: Clock;
   /** Its own: whoever sends tokens that nobody knows takes no room from the reads of others. */
   readonly #doubts = new Gate({ count: doubtsMax, bytes: doubtsMax });
+  /** And whoever is beyond its budget takes none from those. */
+  readonly #catchingUp = new Gate({ count: doubtsMax, bytes: doubtsMax });
 
   constructor(driver: Pick<Driver, "tables" | "readIndex">, clock: Clock) {
     this.#tables = driver.tables;
@@ -121,12 +124,30 @@ export class Access {
    * the role may have been made a moment ago, through another node.
    */
   caughtUp<Value>(
-    { timeoutMs }: { readonly timeoutMs: number },
+    options: { readonly timeoutMs: number },
     look: () => Result<Value, AccessRefusal>,
   ): Promise<Result<Value, AccessRefusal | Doubt>> {
     const found = look();
-    if (found.ok) return Promise.resolve(found);
-    const entered = this.#doubts.enter(0);
+    return found.ok ? Promise.resolve(found) : this.#afterReadIndex(this.#doubts, options, look);
+  }
+
+  /** See `KeyholdService.catchUp`. */
+  catchUp(options: { readonly timeoutMs: number }): Promise<Result<null, ServiceError>> {
+    return this.#afterReadIndex(this.#catchingUp, options, () => ok(null));
+  }
+
+  /** See `KeyholdService.isInVain`. */
+  isInVain(command: HolderCommand, caller: Caller): boolean {
+    const rights = this.rights(caller, []);
+    return rights.ok && !namesUsable(this.#tables, command, rights.value);
+  }
+
+  #afterReadIndex<Value>(
+    gate: Gate,
+    { timeoutMs }: { readonly timeoutMs: number },
+    look: () => Result<Value, AccessRefusal>,
+  ): Promise<Result<Value, AccessRefusal | Doubt>> {
+    const entered = gate.enter(0);
     if (!entered.ok) return Promise.resolve(entered);
     return new Promise((settled, failed) => {
       const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];

@@ -313,6 +313,10 @@ export class KeyholdNode implements KeyholdService {
 
   readonly rightsOf: KeyholdService["rightsOf"] = (caller) => this.#access.rights(caller, []);
 
+  readonly isInVain: KeyholdService["isInVain"] = (command, caller) => this.#access.isInVain(command, caller);
+
+  readonly catchUp: KeyholdService["catchUp"] = (options) => this.#access.catchUp(options);
+
   look({ caller }: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal> {
     const rights = this.#access.rights(caller, clusterTouches("look"));
     return rights.ok ? ok(this.status()) : rights;
@@ -352,14 +356,10 @@ export class KeyholdNode implements KeyholdService {
   }
 
   /** Whether `id` is a member, by the membership in force here. */
-  isMember(id: NodeId): boolean {
-    return membersOf(this.membership()).includes(id);
-  }
+  readonly isMember = (id: NodeId): boolean => membersOf(this.membership()).includes(id);
 
   /** Whether `id` was a member once. */
-  isRemoved(id: NodeId): boolean {
-    return isRemoved(this.#driver.tables, id);
-  }
+  readonly isRemoved = (id: NodeId): boolean => isRemoved(this.#driver.tables, id);
 
   /** Where others reach this node, by the membership in force; undefined when it is not in it. */
   ownAddress(): MemberAddress | undefined {

@@ -6,7 +6,7 @@ import type { Result } from "../base/result.ts";
 import type { Origin } from "../machine/audit.ts";
 import type { AccessRefusal, Caller, Rights } from "../machine/caller.ts";
 import type { ChangeBatch, WatchTarget } from "../machine/change.ts";
-import type { Answers, CommandBody, Guard, Refusal, StorePosition } from "../machine/command.ts";
+import type { Answers, CommandBody, Guard, HolderCommand, Refusal, StorePosition } from "../machine/command.ts";
 import type { ConfigEntry, LeaseView, LockView, Query, QueryAnswers, QueryRefusal } from "../machine/query.ts";
 import type { LeaseId, Revision } from "../machine/types.ts";
 import type { LogIndex, MemberAddress, MembershipChange, NodeId, Role, Term } from "../raft/types.ts";
@@ -23,6 +23,7 @@ export type {
   Condition,
   ConfigWritten,
   Guard,
+  HolderCommand,
   LockAcquired,
   Precondition,
   Refusal,
@@ -301,6 +302,13 @@ export interface KeyholdService {
   identify(proof: Proof, options: { readonly timeoutMs: number }): Promise<Result<Caller, ServiceError>>;
   /** What a caller may do by this node's state, for connections that stay open. */
   rightsOf(caller: Caller): Result<Rights, AccessRefusal>;
+  /**
+   * Whether a command names no lease, hold or wait that the caller may use, by this node's state. False for a caller whose credential has ended:
+   * it is refused before the log.
+   */
+  isInVain(command: HolderCommand, caller: Caller): boolean;
+  /** Settles once this node has everything that was committed before the call. Few may wait at a time. */
+  catchUp(options: { readonly timeoutMs: number }): Promise<Result<null, ServiceError>>;
   /** What the node knows of itself and its cluster, for a caller that asks. */
   look(options: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal>;
   /**

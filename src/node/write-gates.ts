@@ -14,7 +14,7 @@ const urgentKinds: ReadonlySet<CommandBody["kind"]> = new Set([
   ...(["leaseRenew", "leaseRevoke", "lockRelease", "lockCancel"] as const),
   ...(["tokenRevoke", "principalDelete"] as const),
 ]);
-/** Of the urgent gate, for one principal: no budget bounds urgent writes, and some take no right. */
+/** Of the urgent gate, for one principal: no budget bounds real renewals and releases, and some take no right. */
 const principalShare = 1 / 4;
 
 /** How urgent a write is. */

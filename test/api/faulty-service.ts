@@ -112,6 +112,10 @@ export class FaultyService implements KeyholdService {
 
   rightsOf: KeyholdService["rightsOf"] = (caller) => this.#service.rightsOf(caller);
 
+  isInVain: KeyholdService["isInVain"] = (command, caller) => this.#service.isInVain(command, caller);
+
+  catchUp: KeyholdService["catchUp"] = (options) => this.#service.catchUp(options);
+
   look: KeyholdService["look"] = (options) => {
     const seen = this.#service.look(options);
     return seen.ok ? ok(this.status()) : seen;

@@ -1,6 +1,7 @@
 /**
  * This file answers /v1/leases.
  */
+
 import { at } from "../../../src/base/at.ts";
 import { extended } from "../../../src/base/extended.ts";
 import { ok } from "../../../src/base/result.ts";
@@ -11,6 +12,7 @@ import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { ownerOf } from "../../contract/labels.ts";
 import { allLeaseIds, leaseIdOf } from "../../contract/lease-id.ts";
 import { leaseShape } from "../../contract/wire-format.ts";
+import { executeForHolder } from "../../holder-writes.ts";
 import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
 import { originOf } from "../origin.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
@@ -33,7 +35,7 @@ async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveL
   const leaseIds = allLeaseIds(body.leaseIds);
   if (!leaseIds.ok) return leaseIds;
   const options = { caller, requestId: null, timeoutMs };
-  const renewed = await context.service.execute<"leaseRenew">({ kind: "leaseRenew", leaseIds: leaseIds.value }, options);
+  const renewed = await executeForHolder<"leaseRenew">({ kind: "leaseRenew", leaseIds: leaseIds.value }, options, context);
   return renewed.ok ? json(renewed.value) : refuse(renewed.error, context);
 }
 
@@ -42,7 +44,7 @@ export async function renew(id: string, options: WriteOptions, context: ApiConte
   const parsed = leaseIdOf(id);
   if (!parsed.ok) return parsed;
   const leaseId = parsed.value;
-  const renewed = await context.service.execute<"leaseRenew">({ kind: "leaseRenew", leaseIds: [leaseId] }, options);
+  const renewed = await executeForHolder<"leaseRenew">({ kind: "leaseRenew", leaseIds: [leaseId] }, options, context);
   if (!renewed.ok) return refuse(renewed.error, context);
   const renewal = at(renewed.value.renewals, 0);
   return renewal.ttlMs === null ? refuse({ kind: "leaseNotFound", leaseId }, context) : json(renewal);
@@ -86,7 +88,7 @@ export async function revoke(id: string, options: WriteOptions, context: ApiCont
   const parsed = leaseIdOf(id);
   if (!parsed.ok) return parsed;
   const leaseId = parsed.value;
-  const revoked = await context.service.execute<"leaseRevoke">({ kind: "leaseRevoke", leaseId }, options);
+  const revoked = await executeForHolder<"leaseRevoke">({ kind: "leaseRevoke", leaseId }, options, context);
   if (!revoked.ok) return refuse(revoked.error, context);
   return json({ leaseId, revision: revoked.value.revision });
 }

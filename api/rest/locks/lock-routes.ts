@@ -24,6 +24,7 @@ import { leaseIdOf } from "../../contract/lease-id.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import { tooManyOpen } from "../../contract/refused-request.ts";
 import { lockShape, remaining } from "../../contract/wire-format.ts";
+import { executeForHolder } from "../../holder-writes.ts";
 import { eachItem } from "../body-items.ts";
 import { defaulted, json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
 import { originOf } from "../origin.ts";
@@ -118,9 +119,10 @@ export async function release(
   const leaseId = leaseIdOf(hold.leaseId);
   if (!leaseId.ok) return leaseId;
   const fence = toFence(hold.fence);
-  const released = await context.service.execute<"lockRelease">(
+  const released = await executeForHolder<"lockRelease">(
     { kind: "lockRelease", name, leaseId: leaseId.value, fence },
     options,
+    context,
   );
   if (!released.ok) return refuse(released.error, context);
   return json({ name, fence, ...released.value });
@@ -173,9 +175,10 @@ async function listLocks(exchange: Exchange<"listLocks">, context: ApiContext): 
 async function cancelWait(exchange: Exchange<"cancelWait">, context: ApiContext): Promise<Answer> {
   const { path } = exchange;
   const ticket = toTicket(path.ticket);
-  const cancelled = await context.service.execute<"lockCancel">(
+  const cancelled = await executeForHolder<"lockCancel">(
     { kind: "lockCancel", name: path.name, ticket },
     writeOptionsOf(exchange),
+    context,
   );
   if (!cancelled.ok) return refuse(cancelled.error, context);
   return json({ name: path.name, ticket, revision: cancelled.value.revision });

@@ -1,13 +1,16 @@
 /**
- * This file answers the small questions that a node asks all the time. Each costs one or two reads.
+ * This file answers the small questions that a node asks all the time. Each costs one or two reads for each thing that it names.
  */
 
+import { unreachable } from "../../base/assert.ts";
 import type { ClusterTimeMs } from "../../raft/types.ts";
-import type { Guard } from "../command.ts";
+import type { Rights } from "../caller.ts";
+import type { Guard, HolderCommand } from "../command.ts";
+import { mayUseLease } from "../identity/authorize.ts";
 import { hasDeadlines, liveLease } from "../leases/due.ts";
 import { remainingMs } from "../leases/leases.ts";
 import { readLock } from "../locks/locks.ts";
-import { deadlinesAfter, parseDeadlineKey } from "../state/keys.ts";
+import { deadlinesAfter, parseDeadlineKey, waiterKey } from "../state/keys.ts";
 import { readMeta } from "../state/meta.ts";
 import type { MetaRecord } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
@@ -51,4 +54,29 @@ export function leaseLeftMs(tables: TableReader, leaseId: LeaseId, holds: readon
   const lease = liveLease(tables, leaseId, clusterTimeMs);
   const areHeld = holds.every(({ name, fence }) => readLock(tables, name).holders.some((holder) => holder.fence === fence));
   return lease !== undefined && areHeld ? remainingMs(lease, clusterTimeMs) : 0;
+}
+
+/** Whether a command names a lease, a hold or a wait that is there, and that a caller with these rights may use. */
+export function namesUsable(tables: TableReader, command: HolderCommand, rights: Rights): boolean {
+  const { clusterTimeMs } = readMeta(tables);
+  const isUsable = (leaseId: LeaseId): boolean => {
+    const lease = liveLease(tables, leaseId, clusterTimeMs);
+    return lease !== undefined && mayUseLease(rights, lease);
+  };
+  switch (command.kind) {
+    case "leaseRenew":
+      return command.leaseIds.some(isUsable);
+    case "leaseRevoke":
+      return isUsable(command.leaseId);
+    case "lockRelease": {
+      const hold = readLock(tables, command.name).holders.find(({ fence }) => fence === command.fence);
+      return hold?.leaseId === command.leaseId && isUsable(command.leaseId);
+    }
+    case "lockCancel": {
+      const waiter = tables.get("waiters", waiterKey(command.name, command.ticket));
+      return waiter !== undefined && isUsable(waiter.leaseId);
+    }
+    default:
+      return unreachable(command);
+  }
 }

@@ -52,9 +52,9 @@ const planted: readonly Planted[] = [
     name: "keepalive-answered-before-applied",
     why: "the renewal may come too late, or never",
     file: "api/watch/watch-session.ts",
-    find: "const renewed = await context.service.execute",
+    find: "const renewed = await executeForHolder",
     replace:
-      "reply({ ok: true, renewals: leaseIds.map((leaseId) => ({ leaseId, ttlMs: 2000 })) });\n    const renewed = await context.service.execute",
+      "reply({ ok: true, renewals: leaseIds.map((leaseId) => ({ leaseId, ttlMs: 2000 })) });\n    const renewed = await executeForHolder",
   },
   {
     name: "notice-to-every-socket",
