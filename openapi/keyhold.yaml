@@ -4010,6 +4010,9 @@ components:
         leaseId: { $ref: "#/components/schemas/LeaseId" }
     LeaseRenewal:
       type: object
+      description: |
+        One of many. A lease that is named more than once has `releaseAsked` only the first time. After the first 32 of an answer, `by` and `reason`
+        are null: renew such a lease alone to learn them.
       required: [leaseId, ttlMs]
       properties:
         leaseId: { $ref: "#/components/schemas/LeaseId" }

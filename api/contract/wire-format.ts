@@ -6,6 +6,7 @@
 import { isUtf8 } from "node:buffer";
 import { at } from "../../src/base/at.ts";
 import type {
+  Answers,
   ConfigEntry,
   ConfigRecord,
   LeaseView,
@@ -211,6 +212,22 @@ export function clusterShape(status: NodeStatus, certificateDaysLeft: number | n
 export function memberShape(member: NodeStatus["members"][number]): Schemas["Member"] {
   const { id, kind, address, matchIndex, lagEntries, version } = member;
   return { id, kind, apiUrl: address.apiUrl, peerUrl: address.peerUrl, matchIndex, lagEntries, version };
+}
+
+/** Renewals of one answer that say who asks for their lock and why: each may take 8 KB as JSON. The document says the same. */
+const reasonsPerAnswerMax = 32;
+
+/** Many renewals as they are answered. A lease that is named again is not told again that it was asked to let go. */
+export function renewalsShape({ renewals }: Answers["leaseRenew"]): Answers["leaseRenew"]["renewals"] {
+  const told = new Set<string>();
+  return renewals.map((renewal) => {
+    const { leaseId, ttlMs, releaseAsked } = renewal;
+    if (releaseAsked === undefined) return renewal;
+    if (told.has(leaseId)) return { leaseId, ttlMs };
+    told.add(leaseId);
+    if (told.size <= reasonsPerAnswerMax) return renewal;
+    return { leaseId, ttlMs, releaseAsked: { ...releaseAsked, by: null, reason: null } };
+  });
 }
 
 /** Time left, in whole milliseconds rounded down: never more than there is. */

@@ -10,6 +10,7 @@ import type { ContractFault, Schemas } from "../contract/contract.ts";
 import { allLeaseIds } from "../contract/lease-id.ts";
 import { invalidByContract, invalidRequest, type Problem, problemShape, serviceProblem } from "../contract/problem.ts";
 import type { WatchEnd } from "../contract/watch-end.ts";
+import { renewalsShape } from "../contract/wire-format.ts";
 import { executeForHolder } from "../holder-writes.ts";
 import type { Leave } from "../places.ts";
 import type { SendBudget, Waiting } from "../send-budget.ts";
@@ -282,7 +283,7 @@ export class WatchSession implements Worker, Waiting {
       if (ttlMs === null) notices.unregister(leaseId, this.#noticeSink);
       else if (caller.kind !== "anyone") notices.register(leaseId, this.#noticeSink);
     }
-    reply({ ok: true, renewals: renewed.value.renewals });
+    reply({ ok: true, renewals: renewalsShape(renewed.value) });
   }
 
   /** Called about once a second: at its next turn, ends watches that do not keep up, and sends progress on idle ones. */

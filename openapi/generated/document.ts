@@ -12313,6 +12313,7 @@ export const document: Record<string, unknown> = {
       },
       "LeaseRenewal": {
         "type": "object",
+        "description": "One of many. A lease that is named more than once has `releaseAsked` only the first time. After the first 32 of an answer, `by` and `reason`\nare null: renew such a lease alone to learn them.\n",
         "required": [
           "leaseId",
           "ttlMs"

@@ -2036,6 +2036,10 @@ export interface components {
             readonly remainingMs?: components["schemas"]["GrantRemainingMs"];
             readonly leaseId: components["schemas"]["LeaseId"];
         };
+        /**
+         * @description One of many. A lease that is named more than once has `releaseAsked` only the first time. After the first 32 of an answer, `by` and `reason`
+         *     are null: renew such a lease alone to learn them.
+         */
         readonly LeaseRenewal: {
             readonly leaseId: components["schemas"]["LeaseId"];
             /** @description The time that the lease has from now on; null when it does not exist (any more). */

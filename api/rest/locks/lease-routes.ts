@@ -11,7 +11,7 @@ import type { BodyOf } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { ownerOf } from "../../contract/labels.ts";
 import { allLeaseIds, leaseIdOf } from "../../contract/lease-id.ts";
-import { leaseShape } from "../../contract/wire-format.ts";
+import { leaseShape, renewalsShape } from "../../contract/wire-format.ts";
 import { executeForHolder } from "../../holder-writes.ts";
 import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
 import { originOf } from "../origin.ts";
@@ -36,7 +36,7 @@ async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveL
   if (!leaseIds.ok) return leaseIds;
   const options = { caller, requestId: null, timeoutMs };
   const renewed = await executeForHolder<"leaseRenew">({ kind: "leaseRenew", leaseIds: leaseIds.value }, options, context);
-  return renewed.ok ? json(renewed.value) : refuse(renewed.error, context);
+  return renewed.ok ? json({ renewals: renewalsShape(renewed.value) }) : refuse(renewed.error, context);
 }
 
 /** Renews the lease named `id`, and answers what a keepalive answers. */
