@@ -50,7 +50,7 @@ export const commandSinceVersion = {
 export const callerSinceVersion = 2;
 /** From which cluster version on there is an audit trail, and commands for it say from where they were sent. */
 export const auditSinceVersion = 3;
-/** From which cluster version on the trail tells who ended a lease, a hold or a wait that is not its own (DECISIONS 152). */
+/** From which cluster version on the trail tells who ended a lease, a hold or a wait that is not its own (DECISIONS 134). */
 export const endingsAuditedSinceVersion = 5;
 /** From which cluster version on a lock may have several holders. */
 const sharedSinceVersion = 2;
@@ -62,9 +62,9 @@ export const keptSinceVersion = 4;
 export const approvalsSinceVersion = 5;
 /** From which cluster version on a change says that the lease with which something ended has expired. */
 export const expirySinceVersion = 5;
-/** From which cluster version on each principal has request ids of its own (DECISIONS 150). */
+/** From which cluster version on each principal has request ids of its own (DECISIONS 132). */
 export const ownRequestsSinceVersion = 5;
-/** From which cluster version on it takes the right to delete a key to put it on a lease (DECISIONS 153). */
+/** From which cluster version on it takes the right to delete a key to put it on a lease (DECISIONS 135). */
 export const tiesTakeDeleteSinceVersion = 5;
 /** From which cluster version on commands have optional fields, and transactions compare versions and values. */
 const optionalFieldsSinceVersion = 5;

@@ -174,7 +174,7 @@ export function checkTie(draft: Draft, put: Put, others = 0): Refusal | undefine
   return checkHoldable(draft, leaseId, others) ?? checkMayEnd(draft, put);
 }
 
-/** A key ends with its lease, so to tie one that is there takes the right to delete it, unless the caller could end it already (DECISIONS 153). */
+/** A key ends with its lease, so to tie one that is there takes the right to delete it, unless the caller could end it already (DECISIONS 135). */
 function checkMayEnd(draft: Draft, { key, previous }: Put): Refusal | undefined {
   if (previous === undefined || draft.meta.clusterVersion < tiesTakeDeleteSinceVersion) return undefined;
   if (previous.leaseId !== null && namedLease(draft, previous.leaseId) !== undefined) return undefined;

@@ -83,7 +83,7 @@ export function lockAcquireAll(
   if (lease.kind === "own") makeRoomForLease(draft);
   const firstBatch = draft.batches.length;
   for (const name of names) {
-    // Beyond the bound an expired hold keeps its lock until a later entry has ended it (DECISIONS 151).
+    // Beyond the bound an expired hold keeps its lock until a later entry has ended it (DECISIONS 133).
     if (maySettleMore(draft, firstBatch)) settleHolders(draft, name);
     if (lease.kind === "existing") settleWaitOf(draft, name, lease.leaseId);
     const taken = checkNotHeldBy(draft, { name, lease }) ?? checkPlace(draft, { lock: readLock(draft.tables, name), waitMs: 0 });

@@ -22,7 +22,7 @@ const principalEnd = "\u0002";
 
 /**
  * The request of the present command as it is remembered: under its id, unless another principal has used that first. Then the name of its
- * own principal comes before the id (DECISIONS 150).
+ * own principal comes before the id (DECISIONS 132).
  */
 export function ownRequest(draft: Draft, request: Request): Request {
   const principal = askerOf(draft);
