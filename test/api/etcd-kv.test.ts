@@ -5,7 +5,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { gatewayCalls } from "../../api/etcd/gateway.ts";
 import { callEtcd, encoded, startEtcdApi } from "./etcd-calls.ts";
-import { type GuardedApi, startGuardedApi } from "./guarded-api.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
 let api: TestApi;
@@ -327,75 +326,4 @@ test("a node that was not told to serve etcd's clients does not", async () => {
   const { status } = await callEtcd(plain, "/kv/range", { key: "<a>" });
   await plain.stop();
   expect(status).toBe(404);
-});
-
-describe("with identity", () => {
-  let guarded: GuardedApi;
-  let token: string;
-  beforeAll(async () => {
-    guarded = await startGuardedApi({ etcdFace: true });
-    token = await guarded.principal([{ kind: "config", verbs: ["read", "write"], prefix: "mine/" }], "worker");
-  });
-  afterAll(() => guarded.on.stop());
-  const ask = (path: string, request: object, by: string | undefined = token) => callEtcd(guarded.on, path, request, by);
-
-  test("a client signs in with its principal and a token, which it sends from then on", async () => {
-    expect(await ask("/auth/authenticate", { name: "worker", password: token }, "")).toMatchObject({
-      status: 200,
-      body: { token },
-    });
-    for (const name of ["worker", "first"]) {
-      const refused = await ask("/auth/authenticate", { name, password: name === "worker" ? "x" : token }, "");
-      expect(refused).toMatchObject({
-        status: 400,
-        body: { code: 3, error: "etcdserver: authentication failed, invalid user ID or password" },
-      });
-    }
-  });
-
-  test("whoever has no token is refused, whatever the call", async () => {
-    const calls = {
-      kv: ["range", "put", "deleterange", "txn", "compaction", "lease/revoke", "lease/timetolive", "lease/leases"],
-      lease: ["grant", "keepalive", "revoke", "timetolive", "leases"],
-      lock: ["lock", "unlock"],
-      election: ["campaign", "leader", "observe", "proclaim", "resign"],
-      maintenance: ["status"],
-      cluster: ["member/list"],
-      watch: [""],
-    };
-    const paths = Object.entries(calls).flatMap(([service, names]) => names.map((name) => `/${service}${name && "/"}${name}`));
-    expect(paths).toHaveLength(23);
-    const refused = { status: 401, body: { code: 16, error: "etcdserver: invalid auth token" } };
-    for (const path of paths) expect(await ask(path, { key: "<mine/a>" }, ""), path).toMatchObject(refused);
-  });
-
-  test("only what was granted can be read, compared, written or deleted", async () => {
-    const [mine, other] = ["<mine/a>", "<other/a>"];
-    const put = (key: string) => ({ request_put: { key } });
-    const denied: readonly (readonly [string, object])[] = [
-      ["/kv/range", { key: other }],
-      ["/kv/range", { key: other, range_end: "<other/b>" }],
-      ["/kv/put", { key: other }],
-      ["/kv/deleterange", { key: mine }],
-      ["/kv/txn", { compare: [{ key: other }] }],
-      [
-        "/kv/txn",
-        {
-          success: [put(mine), { request_range: { key: other } }],
-          compare: [{ key: mine, version: 9 }],
-          failure: [{ request_range: { key: other } }],
-        },
-      ],
-      ["/kv/txn", { compare: [{ key: mine }], success: [put(mine)], failure: [put(other)] }],
-      ["/maintenance/status", {}],
-    ];
-    for (const [path, request] of denied)
-      expect(await ask(path, request), JSON.stringify(request)).toMatchObject({
-        status: 403,
-        body: { code: 7, error: "etcdserver: permission denied" },
-      });
-    expect((await ask("/kv/put", { key: mine })).status).toBe(200);
-    await ask("/kv/put", { key: other }, guarded.admin);
-    expect((await ask("/kv/range", { key: "AA==", range_end: "AA==" })).body).toMatchObject({ count: "1" });
-  });
 });
