@@ -12,6 +12,8 @@ export const clusterVersionSupported = 5;
 
 /** From which cluster version on hand-overs count in the bounds of an entry (DECISIONS 128). */
 export const handOverBoundsSinceVersion = 5;
+/** From which cluster version on expiry always finds the rest of a lease that ended with a wait's timeout. */
+export const restsFoundSinceVersion = 5;
 
 /** From which cluster version on a command may be proposed. */
 export const commandSinceVersion = {

@@ -3,6 +3,7 @@
  */
 import { expect, test } from "vitest";
 import { readMeta } from "../../src/machine/state/meta.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 
 const KIB = 1024;
@@ -65,3 +66,25 @@ test("large values of the past are compacted a few MiB with each entry", () => {
   expect(entries).toBeGreaterThan(1);
   expect(bytesMost).toBeLessThanOrEqual(10 * MIB + 256 * KIB);
 });
+
+const timeouts = [
+  { name: "in the millisecond of the entry", waitsMs: [1_000] },
+  { name: "before another wait that ends in the millisecond of the entry", waitsMs: [900, 1_000] },
+];
+for (const { name, waitsMs } of timeouts) {
+  test(`all of a lease ends with the wait that owns it, when that times out ${name}`, () => {
+    const fixture = new MachineFixture();
+    fixture.apply({ kind: "clusterVersion", version: clusterVersionSupported });
+    fixture.do(make.acquire("awaited", { ttlMs: 60_000 }));
+    const [waiter] = waitsMs.map((waitMs) => fixture.do(make.acquire("awaited", { ttlMs: 60_000, waitMs })));
+    const lease = waiter?.leaseId ?? "";
+    // More than ends in one revision, and the lock comes last.
+    for (let key = 0; key < 64; key++) fixture.do(make.put(`${key}`, "1", { lease }));
+    fixture.do(make.acquireWith(lease, "held"));
+    const next = fixture.do(make.acquire("held", { ttlMs: 60_000, waitMs: 60_000 }));
+    fixture.advance(1_000).tick();
+    fixture.advance(1_000).tick();
+    expect(fixture.tables.get("locks", "held")?.holders).toMatchObject([{ leaseId: next.leaseId }]);
+    expect([...fixture.tables.range("leases", {})]).toHaveLength(2);
+  });
+}

@@ -10,7 +10,7 @@ import { endedBytesMax, endedPerEntryMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import { type DeadlineOwner, deadlinesAfter, keyAfter, leaseKey, parseDeadlineKey, waiterKey } from "../state/keys.ts";
 import type { TableReader } from "../state/tables.ts";
-import { handOverBoundsSinceVersion } from "../versions.ts";
+import { handOverBoundsSinceVersion, restsFoundSinceVersion } from "../versions.ts";
 import { endDelay, endLease, endWait } from "./endings.ts";
 
 /** Ends leases and waits that are due, until none is left or the bounds of one entry are reached. */
@@ -31,7 +31,7 @@ export function expire(draft: Draft): void {
       return;
     }
     for (const [key] of due) {
-      const { owner } = parseDeadlineKey(key);
+      const { deadlineMs, owner } = parseDeadlineKey(key);
       // A lease with much on it ends in portions; an earlier ending may have ended this one as well.
       while (room > 0 && meta.historyBytes < bytesEnd && tables.get("deadlines", key) !== undefined) {
         const before = meta.revision;
@@ -40,7 +40,8 @@ export function expire(draft: Draft): void {
         room -= meta.clusterVersion < handOverBoundsSinceVersion ? ended : Math.max(ended, meta.revision - before - 1);
       }
       if (tables.get("deadlines", key) !== undefined) return;
-      meta.dueFrom = keyAfter(key);
+      // The rest of a lease that ends with its wait is due now, and its row may come before others of this millisecond.
+      if (deadlineMs < meta.clusterTimeMs || meta.clusterVersion < restsFoundSinceVersion) meta.dueFrom = keyAfter(key);
     }
   }
 }

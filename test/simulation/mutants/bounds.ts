@@ -95,4 +95,10 @@ export const boundMutants: readonly Mutant[] = [
     edits: [edit("src/machine/config/compaction", " && bytes < compactedBytesPerEntryMax", "")],
     suite: fixed("machine/heavy-endings"),
   },
+  {
+    name: "rest-of-a-lease-passed-over",
+    why: "a lease that ends in portions with its wait keeps the rest for ever, and who waits for its locks is not let in",
+    edits: [edit("src/machine/commands/expiry", "deadlineMs < meta.clusterTimeMs ||", "deadlineMs <= meta.clusterTimeMs ||")],
+    suite: fixed("machine/heavy-endings"),
+  },
 ];
