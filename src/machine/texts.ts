@@ -38,6 +38,14 @@ export function commentFault(comment: string): TextFault | null {
   return textFault(comment, { min: 0, max: commentBytesMax });
 }
 
+/**
+ * `text` in memory of its own, to be kept for long (DECISIONS 165). A key is cut out of a URL, a header or a value, and V8 keeps all of
+ * that for as long as the part. Cutting a text that was just joined makes a copy first.
+ */
+export function detached(text: string): string {
+  return ` ${text}`.slice(1);
+}
+
 /** The length in UTF-8, or -1 when a surrogate stands alone and there is no UTF-8. */
 function utf8Bytes(text: string): number {
   let bytes = 0;

@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import type { TableReader, Tables } from "../../src/machine/state/tables.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
+import { cutFromHead, heapKeptBy } from "../kept-memory.ts";
 
 /** So large that a few records fill a generation. */
 const value = new Uint8Array(1024 * 1024);
@@ -65,3 +66,32 @@ test("the disk is asked once for a row, also for one that is not there", () => {
     expect([staged.get("config", "there")?.version, staged.get("config", "not")]).toEqual([1, undefined]);
   expect(asked).toEqual(["there", "not"]);
 });
+
+test("a key that is remembered does not keep the request that it was cut out of", () => {
+  const staged = new StagedTables(new MemoryTables());
+  const bytes = heapKeptBy(() => {
+    for (let i = 0; i < 2_000; i++) staged.get("tokens", cutFromHead(`a-token-that-nobody-has-${i}`));
+  });
+  // With their requests they would take 32 MiB.
+  expect(bytes).toBeLessThan(8 * 1024 * 1024);
+  expect(staged.dirty).toBe(false);
+});
+
+const small = new Uint8Array(1);
+const heavyRows = [
+  { name: "long keys", table: "config", keyLength: 480, record: undefined, rows: 60_000 },
+  { name: "long comments", table: "config", keyLength: 8, record: { value: small, comment: "c".repeat(1_024) }, rows: 40_000 },
+  { name: "many holders", table: "locks", keyLength: 8, record: { holders: new Array(100).fill({}) }, rows: 2_000 },
+] as const;
+for (const { name, table, keyLength, record, rows } of heavyRows) {
+  test(`rows with ${name} are forgotten before they take 40 MiB`, () => {
+    let reads = 0;
+    const get = () => {
+      reads += 1;
+      return record;
+    };
+    const staged = new StagedTables({ get, range: () => [] } as TableReader);
+    for (const i of [...Array(rows).keys(), 0]) staged.get(table, String(i).padEnd(keyLength));
+    expect(reads - rows).toBe(1);
+  });
+}

@@ -20,6 +20,7 @@ import { type ReadCost, ReadMeter } from "../state/read-meter.ts";
 import type { MetaRecord } from "../state/records.ts";
 import { type Selection, scan, scanSelected } from "../state/scan.ts";
 import type { TableReader } from "../state/tables.ts";
+import { detached } from "../texts.ts";
 import type { ConfigRecord, Revision } from "../types.ts";
 import { auditViews } from "./audit-views.ts";
 import { principalViews, roleViews, tokenViews, viewSelf } from "./identity-views.ts";
@@ -128,7 +129,8 @@ function answerConfig(tables: TableReader, query: QueryOf<"config">, meta: MetaR
   if (refusal !== undefined) return err(refusal);
   const record = configAt(tables, query.key, revision);
   if (record === undefined || (query.revision === null && hangsOnDue(tables, record, meta))) return ok(null);
-  return ok({ key: query.key, record });
+  // The node keeps entries that are read.
+  return ok({ key: detached(query.key), record });
 }
 
 function answerVersion(

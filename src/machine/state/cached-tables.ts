@@ -3,12 +3,13 @@
  * writes, clients read what was written last, and a node without work looks at its counters and members in each tick. Bounded by what the
  * records weigh; what is not read for long is forgotten.
  */
+import { detached } from "../texts.ts";
 import { valueBytesOf } from "../types.ts";
 import type { KeyRange, TableName, TableReader, Tables } from "./tables.ts";
 
 /** Bytes, roughly, of the records that are remembered in each of two generations. */
 const generationBytesMax = 16 * 1024 * 1024;
-/** What a record takes beside its value. */
+/** What a record takes beside its key, its value and its comment; and so does each holder of a lock. */
 const recordBytes = 256;
 
 /** Tables whose rows are read again by their key. */
@@ -45,7 +46,7 @@ export class CachedTables implements TableReader {
     if (young !== undefined) return asRead<Name>(young);
     const old = this.#old[table].get(key);
     const record = old === undefined ? (this.#base.get(table, key) ?? null) : old;
-    this.#keep(table, key, record);
+    this.#keep(table, detached(key), record);
     return asRead<Name>(record);
   }
 
@@ -74,12 +75,14 @@ export class CachedTables implements TableReader {
     const rows = this.#young[table] as Map<string, Kept>;
     const before = rows.get(key);
     rows.set(key, record);
-    this.#youngBytes += bytesOf(record) - (before === undefined ? 0 : bytesOf(before));
+    this.#youngBytes += bytesOf(record) + (before === undefined ? key.length : -bytesOf(before));
   }
 }
 
 function bytesOf(record: Kept): number {
-  return recordBytes + (record !== null && "value" in record ? valueBytesOf(record) : 0);
+  if (record === null) return recordBytes;
+  if ("value" in record) return recordBytes + valueBytesOf(record) + (record.comment?.length ?? 0);
+  return "holders" in record ? recordBytes * (1 + record.holders.length) : recordBytes;
 }
 
 type Kept = Tables[KeptName] | null;
