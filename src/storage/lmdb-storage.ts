@@ -55,7 +55,7 @@ export type LmdbStorageOptions = {
   readonly cipher?: Cipher | undefined;
   /** A file longer than this does not grow for the sake of open snapshots: they are given up. */
   readonly pinnedFileBytesMax: number;
-  /** Bytes of the newest entries that are kept in memory, by `entryBytes`. */
+  /** Bytes of the newest entries that are kept in memory, with all that their commands are views of. */
   readonly logCacheBytesMax: number;
   /**
    * A write failed or a record is damaged: a write under way is not acknowledged, and no later one is carried out.

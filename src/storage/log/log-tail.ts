@@ -1,5 +1,6 @@
 /**
- * This file keeps the newest entries of the log in memory, bounded by bytes, so that replication and apply read no disk.
+ * This file keeps the newest entries of the log in memory, bounded by bytes, so that replication and apply read no disk. A command is a view
+ * of the message, the pool or the piece of a file that it came in, and keeps all of that in memory: so that is what counts (DECISIONS 165).
  */
 import { assert } from "../../base/assert.ts";
 import { type Entry, entryBytes } from "../../raft/types.ts";
@@ -39,7 +40,7 @@ export class LogTail {
       const last = this.#entries.at(-1);
       assert(last === undefined || last.index + 1 === entry.index, `entry ${entry.index} after ${last?.index}`);
       this.#entries.push(entry);
-      this.#bytes += entryBytes(entry);
+      this.#bytes += bytesBeside(entry, last);
     }
     // The newest entry is kept, however large: the next append needs its term.
     while (this.#bytes > this.#bytesMax && this.#entries.length - this.#dropped > 1) this.#dropFirst();
@@ -62,15 +63,16 @@ export class LogTail {
       this.clear();
       return;
     }
-    for (const entry of this.#entries.splice(this.#dropped + from - first)) {
-      if (entry !== undefined) this.#bytes -= entryBytes(entry);
+    while (this.#entries.length > this.#dropped + from - first) {
+      const entry = this.#entries.pop();
+      if (entry !== undefined) this.#bytes -= bytesBeside(entry, this.#entries.at(-1));
     }
   }
 
   #dropFirst(): void {
     const entry = this.#entries[this.#dropped];
     assert(entry !== undefined, `no entry in slot ${this.#dropped} of ${this.#entries.length}`);
-    this.#bytes -= entryBytes(entry);
+    this.#bytes -= bytesBeside(entry, this.#entries[this.#dropped + 1]);
     this.#entries[this.#dropped++] = undefined;
     if (this.#dropped === this.#entries.length) this.clear();
     else if (this.#dropped > droppedSlotsMax && this.#dropped * 2 > this.#entries.length) {
@@ -78,4 +80,12 @@ export class LogTail {
       this.#dropped = 0;
     }
   }
+}
+
+/** Bytes that an entry at one end of the tail adds to it. Memory that it shares with its neighbour is counted already. */
+function bytesBeside(entry: Entry, neighbour: Entry | undefined): number {
+  if (entry.payload.kind !== "command") return entryBytes(entry);
+  const { buffer, byteLength } = entry.payload.command;
+  const isShared = neighbour?.payload.kind === "command" && neighbour.payload.command.buffer === buffer;
+  return entryBytes(entry) - byteLength + (isShared ? 0 : buffer.byteLength);
 }

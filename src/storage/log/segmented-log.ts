@@ -30,7 +30,7 @@ import { createSegmentFolder, openSegments, SegmentFiles } from "./segment-files
 export type LogOptions = {
   /** Bytes of a segment; a larger write gets a larger one. */
   readonly segmentBytes: number;
-  /** Bytes of the newest entries that are kept in memory, by `entryBytes`. */
+  /** Bytes of the newest entries that are kept in memory, with all that their commands are views of. */
   readonly cacheBytesMax: number;
   /** Default: nothing is encrypted. */
   readonly cipher?: Cipher | undefined;
