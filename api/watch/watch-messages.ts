@@ -100,6 +100,12 @@ function fragmentsOf(batch: ChangeBatch, bytesMax: number): readonly ChangeBatch
   return parts.map((changes) => ({ ...batch, changes }));
 }
 
+/**
+ * What a value counts for at least. A small buffer keeps all of the pool's 8 KiB that it was cut from (DECISIONS 165); and in a Map of
+ * tens of thousands, to find the oldest one takes longer than to write a message.
+ */
+const valueBytesMin = 4 * 1024;
+
 class BytesCache<Value> {
   readonly #bytesMax: number;
   readonly #values = new Map<string, { readonly value: Value; readonly bytes: number }>();
@@ -122,7 +128,7 @@ class BytesCache<Value> {
   }
 
   set(key: string, value: Value, bytes: number): void {
-    const kept = { value, bytes: key.length + bytes };
+    const kept = { value, bytes: Math.max(valueBytesMin, key.length + bytes) };
     this.#values.set(key, kept);
     this.#bytes += kept.bytes;
     for (const [oldKey, old] of this.#values) {

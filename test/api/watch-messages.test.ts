@@ -1,0 +1,28 @@
+/**
+ * This file tests how much is kept of the messages that many sockets are sent.
+ */
+import { expect, test } from "vitest";
+import { createWatchWriter } from "../../api/watch/watch-messages.ts";
+import { toRevision } from "../../src/machine/types.ts";
+
+const mebibyte = 1024 * 1024;
+const targets = { id: 1, targets: [] };
+const batchesAt = (revision: number) => [
+  { revision: toRevision(revision), wallTimeMs: 0, changes: [{ kind: "configDeleted", key: "k", reason: "deleted" } as const] },
+];
+
+test("small messages keep no more memory than all may, although each is a part of a larger buffer", () => {
+  const writer = createWatchWriter(16 * mebibyte);
+  const tails = Array.from({ length: 4_000 }, (_, i) => {
+    // What else a node does between two changes uses up the buffer that small ones are cut from.
+    for (let other = 0; other < 4; other++) Buffer.allocUnsafe(Buffer.poolSize / 4);
+    return writer.eventsTail(targets, batchesAt(i + 1));
+  });
+  const kept = new Set<ArrayBufferLike>();
+  for (const [i, tail] of [...tails.entries()].reverse()) {
+    if (writer.eventsTail(targets, batchesAt(i + 1)) !== tail) break;
+    kept.add(tail.messageFor("w", false).tail.buffer);
+  }
+  expect(kept.size).toBeGreaterThan(256);
+  expect([...kept].reduce((bytes, buffer) => bytes + buffer.byteLength, 0)).toBeLessThanOrEqual(16 * mebibyte);
+});
