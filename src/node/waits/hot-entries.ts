@@ -40,6 +40,8 @@ export class HotEntries {
     this.#forget(entry.key);
     this.#entries.set(entry.key, entry);
     this.#bytes += bytes;
+    // To find the first key of a Map takes a step for each one that was deleted before it.
+    if (this.#bytes <= bytesMax) return;
     for (const key of this.#entries.keys()) {
       if (this.#bytes <= bytesMax) return;
       this.#forget(key);
