@@ -2,6 +2,7 @@
  * This file tests what becomes of calls that are under way when their caller loses the right to them.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { createWatchWriter } from "../../api/watch/watch-messages.ts";
 import { anyone, type Caller } from "../../src/machine/caller.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { make } from "../machine/machine-fixture.ts";
@@ -75,4 +76,14 @@ test("a node that lags tells nobody without the right which values break a schem
   const checked = follower.node.check(make.put("_schemas/n/", '{"type":"number"}'), { caller: ada, timeoutMs: 5_000 });
   follower.away = false;
   expect(await settled(checked)).toMatchObject({ error: { kind: "permissionDenied" } });
+});
+
+test("a snapshot ends with the right to it, also where its pages were written for somebody else", async () => {
+  await run(make.put("k", "1"));
+  const writer = createWatchWriter(1_000_000);
+  const targets = [{ kind: "config", prefix: "" }] as const;
+  const [others, own] = [anyone, ada].map((caller) => cluster.member(0).node.openSnapshot(targets, { caller }));
+  await run(takeAway);
+  const pages = [others, own].map((snapshot) => snapshot?.ok && writer.pageTail({ id: 1, targets }, snapshot.value, 1_000));
+  expect(pages).toMatchObject([{ ok: true }, { ok: false, error: { kind: "permissionDenied" } }]);
 });

@@ -60,7 +60,8 @@ export class GuardedWatches {
     return {
       revision: snapshot.revision,
       get place() {
-        return snapshot.place;
+        // With a place its reader would take pages that were read for others, and never call `next`.
+        return guard.refusal() === undefined ? snapshot.place : null;
       },
       next: (limits) => {
         const refusal = guard.refusal();
