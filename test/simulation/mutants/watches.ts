@@ -42,6 +42,17 @@ const ofWatches: readonly Mutant[] = [
     edits: [edit("api/watch/watch-stream", "snapshot.revision + 1;", "snapshot.revision;")],
   },
   {
+    name: "gathered-message-overtaken",
+    why: "what waits for the write of its socket was sent before the small message that follows it",
+    edits: [
+      edit(
+        "api/watch/socket-outlet",
+        "this.flush(); this.#options.channel.emit(event, json);",
+        "this.#options.channel.emit(event, json);",
+      ),
+    ],
+  },
+  {
     name: "snapshot-shows-the-present",
     why: "what comes after its revision comes by the watch, too",
     edits: [
@@ -104,6 +115,11 @@ const ofRoom: readonly Mutant[] = [
         "rowBytes(table, key, record)",
       ),
     ],
+  },
+  {
+    name: "row-dropped-as-new",
+    why: "a row that is deleted, inserted and deleted again between two writes still lies on disk",
+    edits: [edit("src/machine/state/staged-tables", "isNew: before.isNew }", "isNew: before.isNew || row.isNew }")],
   },
   {
     name: "weight-remembered-too-long",
