@@ -8,6 +8,7 @@ import { createHook } from "node:async_hooks";
 import { afterEach, expect, test, vi } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import { KeyholdNode } from "../../src/node/node.ts";
+import { stateWriteLimits } from "../../src/node/writes/state-writer.ts";
 import { encodeMessage } from "../../src/transport/wire.ts";
 import { MemoryStorage } from "../contracts/memory-storage.ts";
 import { NodeCluster } from "./node-cluster.ts";
@@ -34,8 +35,11 @@ afterEach(() => {
 });
 
 /** What 1,000 of `operation` cost. It is given the node that is asked, and a number of its own. */
-async function costsOf(operation: (node: KeyholdNode, index: number) => Promise<{ readonly ok: boolean }>): Promise<Costs> {
-  const cluster = new NodeCluster({ logEntriesMax: 1_000_000, forwardBytesMax: 1_000_000, pendingReadsMax: 1_000 });
+async function costsOf(
+  operation: (node: KeyholdNode, index: number) => Promise<{ readonly ok: boolean }>,
+  limits: ConstructorParameters<typeof NodeCluster>[0] = {},
+): Promise<Costs> {
+  const cluster = new NodeCluster({ logEntriesMax: 1_000_000, forwardBytesMax: 1_000_000, pendingReadsMax: 1_000, ...limits });
   await cluster.tick(20);
   const costs: Costs = { messages: 0, messageBytes: 0, diskWrites: 0, tableRows: 0, promises: 0 };
   const { receive } = KeyholdNode.prototype;
@@ -97,15 +101,25 @@ test("1,000 linearizable gets cost no more than they did, and write nothing", as
   expectWithin(costs, { messages: 255, messageBytes: 4_700, diskWrites: 0, tableRows: 0, promises: 2_100 });
 });
 
+const held = { ...options, holdMs: 0, signal: new AbortController().signal };
+const lease = { kind: "own", ttlMs: 30_000 } as const;
+
+async function lockAndUnlock(node: KeyholdNode, index: number): Promise<{ readonly ok: boolean }> {
+  const name = `l/${index}`;
+  const granted = await node.acquire({ kind: "lockAcquire", name, lease, waitMs: 0, owner: null, limit: 1 }, held);
+  if (!granted.ok || granted.value.kind !== "granted") return { ok: false };
+  const { leaseId, fence } = granted.value;
+  return node.execute<"lockRelease">({ kind: "lockRelease", name, leaseId, fence }, options);
+}
+
 test("1,000 locks that are taken and given back cost no more than they did", async () => {
-  const held = { ...options, holdMs: 0, signal: new AbortController().signal };
-  const lease = { kind: "own", ttlMs: 30_000 } as const;
-  const costs = await costsOf(async (node, index) => {
-    const name = `l/${index}`;
-    const granted = await node.acquire({ kind: "lockAcquire", name, lease, waitMs: 0, owner: null, limit: 1 }, held);
-    if (!granted.ok || granted.value.kind !== "granted") return { ok: false };
-    const { leaseId, fence } = granted.value;
-    return node.execute<"lockRelease">({ kind: "lockRelease", name, leaseId, fence }, options);
-  });
+  const costs = await costsOf(lockAndUnlock);
   expectWithin(costs, { messages: 1_020, messageBytes: 209_000, diskWrites: 380, tableRows: 18_500, promises: 6_250 });
+});
+
+test("1,000 locks that are held for less time than the state waits for the disk leave few rows there", async () => {
+  // The other tests write the state with each tick.
+  const costs = await costsOf(lockAndUnlock, { stateWrites: { ...stateWriteLimits, changeAgeMsMax: 100 } });
+  expect(costs.tableRows).toBeGreaterThan(0);
+  expectWithin(costs, { messages: 1_020, messageBytes: 209_000, diskWrites: 295, tableRows: 1_320, promises: 6_250 });
 });

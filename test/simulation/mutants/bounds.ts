@@ -101,4 +101,16 @@ export const boundMutants: readonly Mutant[] = [
     edits: [edit("src/machine/commands/expiry", "deadlineMs < meta.clusterTimeMs ||", "deadlineMs <= meta.clusterTimeMs ||")],
     suite: fixed("machine/heavy-endings"),
   },
+  {
+    name: "a-message-for-each-proposal",
+    why: "what comes in one turn travels, and is written, together",
+    edits: [edit("src/node/writes/proposals", "if (bytes < bytesMax && chunk.length < chunkLengthMax) continue;", "")],
+    suite: fixed("node/costs"),
+  },
+  {
+    name: "short-lived-rows-reach-the-disk",
+    why: "a row that comes and goes between two writes of the state costs the disk nothing",
+    edits: [edit("src/machine/state/staged-tables", "{ key, record, isNew: true }", "{ key, record, isNew: false }")],
+    suite: fixed("node/costs"),
+  },
 ];
