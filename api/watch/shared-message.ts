@@ -23,6 +23,11 @@ export class SharedTail {
     this.#bytes = bytes;
   }
 
+  /** Must not be changed. */
+  get bytes(): Buffer {
+    return this.#bytes;
+  }
+
   get length(): number {
     return this.#bytes.length;
   }

@@ -41,7 +41,7 @@ export function createWatchWriter(bytesMax: number): WatchWriter {
   const batchText = (targets: TargetSet, batch: ChangeBatch): Buffer =>
     batchTexts.getOrMake(`${batch.revision} ${targets.id}`, () => {
       const text = batchJson(batch);
-      return { value: text, bytes: text.length };
+      return { value: text, bytes: text };
     });
   return {
     eventsTail(targets, batches) {
@@ -50,7 +50,7 @@ export function createWatchWriter(bytesMax: number): WatchWriter {
       const tail = eventTails.getOrMake(key, () => {
         const texts = batches.map((batch) => [batchText(targets, batch)]);
         const bytes = joinPieces(['"batches":[', ...separated(texts), "]}]"]);
-        return { value: new SharedTail("watch:events", bytes), bytes: bytes.length };
+        return { value: new SharedTail("watch:events", bytes), bytes };
       });
       last = { batches, targets, tail };
       return tail;
@@ -61,7 +61,7 @@ export function createWatchWriter(bytesMax: number): WatchWriter {
       const tails = fragments.map((fragment, number) =>
         eventTails.getOrMake(`${fragment.revision} #${number} ${targets.id}`, () => {
           const bytes = joinPieces(['"batches":[', ...batchPieces(fragment, { hasMore: number < fragments.length - 1 }), "]}]"]);
-          return { value: new SharedTail("watch:events", bytes), bytes: bytes.length };
+          return { value: new SharedTail("watch:events", bytes), bytes };
         }),
       );
       return batches.length === 1 ? tails : [this.eventsTail(targets, batches.slice(0, -1)), ...tails];
@@ -78,7 +78,7 @@ export function createWatchWriter(bytesMax: number): WatchWriter {
       if (!page.ok) return page;
       const tail = pageTail(page.value, snapshot.revision);
       const made = { tail, done: page.value.done, nextPlace: snapshot.place };
-      if (place !== null) pages.set(key, made, tail?.length ?? 0);
+      if (place !== null) pages.set(key, made, tail?.bytes);
       return ok(made);
     },
   };
@@ -100,16 +100,15 @@ function fragmentsOf(batch: ChangeBatch, bytesMax: number): readonly ChangeBatch
   return parts.map((changes) => ({ ...batch, changes }));
 }
 
-/**
- * What a value counts for at least. A small buffer keeps all of the pool's 8 KiB that it was cut from (DECISIONS 165); and in a Map of
- * tens of thousands, to find the oldest one takes longer than to write a message.
- */
+/** What a value counts for at least: in a Map of tens of thousands, to find the oldest one takes longer than to write a message. */
 const valueBytesMin = 4 * 1024;
 
 class BytesCache<Value> {
   readonly #bytesMax: number;
   readonly #values = new Map<string, { readonly value: Value; readonly bytes: number }>();
   #bytes = 0;
+  /** What the bytes of the newest value are a part of. */
+  #memory: ArrayBufferLike | undefined;
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -119,7 +118,7 @@ class BytesCache<Value> {
     return this.#values.get(key)?.value;
   }
 
-  getOrMake(key: string, make: () => { readonly value: Value; readonly bytes: number }): Value {
+  getOrMake(key: string, make: () => { readonly value: Value; readonly bytes: Buffer }): Value {
     const known = this.#values.get(key);
     if (known !== undefined) return known.value;
     const { value, bytes } = make();
@@ -127,8 +126,12 @@ class BytesCache<Value> {
     return value;
   }
 
-  set(key: string, value: Value, bytes: number): void {
-    const kept = { value, bytes: Math.max(valueBytesMin, key.length + bytes) };
+  set(key: string, value: Value, bytes: Buffer | undefined): void {
+    // A small buffer keeps the whole pool that it was cut from: the first value of each pool counts for it (DECISIONS 165).
+    const memory = bytes?.buffer;
+    const added = memory === this.#memory ? 0 : (memory?.byteLength ?? 0);
+    this.#memory = memory;
+    const kept = { value, bytes: Math.max(valueBytesMin, key.length + added) };
     this.#values.set(key, kept);
     this.#bytes += kept.bytes;
     for (const [oldKey, old] of this.#values) {

@@ -21,8 +21,8 @@ test("small messages keep no more memory than all may, although each is a part o
   const kept = new Set<ArrayBufferLike>();
   for (const [i, tail] of [...tails.entries()].reverse()) {
     if (writer.eventsTail(targets, batchesAt(i + 1)) !== tail) break;
-    kept.add(tail.messageFor("w", false).tail.buffer);
+    kept.add(tail.bytes.buffer);
   }
-  expect(kept.size).toBeGreaterThan(256);
-  expect([...kept].reduce((bytes, buffer) => bytes + buffer.byteLength, 0)).toBeLessThanOrEqual(16 * mebibyte);
+  expect(kept.size).toBeGreaterThan(32);
+  expect([...kept].reduce((bytes, buffer) => bytes + buffer.byteLength, 0)).toBeLessThanOrEqual(4 * mebibyte);
 });
