@@ -127,7 +127,7 @@ class BytesCache<Value> {
   }
 
   set(key: string, value: Value, bytes: Buffer | undefined): void {
-    // A small buffer keeps the whole pool that it was cut from: the first value of each pool counts for it (DECISIONS 165).
+    // A small buffer keeps the whole pool that it was cut from: the first value of each pool counts for it (DECISIONS 137).
     const memory = bytes?.buffer;
     const added = memory === this.#memory ? 0 : (memory?.byteLength ?? 0);
     this.#memory = memory;
