@@ -15,6 +15,7 @@ import { runLoad } from "./load.ts";
 import { runOverload } from "./overload.ts";
 import { runProtectionCost } from "./protection-cost.ts";
 import { runSnapshotBench } from "./snapshot-bench.ts";
+import { runStart } from "./start.ts";
 import { runStateBench } from "./state-bench.ts";
 import { runWatchChurn } from "./watch-churn.ts";
 import { runWatchDelivery } from "./watch-delivery.ts";
@@ -89,6 +90,12 @@ bench
   .option("--clients <count>", "writers", count, 8)
   .option("--json", "print one JSON object")
   .action(runFailover);
+
+bench
+  .command("start")
+  .description("a node with an empty store, from the start of its process until its API listens")
+  .option("--times <count>", "how often; medians are printed", count, 15)
+  .action(runStart);
 
 bench
   .command("first-lock")
