@@ -34,11 +34,12 @@ export class ExaminedProposals {
   readonly #driver: Pick<Driver, "propose" | "readIndex">;
   readonly #ports: Ports;
   readonly #examination: SchemaExamination;
-  readonly #turns = new Turns();
+  readonly #turns: Turns;
 
   constructor(driver: Pick<Driver, "propose" | "readIndex" | "tables">, ports: Ports) {
     this.#driver = driver;
     this.#ports = ports;
+    this.#turns = new Turns(ports.timers);
     this.#examination = new SchemaExamination(driver.tables, ports.schemas);
   }
 
@@ -74,8 +75,9 @@ export class ExaminedProposals {
   async #whenExamined(asked: Asked, force: boolean): Promise<ProposalEnd> {
     const contested = this.#contestedBy(asked.body);
     if (contested === undefined) return this.#examineAndPropose(asked, force);
-    const leave = await this.#turns.take(contested);
-    return this.#examineAndPropose(asked, force).finally(leave);
+    const leftMs = this.#leftMs(asked);
+    const leave = await this.#turns.take(contested, leftMs);
+    return leave === undefined ? lateAfter(leftMs) : this.#examineAndPropose(asked, force).finally(leave);
   }
 
   /** What a command must have to itself on this node from its examination to its end; undefined for most. */
@@ -106,13 +108,13 @@ export class ExaminedProposals {
 
   /** What comes out, unless a schema rests or the deadline passes first: others may be checked before. Nothing is proposed then. */
   #examined({ body, deadlineMs }: Pick<Asked, "body" | "deadlineMs">, force: boolean): Promise<Examined | Late> {
-    const leftMs = Math.max(0, deadlineMs - this.#ports.clock.monotonicMs());
+    const leftMs = this.#leftMs({ deadlineMs });
+    if (leftMs === 0) return Promise.resolve(lateAfter(0));
     return new Promise((resolve, reject) => {
-      const late: Late = { kind: "overloaded", limit: "schemaCheckMs", max: Math.round(leftMs) };
       let isWanted = true;
       const cancel = this.#ports.timers.after(leftMs, () => {
         isWanted = false;
-        resolve(late);
+        resolve(lateAfter(leftMs));
       });
       this.#examination
         .examine(body, { force, isWanted: () => isWanted })
@@ -120,6 +122,14 @@ export class ExaminedProposals {
         .then(resolve, reject);
     });
   }
+
+  #leftMs({ deadlineMs }: Pick<Asked, "deadlineMs">): number {
+    return Math.max(0, deadlineMs - this.#ports.clock.monotonicMs());
+  }
+}
+
+function lateAfter(ms: number): Late {
+  return { kind: "overloaded", limit: "schemaCheckMs", max: Math.round(ms) };
 }
 
 /** Why apply refused a command; undefined when it did not. */
