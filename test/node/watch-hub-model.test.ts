@@ -203,4 +203,23 @@ describe("the watch hub", () => {
     expect(world.hub.watchesVisited).toBe(1);
     expect(world.watches.map(({ watch }) => watch.revision).filter((revision) => revision === 1)).toHaveLength(count - 1);
   });
+
+  test("asks a watch once for each of its targets, however many changes come before it reads", () => {
+    const world = new World(10);
+    const nested = ["", "a", "ab"].map((prefix) => ({ kind: "config", prefix }) as const);
+    for (let i = 0; i < 100; i++) world.open(nested, null);
+    const wide = Array.from({ length: 64 }, (_, i): Change => ({ kind: "configDeleted", key: `ab${i}`, reason: "deleted" }));
+    for (let i = 0; i < 8; i++) world.hub.publish(world.append([wide]));
+    expect(world.hub.watchesVisited).toBe(300);
+  });
+
+  test("tells a watch that was opened ahead of what is published of the first change after that", () => {
+    const world = new World(10);
+    const deleted: Change = { kind: "configDeleted", key: "a", reason: "deleted" };
+    const applied = world.append([[deleted]]);
+    world.open([{ kind: "config", key: "a" }], null);
+    world.hub.publish([...applied, ...world.append([[deleted]])]);
+    world.run();
+    expect(world.watches.map(({ called, watch }) => [called, watch.revision])).toEqual([[1, 1]]);
+  });
 });

@@ -149,6 +149,11 @@ export class WatchHub {
     this.#selections.keep(selection, { ...read, upTo: this.#published });
   }
 
+  /** A watch is live, and must be told of the next change that it selects. */
+  noteLive(): void {
+    this.#index.visitAgain();
+  }
+
   /** Calls `watch` after the present call: its opener must have it before `onReady` is called. */
   callSoon(watch: HubWatch): void {
     this.#woken.push(watch);
@@ -205,8 +210,12 @@ class HubWatch implements Watch {
 
   /** A change that it selects is published at `revision`. */
   concerned(revision: Revision): void {
+    if (!this.#live) return;
     // A watch that is opened during a publication may have read ahead of it.
-    if (!this.#live || revision <= this.#read) return;
+    if (revision <= this.#read) {
+      this.#becomeLive();
+      return;
+    }
     this.#read = toRevision(revision - 1);
     this.wake();
   }
@@ -237,7 +246,7 @@ class HubWatch implements Watch {
     const { lastRead } = this.#selection;
     if (lastRead?.after === after && lastRead.batchesMax === limits.batchesMax && lastRead.bytesMax === limits.bytesMax) {
       this.#read = lastRead.upTo;
-      this.#live = true;
+      this.#becomeLive();
       return ok(lastRead.batches);
     }
     this.#read = after;
@@ -246,10 +255,15 @@ class HubWatch implements Watch {
     if (!found.ok) return found;
     if (this.#read < this.#hub.published) this.wake();
     else {
-      this.#live = true;
+      this.#becomeLive();
       this.#hub.share(this.#selection, { ...limits, after, batches: found.value });
     }
     return found;
+  }
+
+  #becomeLive(): void {
+    this.#live = true;
+    this.#hub.noteLive();
   }
 
   /** Reads on from where it is, as far as the limits allow. */

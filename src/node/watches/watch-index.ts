@@ -1,6 +1,7 @@
 /**
  * This file finds the watches that select a change without looking at all of them: by kind and exact name, and by the
- * prefixes of the name that are watched. So a revision costs what it matches, however many watches are open.
+ * prefixes of the name that are watched. So a revision costs what it matches, however many watches are open; and further ones cost
+ * nothing for watches that have not read the first.
  */
 import type { WatchTarget } from "../../machine/change.ts";
 import type { Subject } from "./watch-targets.ts";
@@ -22,9 +23,12 @@ export class WatchIndex<Item> {
     lease: { keys: new Map(), prefixes: new Map() },
   };
   readonly #ofMembers = new Set<Item>();
+  /** Places whose items were all visited since the last `visitAgain`. */
+  readonly #visited = new Set<ReadonlySet<Item>>();
 
   /** An item may have targets that overlap or are equal. Each item is added once, and deleted with the same targets. */
   add(item: Item, targets: readonly WatchTarget[]): void {
+    this.visitAgain();
     for (const target of targets) {
       if (target.kind === "member") {
         this.#ofMembers.add(item);
@@ -59,18 +63,32 @@ export class WatchIndex<Item> {
     }
   }
 
-  /** Calls `visit` for every item with a target that selects `subject`; more than once when several targets do. */
+  /**
+   * Calls `visit` for every item with a target that selects `subject`; more than once when several targets do. Keys and prefixes that have
+   * selected something since the last `visitAgain` are left out.
+   */
   visit({ kind, name }: Subject, visit: (item: Item) => void): void {
     if (kind === "member") {
-      for (const item of this.#ofMembers) visit(item);
+      this.#visitOnce(this.#ofMembers, visit);
       return;
     }
     const { keys, prefixes } = this.#kinds[kind];
-    for (const item of keys.get(name) ?? []) visit(item);
+    this.#visitOnce(keys.get(name), visit);
     for (const [length, places] of prefixes) {
       if (length > name.length) continue;
-      for (const item of places.get(name.slice(0, length)) ?? []) visit(item);
+      this.#visitOnce(places.get(name.slice(0, length)), visit);
     }
+  }
+
+  /** An item needs to hear of the next subject that it selects. May be called by `visit`. */
+  visitAgain(): void {
+    if (this.#visited.size > 0) this.#visited.clear();
+  }
+
+  #visitOnce(items: ReadonlySet<Item> | undefined, visit: (item: Item) => void): void {
+    if (items === undefined || this.#visited.has(items)) return;
+    this.#visited.add(items);
+    for (const item of items) visit(item);
   }
 }
 
