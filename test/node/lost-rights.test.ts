@@ -78,6 +78,23 @@ test("a node that lags tells nobody without the right which values break a schem
   expect(await settled(checked)).toMatchObject({ error: { kind: "permissionDenied" } });
 });
 
+test("watches that take long to judge are woken over several ticks, and can read nothing meanwhile", async () => {
+  const grants = Array.from({ length: 64 }, (_, i) => ({ kind: "config", verbs: ["read"], prefix: `p${i}/` }) as const);
+  await run({ kind: "rolePut", name: "wide", grants });
+  await run({ kind: "principalPut", name: "ada", roles: ["wide"] });
+  const { node } = cluster.member(0);
+  const targets = grants.map(({ kind, prefix }) => ({ kind, prefix }));
+  let woken = 0;
+  const watches = Array.from({ length: 200 }, () => node.openWatch({ caller: ada, targets, from: null, onReady: () => woken++ }));
+  const narrowed = node.execute({ kind: "rolePut", name: "wide", grants: grants.slice(0, -1) }, write);
+  while (woken === 0) await cluster.tick(1);
+  expect(woken).toBe(25);
+  const last = watches.at(-1);
+  expect(last?.ok && last.value.next({ batchesMax: 1, bytesMax: 1 })).toMatchObject({ error: { kind: "permissionDenied" } });
+  await settled(narrowed);
+  expect(woken).toBe(200);
+});
+
 test("a snapshot ends with the right to it, also where its pages were written for somebody else", async () => {
   await run(make.put("k", "1"));
   const writer = createWatchWriter(1_000_000);

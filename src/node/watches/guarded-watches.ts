@@ -13,11 +13,18 @@ import type { Watch, WatchSnapshot } from "../service.ts";
 /** What a caller reads for as long as it may. */
 type Guarded = { readonly caller: Caller; readonly targets: readonly WatchTarget[]; readonly onReady: () => void };
 
+/** Comparisons of a target with a grant after which a tick looks at no further watch: some milliseconds. */
+const comparisonsPerTick = 100_000;
+/** So many comparisons take as long as finding the rights of a caller. */
+const lookComparisons = 50;
+
 /** The open watches of principals. */
 export class GuardedWatches {
   readonly #access: Access;
   readonly #open = new Set<Guard>();
-  /** While it counts, so does the last look at each of them. */
+  /** Those that the next ticks look at, in this order (DECISIONS 160). */
+  readonly #due = new Set<Guard>();
+  /** While it counts, so does the last look at each one that is not due. */
   #checked: Checked = { identityIndex: -1, untilMs: 0 };
 
   constructor(access: Access) {
@@ -48,6 +55,7 @@ export class GuardedWatches {
       next: (limits) => guard.refusal() ?? watch.next(limits),
       close: () => {
         this.#open.delete(guard);
+        this.#due.delete(guard);
         watch.close();
       },
     };
@@ -73,15 +81,22 @@ export class GuardedWatches {
     };
   }
 
-  /** To be called often: calls those that have lost a right, so that they ask and learn of it. */
+  /** To be called often: calls those that have lost a right, so that they ask and learn of it. Each call looks at a portion of them. */
   tick(): void {
-    if (this.#open.size === 0 || this.#access.stillCounts(this.#checked)) return;
-    let { identityIndex, untilMs } = this.#access.checkedNow(thisNode);
-    for (const guard of this.#open) {
-      guard.wakeIfOver();
-      untilMs = Math.min(untilMs, guard.untilMs);
+    if (this.#open.size === 0) return;
+    if (!this.#access.stillCounts(this.#checked)) {
+      this.#checked = this.#access.checkedNow(thisNode);
+      // Those that are due already keep their places, so that each has its turn however often identity changes.
+      for (const guard of this.#open) this.#due.add(guard);
     }
-    this.#checked = { identityIndex, untilMs };
+    let comparisons = 0;
+    for (const guard of this.#due) {
+      if (comparisons >= comparisonsPerTick) return;
+      this.#due.delete(guard);
+      comparisons += guard.comparisonsOfLook();
+      guard.wakeIfOver();
+      if (guard.untilMs < this.#checked.untilMs) this.#checked = { ...this.#checked, untilMs: guard.untilMs };
+    }
   }
 }
 
@@ -112,6 +127,13 @@ class Guard {
     if (!rights.ok) return rights;
     this.#checked = checked;
     return undefined;
+  }
+
+  /** What `wakeIfOver` costs now, at most. */
+  comparisonsOfLook(): number {
+    if (this.#isTold || this.#access.stillCounts(this.#checked)) return 1;
+    const rights = this.#access.rights(this.#guarded.caller, []);
+    return lookComparisons + (rights.ok ? this.#guarded.targets.length * rights.value.grants.length : 0);
   }
 
   wakeIfOver(): void {
