@@ -14,7 +14,7 @@ import { openWhenReached } from "../opened-watch.ts";
 import type { Leave } from "../places.ts";
 import type { TargetSet, TargetSets } from "../target-sets.ts";
 import { answerAfterMs } from "../time-limit.ts";
-import { limitEnd } from "./watch-requests.ts";
+import { limitEnd, narrowedTargetsMax } from "./watch-requests.ts";
 import { type OpenedWatch, openAt } from "./watch-stream.ts";
 
 /** What is shared by all sockets of a node, and who opens the watch. */
@@ -44,6 +44,7 @@ export async function openFor(request: Schemas["WatchOpen"], opener: Opener): Pr
   const { context, sets } = opener;
   const visible = await visibleOf(request.targets.map(targetOf), opener);
   if (!visible.ok) return visible;
+  if (visible.value.length > narrowedTargetsMax) return err(limitEnd("narrowedTargets", narrowedTargetsMax));
   const targets = sets.take(visible.value);
   if (targets === undefined) return err(limitEnd("watchTargetCharacters", context.limits.watch.targetCharactersMax));
   const opened = await openOn(request, targets.targets, opener);
@@ -59,7 +60,8 @@ function visibleOf(
 ): Result<readonly WatchTarget[], WatchEnd> | Promise<Result<readonly WatchTarget[], WatchEnd>> {
   if (caller.kind === "anyone") return ok(targets);
   const { service, limits } = context;
-  return service.visibleTargets(targets, { caller, timeoutMs: limits.watch.futureWaitMs }).then((visible) => {
+  const options = { caller, timeoutMs: limits.watch.futureWaitMs, targetsMax: narrowedTargetsMax };
+  return service.visibleTargets(targets, options).then((visible) => {
     if (visible.ok) return visible;
     const { error } = visible;
     if (error.kind === "unauthenticated" || error.kind === "permissionDenied") return err(endOf(error));

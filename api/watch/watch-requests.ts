@@ -8,6 +8,8 @@ import type { WatchEnd } from "../contract/watch-end.ts";
 export const watchIdLengthMax = 64;
 /** Targets of one watch; the document says the same. */
 export const targetsMax = 100;
+/** The same, when each prefix has become the grants below it: all that a principal can have fit once, beside the targets that stay. */
+export const narrowedTargetsMax = 1_124;
 
 /** The end of a watch that `limit` has no room for. */
 export function limitEnd(limit: string, max: number): WatchEnd {

@@ -4,7 +4,7 @@
  */
 import type { ApiLimits } from "../../api/context.ts";
 import { answerBytesMax as forwardedBytesMax } from "../../api/node-call.ts";
-import { targetsMax } from "../../api/watch/watch-requests.ts";
+import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-requests.ts";
 import { assert } from "../base/assert.ts";
 import { itemsMax } from "../codec/entry-codec.ts";
 import * as machine from "../machine/limits.ts";
@@ -146,6 +146,13 @@ function towardsClients(api: ApiLimits): readonly Relation[] {
       ["answers that are not read", answers.sendingBytesMax],
     ],
     [["a watch with all its targets", targetsMax * (machine.nameBytesMax + 64)], socketMessage],
+    [
+      [
+        "the targets of a watch and all grants of a principal",
+        targetsMax + machine.rolesPerPrincipalMax * machine.grantsPerRoleMax,
+      ],
+      ["the narrowed targets of a watch", narrowedTargetsMax],
+    ],
     [["a keepalive of all leases of a socket", watch.leasesPerSocketMax * leaseIdBytes], socketMessage],
     [
       ["leases of a socket", watch.leasesPerSocketMax],

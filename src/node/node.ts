@@ -305,9 +305,8 @@ export class KeyholdNode implements KeyholdService {
     return ok(this.#guarded.snapshot(openSnapshot(this.#driver.tables, { targets, rights: rights.value }), { caller, targets }));
   }
 
-  visibleTargets(targets: readonly WatchTarget[], options: CallOptions): Promise<Result<readonly WatchTarget[], ServiceError>> {
-    return this.#access.caughtUp(options, () => this.#guarded.visible(options.caller, targets));
-  }
+  readonly visibleTargets: KeyholdService["visibleTargets"] = (targets, options) =>
+    this.#access.caughtUp(options, () => this.#guarded.visible(targets, options));
 
   readonly identify: KeyholdService["identify"] = (proof, options) => this.#access.identify(proof, options);
 

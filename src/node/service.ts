@@ -99,6 +99,9 @@ export type Proof = string | { readonly certified: string } | { readonly vouched
 /** Who asks, and how long it may take in ms; from where it was asked is for the audit trail. */
 export type CallOptions = { readonly caller: Caller; readonly origin?: Origin; readonly timeoutMs: number };
 
+/** The same, and beyond how many targets the caller has no use for them. */
+export type NarrowingOptions = CallOptions & { readonly targetsMax?: number };
+
 /** How a write is named and how long it may take. */
 export type WriteOptions = {
   readonly caller: Caller;
@@ -293,8 +296,11 @@ export interface KeyholdService {
   openWatch(options: WatchOptions): Result<Watch, WatchRefusal>;
   /** The present of `targets` on this node. A watch from the revision after it, opened in the same call, has no gap to it. */
   openSnapshot(targets: readonly WatchTarget[], options: { readonly caller: Caller }): Result<WatchSnapshot, WatchRefusal>;
-  /** What of `targets` the caller may read. Refused when one of them leaves nothing. */
-  visibleTargets(targets: readonly WatchTarget[], options: CallOptions): Promise<Result<readonly WatchTarget[], ServiceError>>;
+  /** What of `targets` the caller may read. Refused when one of them leaves nothing. A result beyond `targetsMax` is incomplete. */
+  visibleTargets(
+    targets: readonly WatchTarget[],
+    options: NarrowingOptions,
+  ): Promise<Result<readonly WatchTarget[], ServiceError>>;
   /**
    * Whose token it is, or the principal that a verified certificate or JWT names; `unauthenticated` when it is nobody's, or does not count any
    * more.

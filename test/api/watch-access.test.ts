@@ -135,6 +135,17 @@ test("a prefix that is narrowed to what may be read keeps its filter", async () 
   expect(client.batches("w")).toMatchObject([{ events: [{ kind: "configDeleted" }] }]);
 });
 
+test("a watch is refused whose prefixes are narrowed to too many targets", async () => {
+  const grants = Array.from({ length: 64 }, (_, i) => ({ kind: "config", verbs: ["read"], prefix: `g${i}/` }) as const);
+  const client = await connected(await api.principal(grants));
+  const open = (length: number) => {
+    const targets = Array.from({ length }, () => ({ kind: "config", prefix: "" }));
+    return client.ask("watch:open", { watchId: `w${length}`, targets, from: "now" });
+  };
+  expect(await open(17)).toMatchObject({ ok: true });
+  expect(await open(18)).toMatchObject({ error: { code: "limit_reached", limit: "narrowedTargets", max: 1_124 } });
+});
+
 test("an open connection loses everything with its token", async () => {
   const token = await api.principal([{ kind: "config", verbs: ["read"], prefix: "" }], "leaving");
   const client = await connected(token);

@@ -11,7 +11,7 @@ import { describe, expect, test } from "vitest";
 import { defaultApiLimits } from "../../api/context.ts";
 import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
 import { batchBytesMax } from "../../api/rest/bulk-turns.ts";
-import { targetsMax } from "../../api/watch/watch-requests.ts";
+import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-requests.ts";
 import { problems, watchErrorCodes } from "../../openapi/generated/problems.ts";
 import { exits } from "../../src/cli/terminal/exit-codes.ts";
 import { commandVariables } from "../../src/config/command-variables.ts";
@@ -141,6 +141,7 @@ test("the guide's limits are those of the code", () => {
     ["connections of clients to one node", number(defaultApiLimits.connectionsMax)],
     ["Socket.IO clients of one node", number(watch.socketsMax)],
     ["targets of one watch", number(targetsMax)],
+    ["the same, where a prefix counts once for each grant that it is narrowed to", number(narrowedTargetsMax)],
     ["messages of one watch that are not acknowledged", number(watch.windowPackets)],
     ["bytes of events on their way to one Socket.IO client", number(watch.windowBytes)],
     ["bytes to all Socket.IO clients that the kernel has not taken", number(watch.sendingBytesMax)],

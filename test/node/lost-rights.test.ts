@@ -95,6 +95,14 @@ test("watches that take long to judge are woken over several ticks, and can read
   expect(woken).toBe(200);
 });
 
+test("targets are narrowed no further once they are too many", async () => {
+  await run({ kind: "rolePut", name: "two", grants: ["a", "b"].map((prefix) => ({ kind: "config", verbs: ["read"], prefix })) });
+  await run({ kind: "principalPut", name: "ada", roles: ["two"] });
+  const targets = Array.from({ length: 100 }, () => ({ kind: "config", prefix: "" }) as const);
+  const visible = await cluster.member(0).node.visibleTargets(targets, { caller: ada, timeoutMs: 5_000, targetsMax: 4 });
+  expect(visible.ok && visible.value.length).toBe(6);
+});
+
 test("a snapshot ends with the right to it, also where its pages were written for somebody else", async () => {
   await run(make.put("k", "1"));
   const writer = createWatchWriter(1_000_000);

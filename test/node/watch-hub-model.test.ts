@@ -213,6 +213,19 @@ describe("the watch hub", () => {
     expect(world.hub.watchesVisited).toBe(300);
   });
 
+  test.each([
+    [100, 512],
+    [1_024, 50],
+  ])("looks for a watch with %i targets at %i revisions at a time", (count, revisions) => {
+    const world = new World(10);
+    const others = Array.from({ length: 600 }, (): Change[] => [{ kind: "configDeleted", key: "a", reason: "deleted" }]);
+    world.hub.publish(world.append(others));
+    const targets = Array.from({ length: count }, (_, i) => ({ kind: "config", prefix: `p${i}` }) as const);
+    world.open(targets, 1);
+    for (const open of world.watches) world.read(open, 256);
+    expect(world.watches.map(({ watch }) => watch.revision)).toEqual([revisions]);
+  });
+
   test("tells a watch that was opened ahead of what is published of the first change after that", () => {
     const world = new World(10);
     const deleted: Change = { kind: "configDeleted", key: "a", reason: "deleted" };

@@ -76,12 +76,18 @@ export function readable(
 
 /**
  * What of some targets may be read: prefixes are narrowed to what the caller is granted in them. Refused when a target leaves nothing. Equal
- * targets of callers with other rights may differ here, so what is sent is shared by these and not by what was asked for.
+ * targets of callers with other rights may differ here, so what is sent is shared by these and not by what was asked for. It stops
+ * once there are more than `targetsMax`: such a result is incomplete.
  */
-export function visibleTargets(rights: Rights, targets: readonly WatchTarget[]): Result<readonly WatchTarget[], AccessRefusal> {
+export function visibleTargets(
+  rights: Rights,
+  targets: readonly WatchTarget[],
+  { targetsMax = Number.POSITIVE_INFINITY }: { readonly targetsMax?: number } = {},
+): Result<readonly WatchTarget[], AccessRefusal> {
   if (rights.principal === null) return ok(targets);
   const visible: WatchTarget[] = [];
   for (const target of targets) {
+    if (visible.length > targetsMax) break;
     if (!("prefix" in target) || target.kind === "lease") {
       visible.push(target);
       continue;

@@ -8,7 +8,7 @@ import type { WatchTarget } from "../../machine/change.ts";
 import { visibleTargets } from "../../machine/identity/authorize.ts";
 import { targetTouches } from "../../machine/identity/touches.ts";
 import type { Access, Checked } from "../access.ts";
-import type { Watch, WatchSnapshot } from "../service.ts";
+import type { NarrowingOptions, Watch, WatchSnapshot } from "../service.ts";
 
 /** What a caller reads for as long as it may. */
 type Guarded = { readonly caller: Caller; readonly targets: readonly WatchTarget[]; readonly onReady: () => void };
@@ -37,9 +37,9 @@ export class GuardedWatches {
   }
 
   /** What of `targets` the caller may read. */
-  visible(caller: Caller, targets: readonly WatchTarget[]): Result<readonly WatchTarget[], AccessRefusal> {
-    const rights = this.#access.rights(caller, []);
-    return rights.ok ? visibleTargets(rights.value, targets) : rights;
+  visible(targets: readonly WatchTarget[], options: NarrowingOptions): Result<readonly WatchTarget[], AccessRefusal> {
+    const rights = this.#access.rights(options.caller, []);
+    return rights.ok ? visibleTargets(rights.value, targets, options) : rights;
   }
 
   /** `watch`, for as long as the caller may read its targets. */

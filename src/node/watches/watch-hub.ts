@@ -44,6 +44,8 @@ export type WatchHubOptions = {
  * they are some milliseconds.
  */
 const scanBatchesMax = 512;
+/** Each change is compared with each target, so a watch with a multiple of so many looks at that part of the batches. */
+const scanTargets = 100;
 
 /** All watches of a node. */
 export class WatchHub {
@@ -271,10 +273,11 @@ class HubWatch implements Watch {
     const found: ChangeBatch[] = [];
     let bytes = 0;
     let scanned = 0;
+    const scannedMax = Math.ceil(scanBatchesMax / Math.max(1, this.#options.targets.length / scanTargets));
     while (this.#read < this.#hub.published && found.length < limits.batchesMax && bytes < limits.bytesMax) {
-      if (scanned >= scanBatchesMax) break;
+      if (scanned >= scannedMax) break;
       const read = this.#hub.read(this.#read, {
-        batchesMax: Math.min(limits.batchesMax, scanBatchesMax),
+        batchesMax: Math.min(limits.batchesMax, scannedMax),
         bytesMax: limits.bytesMax - bytes,
         wants: this.#selection.wants,
       });
