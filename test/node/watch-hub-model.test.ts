@@ -149,6 +149,17 @@ class World {
   }
 }
 
+/** A target that adds its prefix to `seen` whenever that is looked at. */
+function notedTarget(prefix: string, seen: Set<string>): WatchTarget {
+  return {
+    kind: "config",
+    get prefix() {
+      seen.add(prefix);
+      return prefix;
+    },
+  };
+}
+
 describe("the watch hub", () => {
   test("tells what a hub that asks every watch would tell", () => {
     fc.assert(
@@ -224,6 +235,32 @@ describe("the watch hub", () => {
     world.open(targets, 1);
     for (const open of world.watches) world.read(open, 256);
     expect(world.watches.map(({ watch }) => watch.revision)).toEqual([revisions]);
+  });
+
+  test("does not look at the targets of a watch that comes and goes beside one with the same", () => {
+    const world = new World(10);
+    const seen = new Set<string>();
+    const targets = [notedTarget("a", seen)];
+    world.open(targets, null);
+    seen.clear();
+    world.open(targets, null);
+    for (const open of world.watches.slice(1)) world.close(open);
+    world.run();
+    expect(seen.size).toBe(0);
+  });
+
+  test("forgets the targets of many closed watches in portions", () => {
+    const world = new World(10);
+    const seen = new Set<string>();
+    const targetsOf = (watch: number) => Array.from({ length: 100 }, (_, i) => notedTarget(`${watch}/${i}`, seen));
+    for (let watch = 0; watch < 120; watch++) world.open(targetsOf(watch), null);
+    seen.clear();
+    for (const open of [...world.watches]) world.close(open);
+    const forgotten = [0, 1, 2].map(() => {
+      world.run();
+      return seen.size;
+    });
+    expect(forgotten).toEqual([5_000, 10_000, 12_000]);
   });
 
   test("tells a watch that was opened ahead of what is published of the first change after that", () => {

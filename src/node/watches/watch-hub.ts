@@ -5,7 +5,7 @@
  */
 import { assert } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import type { Change, ChangeBatch } from "../../machine/change.ts";
+import type { Change, ChangeBatch, WatchTarget } from "../../machine/change.ts";
 import type { QueryRefusal } from "../../machine/query.ts";
 import type { StoredChange } from "../../machine/state/records.ts";
 import { type Revision, toRevision } from "../../machine/types.ts";
@@ -46,13 +46,19 @@ export type WatchHubOptions = {
 const scanBatchesMax = 512;
 /** Each change is compared with each target, so a watch with a multiple of so many looks at that part of the batches. */
 const scanTargets = 100;
+/** Targets of closed watches that are taken out of the index at a time: some milliseconds. */
+const sweptTargetsMax = 5_000;
 
 /** All watches of a node. */
 export class WatchHub {
   readonly #options: WatchHubOptions;
   readonly #recent: RecentBatches;
   readonly #watches = new Set<HubWatch>();
-  readonly #index = new WatchIndex<HubWatch>();
+  /** Watches that share their targets are one item of the index, so that thousands can be closed at once. */
+  readonly #alike = new Map<readonly WatchTarget[], Set<HubWatch>>();
+  readonly #index = new WatchIndex<ReadonlySet<HubWatch>>();
+  /** Items of the index that have no watch any more, with their targets. */
+  readonly #unused = new Map<ReadonlySet<HubWatch>, readonly WatchTarget[]>();
   readonly #selections = new Selections();
   /** Watches whose `onReady` is about to be called. */
   #woken: HubWatch[] = [];
@@ -97,9 +103,9 @@ export class WatchHub {
       assert(revision === this.#published + 1, `revision ${revision} is published after ${this.#published}`);
       this.#recent.add(batch, { isWatched: this.#watches.size > 0 });
       for (const change of changes) {
-        this.#index.visit(subjectOf(change), (watch) => {
-          this.watchesVisited++;
-          watch.concerned(revision);
+        this.#index.visit(subjectOf(change), (alike) => {
+          this.watchesVisited += alike.size;
+          for (const watch of alike) watch.concerned(revision);
         });
       }
       this.#published = revision;
@@ -126,14 +132,20 @@ export class WatchHub {
     }
     const watch = new HubWatch(this, after, { options, selection: this.#selections.of(options.targets) });
     this.#watches.add(watch);
-    this.#index.add(watch, options.targets);
+    this.#alikeOf(options.targets).add(watch);
+    this.noteLive();
     if (after < present) watch.wake();
     return ok(watch);
   }
 
-  close(watch: HubWatch, options: WatchSelection): void {
+  close(watch: HubWatch, { targets }: WatchSelection): void {
     this.#watches.delete(watch);
-    this.#index.delete(watch, options.targets);
+    const alike = this.#alikeOf(targets);
+    alike.delete(watch);
+    if (alike.size > 0) return;
+    this.#alike.delete(targets);
+    this.#unused.set(alike, targets);
+    if (this.#unused.size === 1) this.#options.soon(() => this.#sweep());
   }
 
   read(after: Revision, limits: ReadLimits & Wanted): Result<readonly ChangeBatch[], QueryRefusal> {
@@ -160,6 +172,26 @@ export class WatchHub {
   callSoon(watch: HubWatch): void {
     this.#woken.push(watch);
     if (this.#woken.length === 1) this.#options.soon(() => this.#callWoken());
+  }
+
+  #alikeOf(targets: readonly WatchTarget[]): Set<HubWatch> {
+    const known = this.#alike.get(targets);
+    if (known !== undefined) return known;
+    const alike = new Set<HubWatch>();
+    this.#alike.set(targets, alike);
+    this.#index.add(alike, targets);
+    return alike;
+  }
+
+  #sweep(): void {
+    let swept = 0;
+    for (const [alike, targets] of this.#unused) {
+      if (swept >= sweptTargetsMax) break;
+      this.#unused.delete(alike);
+      this.#index.delete(alike, targets);
+      swept += targets.length;
+    }
+    if (this.#unused.size > 0) this.#options.soon(() => this.#sweep());
   }
 
   #forgetReads(): void {
