@@ -14,8 +14,8 @@ export function createLogger(config: Pick<Config, "logLevel" | "logFormat" | "no
     formatters: { level: (label: string) => ({ level: label }) },
     redact: ["authorization", "peerSecret", "secret", "token", "value", "*.authorization", "*.peerSecret", "*.secret", "*.value"],
   };
-  if (config.logFormat === "json") return pino(settings);
   const output = pino.destination({ fd: 1, sync: true });
+  if (config.logFormat === "json") return pino(settings, output);
   return pino(settings, { write: (line: string) => output.write(readable(line)) });
 }
 

@@ -1,0 +1,15 @@
+/**
+ * This file tests that a line of a node's log has left the process when the call that logs it returns.
+ */
+import { spawnSync } from "node:child_process";
+import { expect, test } from "vitest";
+
+test.each(["json", "text"])("no line of a log in %s is lost when the process is killed right after it", (logFormat) => {
+  const script = `
+    import { createLogger } from "${new URL("../../../src/cli/log.ts", import.meta.url)}";
+    const logger = createLogger({ logLevel: "info", logFormat: "${logFormat}", nodeId: "n1" });
+    for (const word of ["first", "second", "third"]) logger.info(word);
+    process.kill(process.pid, "SIGKILL");`;
+  const { stdout } = spawnSync(process.execPath, ["--import", "tsx", "--input-type=module", "-e", script], { encoding: "utf8" });
+  expect(stdout.match(/first|second|third/g)).toEqual(["first", "second", "third"]);
+});
