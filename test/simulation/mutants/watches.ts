@@ -15,6 +15,11 @@ const ofWatches: readonly Mutant[] = [
     edits: [edit("src/node/watches/watch-index", "if (length > name.length) continue;", "if (length >= name.length) continue;")],
   },
   {
+    name: "live-watch-is-not-visited-again",
+    why: "a watch that has read everything must hear of the next change",
+    edits: [edit("src/node/watches/watch-hub", "this.#hub.noteLive();", "")],
+  },
+  {
     name: "closed-watch-opens-afterwards",
     why: "its client was told that nothing more comes",
     edits: [
