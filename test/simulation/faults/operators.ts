@@ -113,11 +113,19 @@ export class Operators {
     const { scheduler, living, calm } = this.#cluster;
     if (calm || left === 0) return;
     if (fault.blindMs > 0 && random.chance(0.5)) this.#handOverBlindly(random.between(0.5, 1.5));
+    else if (random.chance(0.15)) this.#handOverInVain(random.pick(living));
     else {
       const leader = this.handOver(random.chance(0.5) ? null : random.pick(living).id);
       if (leader !== null) this.#blindness.set(leader.index, fault.blindMs * random.between(0.5, 1.5));
     }
     scheduler.after(fault.gapMs * random.between(0.5, 1.5), () => this.#transfer(fault, random, left - 1));
+  }
+
+  /** The chosen successor hears nothing of the leader for longer than a transfer may take. */
+  #handOverInVain(to: SimNode): void {
+    const { network, electionMs } = this.#cluster;
+    const leader = this.handOver(to.id);
+    if (leader !== null && leader !== to) network.clog({ from: leader.index, to: to.index, durationMs: 1.5 * electionMs });
   }
 
   /** The answers to its heartbeats reach a leader only when its successor leads for long; both have been asked for reads. */
