@@ -58,7 +58,7 @@ test("a wrong password at /v3 is logged, and a large one is not read", async () 
   const signIn = (password: string) => callEtcd(api.on, "/auth/authenticate", { name: "admin", password });
   await signIn("guess");
   expect(refusals()).toMatchObject([{ status: 401, route: "/v3/auth/authenticate" }]);
-  expect(await signIn("x".repeat(100_000))).toMatchObject({ body: { message: expect.stringContaining("65536") } });
+  expect(await signIn("x".repeat(100_000))).toMatchObject({ body: { message: expect.stringContaining("16384") } });
 });
 
 test("the address of the leader is told to those who have said who they are", async () => {

@@ -3,7 +3,8 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 
-const pollMs = 10;
+/** A look costs both sides a request, so what has not come soon is looked for less often: after a tenth of the time so far. */
+const pollMs = { min: 10, max: 100, share: 0.1 };
 
 /** The first result of `attempt` that is not undefined; throws after `withinMs` and names what was waited for. */
 export async function until<T>(
@@ -11,11 +12,12 @@ export async function until<T>(
   withinMs: number,
   attempt: () => Promise<T | undefined> | T | undefined,
 ): Promise<T> {
-  const deadline = performance.now() + withinMs;
+  const beganMs = performance.now();
   for (;;) {
     const result = await attempt();
     if (result !== undefined) return result;
-    if (performance.now() > deadline) throw new Error(`${what}: not within ${withinMs} ms`);
-    await delay(pollMs);
+    const waitedMs = performance.now() - beganMs;
+    if (waitedMs > withinMs) throw new Error(`${what}: not within ${withinMs} ms`);
+    await delay(Math.min(pollMs.max, Math.max(pollMs.min, waitedMs * pollMs.share)));
   }
 }
