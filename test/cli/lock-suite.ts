@@ -78,6 +78,17 @@ export function lockSuite(placeOf: () => Place): void {
       expect((await keyhold("lock", "ask", "jobs/free")).status).toBe(4);
     });
 
+    test("keeps its share when that of another is broken, which is said", async () => {
+      const share = ["lock", "run", "jobs/shared", "--limit", "2", "--", "sh", "-c"];
+      start(...share, "echo $$ > first-share.pid; sleep 60");
+      await hasPid("first-share.pid");
+      start(...share, "echo $$ > second-share.pid; sleep 60");
+      await hasPid("second-share.pid");
+      const first = await keyhold("lock", "break", "jobs/shared");
+      expect(first).toMatchObject({ status: 0, stderr: expect.stringMatching(/still held under fence \d+: each break/) });
+      expect(await keyhold("lock", "break", "jobs/shared")).toMatchObject({ status: 0, stderr: "" });
+    });
+
     test("is killed when somebody breaks the lock, and the command ends with 75", async () => {
       const broken = start(
         "lock",

@@ -142,7 +142,7 @@ function defineAsk(command: Command): void {
 
 function defineBreak(command: Command): void {
   withClusterFlags(command.command("break"), "table")
-    .description("take a lock from its holder, who may not notice before its next renewal")
+    .description("take a lock from its holder, who may not notice before its next renewal; of a shared lock, from the oldest")
     .argument("<name>")
     .option("-r, --reason <text>", "why, for the audit trail")
     .addHelpText("after", examples("keyhold lock break reports/nightly --reason 'its machine is gone'"))
@@ -150,8 +150,13 @@ function defineBreak(command: Command): void {
       onCluster<{ readonly reason?: string }, [string]>(async ({ client, flags: { reason }, print }, name) => {
         const broken = await client.locks.break(name, given({ reason }));
         if (!broken.ok) return failWith(name, broken.error);
-        const { fence } = broken.value;
+        const { fence, revision } = broken.value;
         await print({ data: broken.value, raw: String(fence), people: `${name} was taken from the holder of fence ${fence}` });
+        // Only a hint, so a caller who may not read the lock is not told. A waiter who got it by this break has a later fence.
+        const read = await client.locks.inspect(name);
+        const others = read.ok ? read.value.holders.map((holder) => holder.fence).filter((other) => other < revision) : [];
+        if (others.length > 0)
+          say(`${name} is shared, and still held under fence ${others.join(", ")}: each break ends one hold.`);
         return "ok";
       }),
     );
