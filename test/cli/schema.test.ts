@@ -34,7 +34,9 @@ test("a schema is checked, set, shown, kept by what is written, and taken away",
   await keyhold("put", "pools/a", "{}");
   const broken = { status: 2, stderr: expect.stringContaining("must have required property 'size'") };
   expect(await keyhold("schema", "check", "pools/", "pool.json")).toMatchObject(broken);
-  expect(await keyhold("schema", "set", "pools/", "pool.json")).toMatchObject(broken);
+  const refused = await keyhold("schema", "set", "pools/", "pool.json");
+  expect(refused).toMatchObject(broken);
+  expect(refused.stderr).toContain("--force");
   expect(await keyhold("schema", "set", "pools/", "pool.json", "--force", "-m", "sizes")).toMatchObject({
     status: 0,
     stdout: "the schema of pools/ is set\n",
@@ -90,4 +92,16 @@ test("a policy is set, shown, asked of writes, and taken away", { timeout: 120_0
   );
   expect(await keyhold("policy", "rm", "flags/")).toMatchObject({ status: 0 });
   expect(await keyhold("put", "flags/b", "1")).toMatchObject({ status: 0 });
+});
+
+test("what a policy refuses is told with the way out for the command", { timeout: 120_000 }, async () => {
+  await keyhold("put", "strict/a", "1");
+  await keyhold("policy", "set", "strict/", "--needs-condition", "--needs-comment");
+  expect((await keyhold("del", "strict/a")).stderr).toContain("; --if-revision says it");
+  expect((await keyhold("put", "strict/b", "1", "--create")).stderr).toContain("; give one with -m");
+  await keyhold("policy", "set", "reviewed/", "--needs-approval");
+  expect(await keyhold("put", "reviewed/a", "1")).toMatchObject({
+    status: 8,
+    stderr: expect.stringContaining("nodes that ask for tokens"),
+  });
 });

@@ -13,7 +13,11 @@ export const exits = {
   unavailable: { code: 5, by: "verb", meaning: "no node answered, or the cluster has no leader; nothing was written" },
   unknown: { code: 6, by: "verb", meaning: "the write may or may not have happened: look before you repeat it" },
   full: { code: 7, by: "verb", meaning: "the store is full, or another limit of it is reached; deleting makes room" },
-  denied: { code: 8, by: "verb", meaning: "the cluster wants a valid token, or no role of the caller grants this" },
+  denied: {
+    code: 8,
+    by: "verb",
+    meaning: "the cluster wants a valid token, no role of the caller grants this, or the change needs an approval",
+  },
   found: { code: 10, by: "verb", meaning: "`diff` found a difference, `doctor` something to repair" },
   stoppedItself: { code: 70, by: "node", meaning: "the node stopped itself, because it could not go on safely" },
   noRoom: { code: 73, by: "both", meaning: "a file or folder cannot be written, or its disk is full" },

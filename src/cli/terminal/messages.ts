@@ -35,7 +35,8 @@ const wayOut: Readonly<Record<string, string>> = {
   no_leader: "a majority of the nodes must be up; see keyhold status",
   revision_mismatch: "read it again, and decide anew",
   outcome_unknown: "it may have been written: read before you write again",
-  precondition_required: "with keyhold put, --create or --if-revision say it",
+  precondition_required: "--if-revision says it; for a new key, put has --create and txn --if-absent",
+  approval_required: "keyhold staged approve takes the token of another principal, and nodes that ask for tokens",
   quota_exceeded: "delete what is not needed; see keyhold status",
   lock_held: "wait for it with --wait 1m, or see keyhold lock show",
   not_caught_up: "wait and try again; keyhold status shows how far it is",
@@ -49,10 +50,16 @@ const wayOut: Readonly<Record<string, string>> = {
   bad_response: "is the endpoint a Keyhold node?",
 };
 
+/** The same for errors that share their code with others, and are known by words of their detail. */
+const wayOutByWords = [
+  ["certificate is refused", "name the CA that signed it: --ca"],
+  ["asks each write for a comment", "give one with -m"],
+] as const;
+
 /** Says in one line what went wrong with `subject`, and returns how the verb ends. */
 export function failWith(subject: string, error: Failure): Exit {
   const what = error.detail ?? error.title ?? "failed";
-  const help = what.includes("certificate is refused") ? "name the CA that signed it: --ca" : wayOut[error.code];
+  const help = wayOutByWords.find(([words]) => what.includes(words))?.[1] ?? wayOut[error.code];
   return fail(exitOf(error.code), `${subject}: ${what} (${error.code})${help === undefined ? "" : `; ${help}`}`);
 }
 

@@ -7,7 +7,7 @@ import type { Result } from "../../../openapi/client/index.ts";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
 import { reasonOf, typedFile } from "../documents/values.ts";
-import { examples, fail, failWith } from "../terminal/messages.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { shownValue } from "../terminal/output.ts";
 import { defineRuleVerbs, prefixText } from "./rules.ts";
 
@@ -27,7 +27,12 @@ export function define(command: Command): void {
         const schema = schemaIn(file);
         if (!schema.ok) return fail("usage", schema.error);
         const written = await client.config.schemas.set(prefix, schema.value, flags);
-        if (!written.ok) return failWith(prefix, written.error);
+        if (!written.ok) {
+          const exit = failWith(prefix, written.error);
+          if (written.error.code === "schema_violation" && flags.force === undefined)
+            say("Mend the values that break it, or set it all the same with --force.");
+          return exit;
+        }
         const people = `the schema of ${prefix} is ${written.value.created ? "set" : "changed"}`;
         await print({ data: written.value, raw: String(written.value.modRevision), people });
         return "ok";
