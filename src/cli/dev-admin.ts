@@ -8,9 +8,9 @@ import { setTimeout as delay } from "node:timers/promises";
 const pollMs = 50;
 const madeMsMax = 10_000;
 
-/** The file with the token; undefined when none is there after a while, as when somebody has put it elsewhere. */
+/** The file with the token, or else that of `keyhold recover`; undefined when none is there after a while, as when somebody has put it elsewhere. */
 export async function adminTokenFileIn(dataDirs: readonly string[], stop: AbortSignal): Promise<string | undefined> {
-  const files = dataDirs.map((dataDir) => resolve(dataDir, "admin-token"));
+  const files = ["admin-token", "recovered-token"].flatMap((name) => dataDirs.map((dataDir) => resolve(dataDir, name)));
   for (let waitedMs = 0; waitedMs < madeMsMax && !stop.aborted; waitedMs += pollMs) {
     const found = files.find((file) => existsSync(file));
     if (found !== undefined) return found;

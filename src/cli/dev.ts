@@ -161,6 +161,7 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
   const token = auth ? ` -H "Authorization: Bearer $(cat ${tokenFile ?? "TOKEN-FILE"})"` : "";
   const curl = `curl${caFile === undefined ? "" : ` --cacert ${caFile}`}${token}`;
   const settings = `KEYHOLD_ENDPOINTS=${urls.join(",")}${caFile === undefined ? "" : ` KEYHOLD_CA_FILE=${caFile}`}`;
+  const folders = nodes.map((node) => `${dataDir}/${node.id}`).join(" ");
   const bold = (text: string) => (process.stdout.isTTY ? styleText("bold", text) : text);
   const lines = [
     "",
@@ -180,6 +181,9 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
     "",
     ...(defaultEndpoints.includes(first) ? [] : [`For npx keyhold to ask them: export ${settings}`, ""]),
     ...(tokenFile === undefined ? [] : [`For npx keyhold to be the admin: export KEYHOLD_TOKEN=@${tokenFile}`, ""]),
+    ...(auth && tokenFile === undefined
+      ? [`TOKEN-FILE is where you keep a token. Are all lost? Stop the nodes, and run: npx keyhold recover ${folders}`, ""]
+      : []),
     nodes.length < 3
       ? "Ctrl-C stops it."
       : `Kill a node (kill -9 <process>) and go on using the others; it starts again in ${restartDelayMs / 1000} s. Ctrl-C stops all of them.`,

@@ -14,7 +14,14 @@ export function define(command: Command): void {
     .argument("<folders...>", "the data folders of stopped nodes on this machine")
     .option("--principal <name>", "who is to be an admin; made if there is none of that name", principalName, "admin")
     .option("--approve <word>", "on further machines: the word that the first one printed")
-    .addHelpText("after", examples("keyhold recover /var/lib/keyhold", "keyhold recover /var/lib/keyhold --approve WORD"))
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold recover /var/lib/keyhold",
+        "keyhold recover /var/lib/keyhold --approve WORD",
+        "keyhold recover .keyhold/n1 .keyhold/n2 .keyhold/n3",
+      ),
+    )
     .action(async (folders: readonly string[], flags: Flags) => {
       process.exitCode = exitCodes[await recover(folders, flags)];
     });
@@ -28,7 +35,9 @@ async function recover(folders: readonly string[], { principal, approve }: Flags
     const { wanted, tokenPath } = await approveToken(folders, { principal, wanted: approved });
     if (tokenPath !== undefined) {
       say(`The token is in ${tokenPath}. It counts once most members have approved it and were started again.`);
-      say("On the machines of the others, with their nodes stopped: keyhold recover FOLDER --approve, and this word:");
+      say(
+        "If that takes members on other machines, run there, with their nodes stopped: keyhold recover FOLDER --approve, and this word:",
+      );
       console.log(approvalText(wanted));
     }
     return "ok";

@@ -122,3 +122,19 @@ test("no log holds a token, or a value, at any level", () => {
   expect(logged.match(/khk_[0-9a-z]+_[\w-]{43}/g)).toBe(null);
   expect(logged).not.toContain("only-in-a-value");
 });
+
+test("keyhold dev says how a lost token is recovered, and then where the new one is", { timeout: 180_000 }, async () => {
+  const data = join(folder, "lost");
+  const args = ["dev", "--one", "--auth", "--data-dir", data, "--base-port", String(await freeBasePort(1))];
+  const greeting = async () => {
+    const running = new Running(args, {});
+    await until("the node is ready", 60_000, () => running.stdout.includes("Ctrl-C stops it") || undefined);
+    await running.end();
+    return running.stdout;
+  };
+  await greeting();
+  rmSync(join(data, "n1", "admin-token"));
+  expect(await greeting()).toContain(`npx keyhold recover ${data}/n1\n`);
+  expect(await keyhold("recover", join(data, "n1"))).toMatchObject({ status: 0 });
+  expect(await greeting()).toContain(`export KEYHOLD_TOKEN=@${data}/n1/recovered-token\n`);
+});
