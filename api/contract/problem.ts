@@ -89,7 +89,10 @@ export function invalidByContract(fault: ContractFault): Problem {
 
 /** No operation of the document has this path. */
 export function notFound(path: string): Problem {
-  return { code: "not_found", detail: `No operation has the path ${path.slice(0, 200)}; /openapi.json lists them.` };
+  const help = path.startsWith("/v3/")
+    ? "a node serves etcd's gateway with KEYHOLD_ETCD_FACE=true, as far as the guide says"
+    : "/openapi.json lists them";
+  return { code: "not_found", detail: `No operation has the path ${path.slice(0, 200)}; ${help}.` };
 }
 
 /** The path exists, with the methods in `allow`. */

@@ -98,7 +98,8 @@ export async function bringApproval({ service, nodeId, dataDir, logger, signal }
       const message = recovered
         ? "a new token of an admin counts, as most members approved"
         : `a new token of an admin is approved, and counts once most members approve it: keyhold recover --approve ${approvalText(wanted)}`;
-      logger.warn({ principal, tokenId: id, approvedBy }, message);
+      // Once the token is made, the approvals are in the audit trail, and no longer counted.
+      logger.warn({ principal, tokenId: id, ...(recovered ? {} : { approvedBy }) }, message);
       return removeRecovery(dataDir);
     }
     await delay(retryMs, undefined, { signal }).catch(() => undefined);

@@ -124,7 +124,9 @@ function refuseIfAlive(directory: string, path: string): Promise<void> {
     const inUse = () => {
       socket.destroy();
       const who = /^\d+\n/.test(owner) ? `process ${owner.trim()}` : "another process";
-      reject(new StorageError("inUse", `${directory} is in use by ${who}. Stop it, or give this node a directory of its own.`));
+      reject(
+        new StorageError("inUse", `${directory} is in use by ${who}. Stop that first: each node needs a directory of its own.`),
+      );
     };
     socket.setTimeout(greetingTimeoutMs, inUse);
     socket.on("data", (bytes) => {

@@ -116,6 +116,11 @@ test("what is no grant is refused with the words that there are", async () => {
   expect(refused).toMatchObject({ status: 2, stderr: expect.stringContaining("verbs are read,write") });
 });
 
+test("a name that looks like a prefix is granted as one name, which is said", async () => {
+  const set = await keyhold("role", "set", "narrow", "read:config:billing/");
+  expect(set).toMatchObject({ status: 0, stderr: expect.stringContaining("write billing/*") });
+});
+
 test("no log holds a token, or a value, at any level", () => {
   const logged = dev.stdout + dev.stderr;
   expect(logged).toContain("identity was changed");

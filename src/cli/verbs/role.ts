@@ -6,7 +6,7 @@ import type { Grant } from "../../../openapi/client/index.ts";
 import { grantText, parseGrant } from "../cluster/grants.ts";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
-import { examples, fail, failWith } from "../terminal/messages.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
 
 /** Describes the verbs. */
 export function define(command: Command): void {
@@ -46,6 +46,8 @@ export function define(command: Command): void {
         const written = await client.identity.putRole(name, grants);
         if (!written.ok) return failWith(name, written.error);
         await print({ data: written.value, raw: name, people: `${name} ${written.value.created ? "is made" : "is changed"}` });
+        for (const { exact } of grants)
+          if (exact?.endsWith("/")) say(`${exact} is one name; for all that begin with it, write ${exact}*`);
         return "ok";
       }),
     );
