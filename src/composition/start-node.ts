@@ -299,6 +299,7 @@ async function openTransport(
       onOutdated: (by, detail) => refusedForGood(by, "start_outdated" satisfies StartRefusalCode, detail),
     }),
     admissionsWanted: wanted,
+    commitIndex: () => service.inside.raft.status.commitIndex,
     onAdmitted: established.admitted,
     onRefusedForGood: refusedForGood,
     onGenesis: () => {

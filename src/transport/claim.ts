@@ -29,10 +29,20 @@ export type Situation = {
   readonly alive: boolean;
 };
 
+/** How many other nodes must let a run in by the log of one node, and how much of that log is committed (DECISIONS 142). */
+export type Quorum = { readonly admissions: number; readonly commitIndex: number };
+
+/** What a node tells a run that it lets in. */
+export type Welcome = {
+  /** This node is among those that must let a run in before it sends messages, and remembers it durably. */
+  readonly counts: boolean;
+  /** Older software does not tell it. */
+  readonly quorum?: Quorum | undefined;
+};
+
 /** Whether a node may talk to this one. */
 export type Admission =
-  /** `counts`: this node is among those that must let a run in before it sends messages, and remembers it durably. */
-  | { readonly kind: "admitted"; readonly counts: boolean }
+  | ({ readonly kind: "admitted" } & Welcome)
   /** `forGood`: calling again in this run cannot help. `code` and `detail` are sent to the caller. */
   | { readonly kind: "refused"; readonly forGood: boolean; readonly code: string; readonly detail: string };
 
@@ -59,6 +69,7 @@ const header = {
   ancestors: "keyhold-ancestors",
   forgotten: "keyhold-forgotten",
   remembers: "keyhold-remembers",
+  quorum: "keyhold-quorum",
 } as const;
 /** More than a folder keeps; 36 characters each are well below what headers may take. */
 export const ancestorsMax = 64;
@@ -77,14 +88,18 @@ export function claimHeaders({ instanceId, start, runId, ancestors, forgotten }:
   };
 }
 
-/** The header in an answer that says whether the answering node counts among those that let the caller's run in. */
-export function countsHeader(counts: boolean): Record<string, string> {
-  return { [header.remembers]: counts ? "yes" : "no" };
+/** A welcome as headers of the answer that opens a stream; `welcomeIn` reads them. */
+export function welcomeHeaders({ counts, quorum }: Welcome): Record<string, string> {
+  const headers: Record<string, string> = { [header.remembers]: counts ? "yes" : "no" };
+  if (quorum !== undefined) headers[header.quorum] = `${quorum.admissions} at ${quorum.commitIndex}`;
+  return headers;
 }
 
-/** The value of `countsHeader`; false when it is missing. */
-export function countsIn(headers: IncomingHttpHeaders): boolean {
-  return headers[header.remembers] === "yes";
+/** The welcome in the headers of an answer. What is missing or malformed does not count, and tells no quorum. */
+export function welcomeIn(headers: IncomingHttpHeaders): Welcome {
+  const told = /^(\d{1,3}) at (\d{1,15})$/.exec(String(headers[header.quorum]));
+  const quorum = told === null ? undefined : { admissions: Number(told[1]), commitIndex: Number(told[2]) };
+  return { counts: headers[header.remembers] === "yes", quorum };
 }
 
 /** The claim in the headers of a call or an answer of `nodeId`; undefined when it is missing or not complete. */

@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import { type AnswerGuard, UnwantedAnswer } from "../intake/answer-guard.ts";
 import type { NodeId } from "../raft/types.ts";
-import { type Admission, type Claim, countsIn } from "./claim.ts";
+import { type Admission, type Claim, type Welcome, welcomeIn } from "./claim.ts";
 import { momentMs, type Patience } from "./companions.ts";
 import { pingFrame } from "./frame.ts";
 import { callerHeaders, checkAnswerer, type Identity, refusedForGoodStatus, streamPath } from "./handshake.ts";
@@ -30,8 +30,8 @@ export type OutgoingOptions = {
   readonly random: () => number;
   /** Frames accepted for the peer are lost, or will be. Never called from within `send`. */
   readonly onBroken: () => void;
-  /** `counts`: the peer counts among those that have let this run in. */
-  readonly onOpened: (counts: boolean) => void;
+  /** The peer has let this run in. */
+  readonly onOpened: (welcome: Welcome) => void;
   /** Where this node can be answered, when it knows. */
   readonly ownUrl: () => string | null;
   /** Whether this node talks to the node that answers. */
@@ -279,7 +279,7 @@ export class OutgoingStream {
     attempt.open = true;
     attempt.silentBeats = 0;
     this.#lastError = null;
-    this.#options.onOpened(countsIn(response.headers));
+    this.#options.onOpened(welcomeIn(response.headers));
   }
 
   #refused(attempt: Attempt, response: IncomingMessage, answer: { readonly nonce: string; readonly body: string }): void {

@@ -14,7 +14,7 @@ import { callerNodeOf } from "../tls/verified-callers.ts";
 import { guardRefusal } from "./caller-guard.ts";
 import { snapshotPath } from "./chunk.ts";
 import { ChunkRoute, type OnSnapshotChunk } from "./chunk-route.ts";
-import { type Admit, type Claim, countsHeader } from "./claim.ts";
+import { type Admit, type Claim, type Welcome, welcomeHeaders } from "./claim.ts";
 import { type GenesisAnswer, genesisPath } from "./genesis.ts";
 import {
   answerHeaders,
@@ -82,9 +82,9 @@ export class PeerListenError extends Error {
 type Totals = { frames: number; bytes: number };
 /** A request whose caller has proven itself; the answer is proven for `nonce`. */
 type ProvenCall = { readonly request: IncomingMessage; readonly response: ServerResponse; readonly nonce: string };
-type Call = ProvenCall & { readonly sender: NodeId; readonly runId: string; readonly counts: boolean };
+type Call = ProvenCall & { readonly sender: NodeId; readonly runId: string; readonly welcome: Welcome };
 type Handler = (call: Call) => void;
-type Admitted = { readonly claim: Claim; readonly handle: Handler; readonly counts: boolean };
+type Admitted = { readonly claim: Claim; readonly handle: Handler; readonly welcome: Welcome };
 type Refusal = Omit<PeerRefusal, "remote">;
 
 /** Connections in all: more than any cluster needs, and a bound on the memory that strangers can take. */
@@ -257,8 +257,8 @@ export class PeerServer {
       this.#refuse(call, admitted.error);
       return;
     }
-    const { handle, claim, counts } = admitted.value;
-    handle({ ...call, sender: claim.nodeId, runId: claim.runId, counts });
+    const { handle, claim, welcome } = admitted.value;
+    handle({ ...call, sender: claim.nodeId, runId: claim.runId, welcome });
   }
 
   /** The caller and the route that serves it, or a refusal. */
@@ -276,11 +276,11 @@ export class PeerServer {
     }
     const admission = this.#options.admit(claim, { alive: this.isAliveElsewhere(claim) });
     if (admission.kind === "refused") return err(refusalOf(admission));
-    return ok({ claim, handle, counts: admission.counts });
+    return ok({ claim, handle, welcome: admission });
   }
 
   #acceptStream(call: Call): void {
-    const { request, response, sender, runId, counts } = call;
+    const { request, response, sender, runId, welcome } = call;
     const replaced = this.#streams.get(sender);
     if (replaced !== undefined) {
       this.#addToTotals(sender, replaced);
@@ -288,7 +288,7 @@ export class PeerServer {
     }
     const stream = IncomingStream.open({
       receiver: this.#options.identity.nodeId,
-      headers: this.#headers(call, { status: 200, type: "application/octet-stream", body: "" }, countsHeader(counts)),
+      headers: this.#headers(call, { status: 200, type: "application/octet-stream", body: "" }, welcomeHeaders(welcome)),
       sender,
       runId,
       request,

@@ -3,7 +3,7 @@
  * enough others have let it in. Starts are sent on each stream before anything else, and to all as soon as more is known.
  */
 import type { NodeId } from "../raft/types.ts";
-import type { Claim, SelfClaim, StartNews } from "./claim.ts";
+import type { Admission, Claim, Quorum, SelfClaim, StartNews, Welcome } from "./claim.ts";
 import type { StartsReport } from "./starts-frame.ts";
 
 /** What a node reports to another one: `counts` is about the start of that one, if it is among them. */
@@ -19,6 +19,8 @@ type StartExchangeOptions = {
   readonly onAdmitted: () => void;
   /** Before so many other nodes have let this run in, nothing is sent. */
   readonly admissionsWanted: () => number;
+  /** How far this node knows its log to be committed. */
+  readonly commitIndex: () => number;
   /** Those to whom a stream is kept. */
   readonly peers: () => Iterable<NodeId>;
   /** Sends it on the stream to `peer`, in order; lost while none is open, since it is sent again when one opens. */
@@ -34,6 +36,8 @@ export class StartExchange {
   readonly #admittedBy = new Set<NodeId>();
   /** The starts that were sent last. */
   #sent: ReadonlyMap<NodeId, SelfClaim> = new Map();
+  /** That of the peer which knew the most of the log when it let this run in. */
+  #told: Quorum = { admissions: 0, commitIndex: 0 };
   #speaks = false;
   #isKept = false;
 
@@ -44,13 +48,22 @@ export class StartExchange {
   /** Whether messages may be sent. */
   maySpeak(): boolean {
     // For good: a leader that adds a member must be heard by it before that one can have let it in.
-    this.#speaks ||= this.#admittedBy.size >= this.#options.admissionsWanted();
+    this.#speaks ||= this.#admittedBy.size >= this.#admissionsWanted();
     this.#keep();
     return this.#speaks;
   }
 
-  /** A stream to `peer` is open; `counts`: that one is among those that let this run in. To be called before any message on it. */
-  opened(peer: NodeId, counts: boolean): void {
+  /** What a run that was judged so is answered. To be called for each one, so that all peers hear of its start first. */
+  answer(admission: Admission): Admission {
+    this.sendNews();
+    if (admission.kind === "refused") return admission;
+    const { admissionsWanted, commitIndex } = this.#options;
+    return { ...admission, quorum: { admissions: admissionsWanted(), commitIndex: commitIndex() } };
+  }
+
+  /** A stream to `peer` is open, which has let this run in. To be called before any message on it. */
+  opened(peer: NodeId, { counts, quorum }: Welcome): void {
+    if (quorum !== undefined && quorum.commitIndex > this.#told.commitIndex) this.#told = quorum;
     if (counts) this.#countAdmission(peer);
     this.#sendTo(peer);
   }
@@ -66,7 +79,7 @@ export class StartExchange {
     this.sendNews();
   }
 
-  /** To all, before anything else is said, when more is known than was sent. To be called after each admission. */
+  /** To all, before anything else is said, when more is known than was sent. */
   sendNews(): void {
     const known = this.#options.starts?.known();
     if (known === undefined || known === this.#sent) return;
@@ -77,6 +90,13 @@ export class StartExchange {
   /** To all, as it is: a receiver that did not know yet that this node is a member has ignored it. */
   sendAll(): void {
     for (const peer of this.#options.peers()) this.#sendTo(peer);
+  }
+
+  /** A cluster may have shrunk while this node was away, and only a node that speaks is sent that part of the log (DECISIONS 142). */
+  #admissionsWanted(): number {
+    const own = this.#options.admissionsWanted();
+    if (this.#told.commitIndex <= this.#options.commitIndex()) return own;
+    return Math.min(own, Math.max(1, this.#told.admissions));
   }
 
   #countAdmission(by: NodeId): void {

@@ -61,6 +61,8 @@ export type HttpTransportOptions = {
   readonly onAdmitted?: () => void;
   /** Nothing is sent before so many other nodes have let this run in (DECISIONS 46). Default: 0. */
   readonly admissionsWanted?: () => number;
+  /** How far this node knows its log to be committed: a run goes by the quorum of a peer that knows more. Default: 0. */
+  readonly commitIndex?: () => number;
   /** A peer refuses this run for good: `member_removed`, or the code of its `admit`. May be called often. */
   readonly onRefusedForGood?: (by: NodeId, code: string, detail: string) => void;
   /** The answer to nodes that want to join; default: none. */
@@ -130,6 +132,7 @@ export class HttpTransport implements AsyncDisposable {
       starts: options.starts,
       onAdmitted: options.onAdmitted ?? (() => undefined),
       admissionsWanted: options.admissionsWanted ?? (() => 0),
+      commitIndex: options.commitIndex ?? (() => 0),
       peers: () => this.#outgoing.keys(),
       send: (peer, { starts, counts }) => {
         const stream = this.#outgoing.get(peer);
@@ -155,11 +158,7 @@ export class HttpTransport implements AsyncDisposable {
       onStarts: (from, report) => transport.#starts.receive(from, report),
       onSnapshotChunk: options.onSnapshotChunk ?? refuseChunk,
       isRemoved: options.isRemoved ?? (() => false),
-      admit: (claim, situation) => {
-        const admission = (options.admit ?? admitAll)(claim, situation);
-        transport.#starts.sendNews();
-        return admission;
-      },
+      admit: (claim, situation) => transport.#starts.answer((options.admit ?? admitAll)(claim, situation)),
       onGenesis: options.onGenesis ?? (() => undefined),
       onOpened: (peer, peerUrl) => transport.#incomingOpened(peer, peerUrl),
       onClosed: (peer, reason) => transport.#incomingClosed(peer, reason),
@@ -260,8 +259,8 @@ export class HttpTransport implements AsyncDisposable {
       onRefusedForGood: (code, detail) => {
         if (!this.#guests.has(peer)) this.#options.onRefusedForGood?.(peer, code, detail);
       },
-      onOpened: (counts) => {
-        this.#starts.opened(peer, counts);
+      onOpened: (welcome) => {
+        this.#starts.opened(peer, welcome);
         onEvent?.({ kind: "outgoingOpened", peer });
       },
       onClosed: (reason) => onEvent?.({ kind: "outgoingClosed", peer, reason }),

@@ -4,7 +4,7 @@
  */
 import { afterEach, expect, test } from "vitest";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
-import type { Claim, SelfClaim, StartNews } from "../../src/transport/claim.ts";
+import { type Claim, type SelfClaim, type StartNews, welcomeHeaders, welcomeIn } from "../../src/transport/claim.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";
 import { encodeStarts, startsIn } from "../../src/transport/starts-frame.ts";
 import type { HttpTransportOptions } from "../../src/transport/transport.ts";
@@ -153,6 +153,26 @@ test("a run that speaks goes on when the cluster grows by members that have not 
   wanted = 2;
   run.transport.send(numbered("n3", "n1", 2));
   await until(() => a.received.length === 2);
+});
+
+test("a run goes by the quorum of a peer that knows more of the log, and not of one that knows less", async () => {
+  const a = await open("n1", { admissionsWanted: () => 1, commitIndex: () => 20 });
+  let commitIndex = 20;
+  const run = await open("n3", { admissionsWanted: () => 3, commitIndex: () => commitIndex });
+  await connect(run, "n1", a.address.peerUrl);
+  run.transport.send(numbered("n3", "n1", 1));
+  commitIndex = 19;
+  run.transport.send(numbered("n3", "n1", 2));
+  await until(() => a.received.length > 0);
+  expect(a.received).toEqual([numbered("n3", "n1", 2)]);
+});
+
+test("a welcome comes back as it was written, and a malformed quorum is none", () => {
+  const welcome = { counts: true, quorum: { admissions: 2, commitIndex: 477 } };
+  expect(welcomeHeaders(welcome)).toEqual({ "keyhold-remembers": "yes", "keyhold-quorum": "2 at 477" });
+  expect(welcomeIn(welcomeHeaders(welcome))).toEqual(welcome);
+  for (const told of [undefined, "", "-1 at 5", "1 at", "1 at 1e9", "1 at 5, 1 at 6"])
+    expect(welcomeIn({ "keyhold-quorum": told })).toEqual({ counts: false, quorum: undefined });
 });
 
 test("a frame of starts comes back as it was written, and a start that no node can have is refused", () => {

@@ -71,12 +71,20 @@ const runs: readonly Mutant[] = [
     name: "copy-speaks-before-it-is-let-in",
     why: "an older copy that one newcomer hears must not speak: what its folder promised later, it does not know",
     edits: [
-      edit(
-        "src/transport/start-exchange",
-        "this.#admittedBy.size >= this.#options.admissionsWanted()",
-        "this.#admittedBy.size >= 0",
-      ),
+      edit("src/transport/start-exchange", "this.#admittedBy.size >= this.#admissionsWanted()", "this.#admittedBy.size >= 0"),
     ],
+    suite: fixed("transport/starts"),
+  },
+  {
+    name: "run-waits-for-removed-members",
+    why: "a member that was away while its cluster shrank waits for admissions that nobody is left to give",
+    edits: [edit("src/transport/start-exchange", "this.#told = quorum;", "this.#told = this.#told;")],
+    suite: fixed("transport/starts"),
+  },
+  {
+    name: "run-goes-by-an-older-quorum",
+    why: "a member that has not heard how its cluster grew would let a copy speak that too few have judged",
+    edits: [edit("src/transport/start-exchange", "if (this.#told.commitIndex <= this.#options.commitIndex()) return own;", "")],
     suite: fixed("transport/starts"),
   },
   {

@@ -6,7 +6,7 @@ import { createStartKeeper, type StartKeeper, type StartKeeperOptions } from "..
 import { admissionsWanted, type StartClaim } from "../../../src/bootstrap/starts.ts";
 import type { KeyholdNode } from "../../../src/node/node.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
-import type { Admission } from "../../../src/transport/claim.ts";
+import type { Admission, Welcome } from "../../../src/transport/claim.ts";
 import { StartExchange } from "../../../src/transport/start-exchange.ts";
 import type { StartsReport } from "../../../src/transport/starts-frame.ts";
 
@@ -72,6 +72,7 @@ export class PeerLinks {
       starts: this.#keeper.starts,
       onAdmitted: world.onAdmitted,
       admissionsWanted: wanted,
+      commitIndex: () => service().inside.raft.status.commitIndex,
       peers: () => this.#outgoing.keys(),
       send: (peer, { starts, counts }) => {
         const claims = [...starts].map(([nodeId, start]) => ({ nodeId, ...start }));
@@ -96,9 +97,7 @@ export class PeerLinks {
   /** Whether this process lets `run` in. */
   judge(run: SimRun): Admission {
     const { index: _index, ...claim } = run;
-    const admission = this.#keeper.admit(claim, { alive: this.#world.isAliveElsewhere(run) });
-    this.#exchange.sendNews();
-    return admission;
+    return this.#exchange.answer(this.#keeper.admit(claim, { alive: this.#world.isAliveElsewhere(run) }));
   }
 
   /** From now on that run is heard, and no other one of its node. */
@@ -106,10 +105,10 @@ export class PeerLinks {
     this.#incoming.set(run.nodeId, run);
   }
 
-  /** A stream to that run stands; it `counts` this process among those that it remembers. */
-  opened(run: SimRun, counts: boolean): void {
+  /** A stream to that run stands, which has let this process in. */
+  opened(run: SimRun, welcome: Welcome): void {
     this.#outgoing.set(run.nodeId, { from: this.run, to: run, sent: null, received: 0 });
-    this.#exchange.opened(run.nodeId, counts);
+    this.#exchange.opened(run.nodeId, welcome);
   }
 
   /** How a message to `peer` is sent now; null when it is not. */

@@ -144,6 +144,6 @@ export class StreamCalls {
     }
     if (this.judge(from, caller, answerer.run)?.kind !== "admitted") return;
     this.counts.streamsOpened++;
-    caller.links.opened(answerer.run, admission.counts);
+    caller.links.opened(answerer.run, admission);
   }
 }
