@@ -208,6 +208,7 @@ export class Impostors {
     const forgetful = random.pick(others);
     nodeWorld.scheduler.after(inMs - random.between(0, 20), () => {
       if (!forgetful.alive || !nodeWorld.strikes() || !this.#world.mayForget(forgetful)) return;
+      if (isFirstAndUnheard(forgetful)) return;
       this.#count("forgot");
       tell(`${forgetful.id} loses what it remembers of the starts of others`);
       forgetful.crash({ downMs: random.magnitude(1, 20) });
@@ -224,6 +225,11 @@ export class Impostors {
 
 function runsOf({ identity }: FolderImage): readonly string[] {
   return (identity?.line.runs ?? []).map(({ runId }) => runId);
+}
+
+/** Without `PEERS`, its folder is a copy of itself from before it met anybody, and that counts for others (DECISIONS 114). */
+function isFirstAndUnheard({ id, folder }: SimNode): boolean {
+  return folder.cluster?.first[id] !== undefined && folder.line.forgotten === 0 && !folder.line.runs.some((run) => run.isMet);
 }
 
 /** Whether a run must be let in by others before it says anything, as far as that node knows. */
