@@ -6,6 +6,7 @@ import type { Answers, CommandBody } from "../../../src/machine/command.ts";
 import type { Fence, LeaseId } from "../../../src/machine/types.ts";
 import { rateErrorMax } from "../world/clock-model.ts";
 import type { RandomStream } from "../world/random.ts";
+import { sendFenced } from "./fenced-resources.ts";
 import type { Client, Workload } from "./workload.ts";
 
 type Hold = {
@@ -17,18 +18,6 @@ type Hold = {
   endsAtMs: number;
   over: boolean;
 };
-
-/** The resources that fences guard: each remembers the highest fence it saw. */
-const resources = new WeakMap<Workload, Map<string, number>>();
-
-/** Whether the resource that a lock guards takes a write under this fence: one that saw a higher fence refuses it. */
-export function resourceTakes(workload: Workload, name: string, fence: number): boolean {
-  const highest = resources.get(workload) ?? new Map<string, number>();
-  resources.set(workload, highest);
-  const accepted = fence >= (highest.get(name) ?? 0);
-  if (accepted) highest.set(name, fence);
-  return accepted;
-}
 
 /** Longer than any run. */
 const longWaitMs = 3_600_000;
@@ -200,17 +189,8 @@ export class LockClient {
   #writeResource(hold: Hold, random: RandomStream): void {
     const { port, records } = this.#workload;
     const onTheWayMs = random.chance(0.05) ? random.magnitude(10, 10_000) : random.exponential(2);
-    port.after(onTheWayMs, () => {
-      const accepted = resourceTakes(this.#workload, hold.name, hold.fence);
-      records.locks.push({
-        kind: "resourceWrite",
-        client: this.#client.number,
-        name: hold.name,
-        fence: hold.fence,
-        atMs: port.nowMs,
-        accepted,
-      });
-    });
+    const arrive = sendFenced(records, { client: this.#client.number, name: hold.name, fence: hold.fence });
+    port.after(onTheWayMs, () => arrive(port.nowMs));
   }
 
   #release(hold: Hold, random: RandomStream, done: () => void): void {

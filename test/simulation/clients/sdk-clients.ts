@@ -10,7 +10,6 @@ import type { SdkAct, SdkOptions } from "../faults/sdk-faults.ts";
 import type { Cluster } from "../world/cluster.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { Trace } from "../world/trace.ts";
-import { resourceTakes } from "./lock-client.ts";
 import { useConfig } from "./sdk-config.ts";
 import { copyOn, type KeptCopy, newKeptCopy } from "./sdk-copies.ts";
 import { keepLease, useLock } from "./sdk-locks.ts";
@@ -56,7 +55,6 @@ export function drawSdkClients(cluster: () => Cluster, workload: Workload, trace
     sdk: newSdkRecords(),
     handedOver: [],
     report,
-    resourceTakes: (name, fence) => resourceTakes(workload, name, fence),
     told: (line) => {
       trace.noteText(line);
       trace.detail(scheduler.nowMs, () => line);

@@ -2,8 +2,10 @@
  * This file is programs that use locks and leases through the SDK: they take a lock, work for as long as its signal has not fired, write
  * to what it guards, and let go; or they keep a lease for a while.
  */
+
 import type { Hold, HoldToken } from "../../../openapi/client/index.ts";
 import type { SdkHold } from "../checks/sdk-records.ts";
+import { sendFenced } from "./fenced-resources.ts";
 import { cancelMs, requestTimeoutMs, type SdkRig } from "./sdk-rig.ts";
 
 /** Under one hold. At its end a run waits two minutes for programs, and nodes come to no rest while one renews a lease. */
@@ -130,10 +132,8 @@ async function workUnder(rig: SdkRig, noted: SdkHold, hold: Hold): Promise<void>
 function writeFenced({ random, world, number, process }: SdkRig, { name, fence }: Hold): void {
   const { machine } = process;
   const onTheWayMs = random.chance(0.05) ? random.magnitude(10, 10_000) : random.exponential(2);
-  machine.scheduler.after(onTheWayMs, () => {
-    const accepted = world.resourceTakes(name, fence);
-    world.records.locks.push({ kind: "resourceWrite", client: number, name, fence, atMs: world.nowMs(), accepted });
-  });
+  const arrive = sendFenced(world.records, { client: number, name, fence });
+  machine.scheduler.after(onTheWayMs, () => arrive(world.nowMs()));
 }
 
 async function release(rig: SdkRig, hold: Hold): Promise<void> {

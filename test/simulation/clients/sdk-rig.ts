@@ -19,8 +19,6 @@ export type SdkWorld = {
   /** Holds that programs gave to whoever takes them, oldest first. */
   readonly handedOver: HoldToken[];
   readonly report: Report;
-  /** Whether the resource that a lock guards takes a write under this fence. */
-  readonly resourceTakes: (name: string, fence: number) => boolean;
   /** What a program was told, for the story and for the hash of the run. */
   readonly told: (line: string) => void;
 };

@@ -6,6 +6,7 @@
 import { type LeaseId, parseLeaseId } from "../../../src/machine/types.ts";
 import type { Finding } from "../checks/finding.ts";
 import type { NamedRequest } from "../clients/client-port.ts";
+import { replaceResources } from "../clients/fenced-resources.ts";
 import type { Records } from "../clients/records.ts";
 import type { WatchClient } from "../clients/watcher.ts";
 import type { Client } from "../clients/workload.ts";
@@ -46,6 +47,7 @@ export class Remake {
       .flatMap((event) => (event.kind === "granted" ? (parseLeaseId(event.leaseId) ?? []) : []))
       .slice(-oldLeasesMax);
     for (const list of [records.operations, records.locks, records.answers, records.staleReads, records.routes]) list.length = 0;
+    replaceResources(records);
     for (const watcher of watchers) watcher.judged();
     for (const client of clients) client.forget();
     const named = again.clients.named;
