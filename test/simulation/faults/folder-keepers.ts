@@ -15,6 +15,8 @@ export class FolderKeepers {
   readonly counts = { wiped: 0, wipedAtFirst: 0, restored: 0, begunAnew: 0 };
   readonly #cluster: ClusterView;
   readonly #tell: (line: string) => void;
+  /** First members whose folder was lost after it had agreed to begin: the others may still begin with it. */
+  readonly #lostWhenLocked = new Set<SimNode>();
 
   constructor(cluster: ClusterView, tell: (line: string) => void) {
     this.#cluster = cluster;
@@ -59,6 +61,7 @@ export class FolderKeepers {
     );
     if (!isStuck || first.some(({ folder }) => folder.cluster !== null)) return;
     this.counts.begunAnew++;
+    this.#lostWhenLocked.clear();
     this.#tell("all folders are deleted, because some of them chose one that is gone");
     for (const node of first) node.replaceFolder("second");
     for (const node of first) node.start();
@@ -68,6 +71,11 @@ export class FolderKeepers {
   #wipe(node: SimNode): void {
     const { nodes, impostors, spareFrom } = this.#cluster;
     if (node.index < spareFrom && nodes.every(({ folder }) => folder.cluster === null)) {
+      if (node.folder.standing.kind === "locked") {
+        // A cluster that begins without the folders of a majority has lost them like any other.
+        if (2 * new Set([...this.#lostWhenLocked, node]).size >= spareFrom) return;
+        this.#lostWhenLocked.add(node);
+      }
       this.counts.wipedAtFirst++;
       this.#tell(`the disk of ${node.id} is replaced before it served`);
       node.replaceFolder("second");
