@@ -167,6 +167,18 @@ test("a run goes by the quorum of a peer that knows more of the log, and not of 
   expect(a.received).toEqual([numbered("n3", "n1", 2)]);
 });
 
+test("a run that is told a quorum of none still waits for one node that counts", async () => {
+  const alone = await open("n1", { commitIndex: () => 20, admit: () => ({ kind: "admitted", counts: false }) });
+  let wanted = 1;
+  const run = await open("n3", { admissionsWanted: () => wanted });
+  await connect(run, "n1", alone.address.peerUrl);
+  run.transport.send(numbered("n3", "n1", 1));
+  wanted = 0;
+  run.transport.send(numbered("n3", "n1", 2));
+  await until(() => alone.received.length > 0);
+  expect(alone.received).toEqual([numbered("n3", "n1", 2)]);
+});
+
 test("a welcome comes back as it was written, and a malformed quorum is none", () => {
   const welcome = { counts: true, quorum: { admissions: 2, commitIndex: 477 } };
   expect(welcomeHeaders(welcome)).toEqual({ "keyhold-remembers": "yes", "keyhold-quorum": "2 at 477" });

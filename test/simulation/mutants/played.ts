@@ -82,6 +82,12 @@ const runs: readonly Mutant[] = [
     suite: fixed("transport/starts"),
   },
   {
+    name: "run-speaks-on-the-word-of-one",
+    why: "a peer that needs nobody would let a copy speak that nobody has judged",
+    edits: [edit("src/transport/start-exchange", "Math.max(1, this.#told.admissions)", "this.#told.admissions")],
+    suite: fixed("transport/starts"),
+  },
+  {
     name: "run-goes-by-an-older-quorum",
     why: "a member that has not heard how its cluster grew would let a copy speak that too few have judged",
     edits: [edit("src/transport/start-exchange", "if (this.#told.commitIndex <= this.#options.commitIndex()) return own;", "")],
