@@ -4,7 +4,7 @@
  * a restored folder, or a second copy of one, is distinguished from the node that it pretends to be.
  */
 import type { IncomingHttpHeaders } from "node:http";
-import type { NodeId } from "../raft/types.ts";
+import { isNodeId, type NodeId } from "../raft/types.ts";
 
 /** What this node claims. Both ids are 1 to 64 of `A-Z a-z 0-9 . _ -`; `start` counts from 1. */
 export type SelfClaim = {
@@ -29,8 +29,8 @@ export type Situation = {
   readonly alive: boolean;
 };
 
-/** How many other nodes must let a run in by the log of one node, and how much of that log is committed (DECISIONS 142). */
-export type Quorum = { readonly admissions: number; readonly commitIndex: number };
+/** How many of which members must let a run in by the log of one node, and how much of that log is committed (DECISIONS 142). */
+export type Quorum = { readonly admissions: number; readonly commitIndex: number; readonly members: readonly NodeId[] };
 
 /** What a node tells a run that it lets in. */
 export type Welcome = {
@@ -91,14 +91,16 @@ export function claimHeaders({ instanceId, start, runId, ancestors, forgotten }:
 /** A welcome as headers of the answer that opens a stream; `welcomeIn` reads them. */
 export function welcomeHeaders({ counts, quorum }: Welcome): Record<string, string> {
   const headers: Record<string, string> = { [header.remembers]: counts ? "yes" : "no" };
-  if (quorum !== undefined) headers[header.quorum] = `${quorum.admissions} at ${quorum.commitIndex}`;
+  if (quorum !== undefined) headers[header.quorum] = `${quorum.admissions} at ${quorum.commitIndex} of ${quorum.members.join()}`;
   return headers;
 }
 
 /** The welcome in the headers of an answer. What is missing or malformed does not count, and tells no quorum. */
 export function welcomeIn(headers: IncomingHttpHeaders): Welcome {
-  const told = /^(\d{1,3}) at (\d{1,15})$/.exec(String(headers[header.quorum]));
-  const quorum = told === null ? undefined : { admissions: Number(told[1]), commitIndex: Number(told[2]) };
+  const told = /^(\d{1,3}) at (\d{1,15}) of (\S+)$/.exec(String(headers[header.quorum]));
+  const members = told?.[3]?.split(",");
+  const isValid = told !== null && members?.every(isNodeId) === true;
+  const quorum = isValid ? { admissions: Number(told[1]), commitIndex: Number(told[2]), members } : undefined;
   return { counts: headers[header.remembers] === "yes", quorum };
 }
 

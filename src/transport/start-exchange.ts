@@ -21,6 +21,8 @@ type StartExchangeOptions = {
   readonly admissionsWanted: () => number;
   /** How far this node knows its log to be committed. */
   readonly commitIndex: () => number;
+  /** All members, as far as this node knows. */
+  readonly members: () => readonly NodeId[];
   /** Those to whom a stream is kept. */
   readonly peers: () => Iterable<NodeId>;
   /** Sends it on the stream to `peer`, in order; lost while none is open, since it is sent again when one opens. */
@@ -37,7 +39,7 @@ export class StartExchange {
   /** The starts that were sent last. */
   #sent: ReadonlyMap<NodeId, SelfClaim> = new Map();
   /** That of the peer which knew the most of the log when it let this run in. */
-  #told: Quorum = { admissions: 0, commitIndex: 0 };
+  #told: Quorum = { admissions: 0, commitIndex: 0, members: [] };
   #speaks = false;
   #isKept = false;
 
@@ -48,7 +50,7 @@ export class StartExchange {
   /** Whether messages may be sent. */
   maySpeak(): boolean {
     // For good: a leader that adds a member must be heard by it before that one can have let it in.
-    this.#speaks ||= this.#admittedBy.size >= this.#admissionsWanted();
+    this.#speaks ||= this.#admittedBy.size >= this.#options.admissionsWanted() || this.#hasToldQuorum();
     this.#keep();
     return this.#speaks;
   }
@@ -57,8 +59,8 @@ export class StartExchange {
   answer(admission: Admission): Admission {
     this.sendNews();
     if (admission.kind === "refused") return admission;
-    const { admissionsWanted, commitIndex } = this.#options;
-    return { ...admission, quorum: { admissions: admissionsWanted(), commitIndex: commitIndex() } };
+    const { admissionsWanted, commitIndex, members } = this.#options;
+    return { ...admission, quorum: { admissions: admissionsWanted(), commitIndex: commitIndex(), members: members() } };
   }
 
   /** A stream to `peer` is open, which has let this run in. To be called before any message on it. */
@@ -93,10 +95,11 @@ export class StartExchange {
   }
 
   /** A cluster may have shrunk while this node was away, and only a node that speaks is sent that part of the log (DECISIONS 142). */
-  #admissionsWanted(): number {
-    const own = this.#options.admissionsWanted();
-    if (this.#told.commitIndex <= this.#options.commitIndex()) return own;
-    return Math.min(own, Math.max(1, this.#told.admissions));
+  #hasToldQuorum(): boolean {
+    if (this.#told.commitIndex <= this.#options.commitIndex()) return false;
+    // This run still calls those that were removed, and they have not heard of the runs since.
+    const admittedBy = [...this.#admittedBy].filter((id) => this.#told.members.includes(id));
+    return admittedBy.length >= Math.max(1, this.#told.admissions);
   }
 
   #countAdmission(by: NodeId): void {

@@ -63,6 +63,8 @@ export type HttpTransportOptions = {
   readonly admissionsWanted?: () => number;
   /** How far this node knows its log to be committed: a run goes by the quorum of a peer that knows more. Default: 0. */
   readonly commitIndex?: () => number;
+  /** Only these count towards the quorum that this node tells. Default: this node. */
+  readonly members?: () => readonly NodeId[];
   /** A peer refuses this run for good: `member_removed`, or the code of its `admit`. May be called often. */
   readonly onRefusedForGood?: (by: NodeId, code: string, detail: string) => void;
   /** The answer to nodes that want to join; default: none. */
@@ -133,6 +135,7 @@ export class HttpTransport implements AsyncDisposable {
       onAdmitted: options.onAdmitted ?? (() => undefined),
       admissionsWanted: options.admissionsWanted ?? (() => 0),
       commitIndex: options.commitIndex ?? (() => 0),
+      members: options.members ?? (() => [options.nodeId]),
       peers: () => this.#outgoing.keys(),
       send: (peer, { starts, counts }) => {
         const stream = this.#outgoing.get(peer);

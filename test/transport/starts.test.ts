@@ -167,6 +167,26 @@ test("a run goes by the quorum of a peer that knows more of the log, and not of 
   expect(a.received).toEqual([numbered("n3", "n1", 2)]);
 });
 
+test("a node that was removed does not count towards the quorum that a peer tells", async () => {
+  const shrunk = { admissionsWanted: () => 1, commitIndex: () => 20, members: () => [n1, n2, n3] };
+  const forgetful = await open("n1", { ...shrunk, admit: () => ({ kind: "admitted", counts: false }) });
+  const [member, removed] = [await open("n2", shrunk), await open("n4")];
+  const run = await open("n3", { admissionsWanted: () => 3 });
+  await connect(run, "n4", removed.address.peerUrl);
+  await connect(run, "n1", forgetful.address.peerUrl);
+  run.transport.send(numbered("n3", "n1", 1));
+  run.transport.setPeers(
+    new Map([
+      [n1, forgetful.address],
+      [n2, member.address],
+    ]),
+  );
+  await until(() => run.transport.stats().get(n2)?.connected === true);
+  run.transport.send(numbered("n3", "n1", 2));
+  await until(() => forgetful.received.length > 0);
+  expect(forgetful.received[0]).toEqual(numbered("n3", "n1", 2));
+});
+
 test("a run that is told a quorum of none still waits for one node that counts", async () => {
   const alone = await open("n1", { commitIndex: () => 20, admit: () => ({ kind: "admitted", counts: false }) });
   let wanted = 1;
@@ -180,10 +200,10 @@ test("a run that is told a quorum of none still waits for one node that counts",
 });
 
 test("a welcome comes back as it was written, and a malformed quorum is none", () => {
-  const welcome = { counts: true, quorum: { admissions: 2, commitIndex: 477 } };
-  expect(welcomeHeaders(welcome)).toEqual({ "keyhold-remembers": "yes", "keyhold-quorum": "2 at 477" });
+  const welcome = { counts: true, quorum: { admissions: 2, commitIndex: 477, members: [n1, n2] } };
+  expect(welcomeHeaders(welcome)).toEqual({ "keyhold-remembers": "yes", "keyhold-quorum": "2 at 477 of n1,n2" });
   expect(welcomeIn(welcomeHeaders(welcome))).toEqual(welcome);
-  for (const told of [undefined, "", "-1 at 5", "1 at", "1 at 1e9", "1 at 5, 1 at 6"])
+  for (const told of [undefined, "", "-1 at 5 of a", "1 at 5", "1 at 1e9 of a", "1 at 5 of a,", "1 at 5 of a, 1 at 6 of a"])
     expect(welcomeIn({ "keyhold-quorum": told })).toEqual({ counts: false, quorum: undefined });
 });
 

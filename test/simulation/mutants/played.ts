@@ -71,7 +71,11 @@ const runs: readonly Mutant[] = [
     name: "copy-speaks-before-it-is-let-in",
     why: "an older copy that one newcomer hears must not speak: what its folder promised later, it does not know",
     edits: [
-      edit("src/transport/start-exchange", "this.#admittedBy.size >= this.#admissionsWanted()", "this.#admittedBy.size >= 0"),
+      edit(
+        "src/transport/start-exchange",
+        "this.#admittedBy.size >= this.#options.admissionsWanted()",
+        "this.#admittedBy.size >= 0",
+      ),
     ],
     suite: fixed("transport/starts"),
   },
@@ -88,9 +92,15 @@ const runs: readonly Mutant[] = [
     suite: fixed("transport/starts"),
   },
   {
+    name: "removed-member-counts-for-a-told-quorum",
+    why: "a node that was removed while it was down has not heard of later runs, and would let a copy speak",
+    edits: [edit("src/transport/start-exchange", "this.#told.members.includes(id)", "id !== undefined")],
+    suite: fixed("transport/starts"),
+  },
+  {
     name: "run-goes-by-an-older-quorum",
     why: "a member that has not heard how its cluster grew would let a copy speak that too few have judged",
-    edits: [edit("src/transport/start-exchange", "if (this.#told.commitIndex <= this.#options.commitIndex()) return own;", "")],
+    edits: [edit("src/transport/start-exchange", "if (this.#told.commitIndex <= this.#options.commitIndex()) return false;", "")],
     suite: fixed("transport/starts"),
   },
   {
