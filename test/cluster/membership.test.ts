@@ -80,7 +80,7 @@ test("a cluster grows from three to five: a learner votes only when it has caugh
       if (seen.length >= 4) return;
     }
   })();
-  for (let index = 0; index < 250; index += 1) await write(cluster, undefined, `before/${index}`);
+  await cluster.leaveBehind(300, (index) => ({ key: `before/${index}`, json: `before/${index}` }));
 
   // Added first, started then.
   const fourth = await cluster.newcomer("n4");

@@ -48,6 +48,8 @@ export async function call(
   }
 }
 
+const putsAtOnce = 10;
+
 /** Keeps to one node while it answers; afterwards the next. */
 export class RotatingCaller {
   readonly #urls: readonly string[];
@@ -64,9 +66,11 @@ export class RotatingCaller {
 
   /** One attempt; undefined, and another node the next time, when no answer came or a node said that it cannot (503, 504). */
   async once(request: Call): Promise<Reply | undefined> {
+    const index = this.#index;
     const reply = await call(this.url, request);
     if (reply !== undefined && reply.status !== 503 && reply.status !== 504) return reply;
-    this.#index += 1;
+    // Requests that fail together move on by one node.
+    if (this.#index === index) this.#index += 1;
     return undefined;
   }
 
@@ -81,5 +85,20 @@ export class RotatingCaller {
       // A node that has just died refuses at once; asking again at once would only burn the processor.
       await delay(10);
     }
+  }
+
+  /** Makes `count` puts, ten at a time: each is an entry, and the nodes take a fraction of the time. The last revision. */
+  async putMany(count: number, put: (index: number) => { readonly key: string; readonly json: unknown }): Promise<number> {
+    let revision = 0;
+    for (let first = 0; first < count; first += putsAtOnce) {
+      const puts = Array.from({ length: Math.min(putsAtOnce, count - first) }, (_, offset) => put(first + offset));
+      const replies = await Promise.all(
+        puts.map(({ key, json }) => this.repeat({ method: "PUT", path: `/v1/config/${key}`, json })),
+      );
+      const refused = replies.find(({ status }) => status >= 300);
+      if (refused !== undefined) throw new Error(`a put was refused: ${JSON.stringify(refused.body)}`);
+      revision = Math.max(...replies.map((reply) => reply.revision));
+    }
+    return revision;
   }
 }

@@ -49,10 +49,7 @@ test("a follower that was down catches up with what it missed", async () => {
     cluster.nodes.filter((node) => node !== follower).map((node) => node.apiUrl),
     0,
   );
-  let revision = 0;
-  for (let index = 0; index < 300; index += 1) {
-    revision = (await caller.repeat({ method: "PUT", path: `/v1/config/missed/${index % 30}`, json: index })).revision;
-  }
+  const revision = await caller.putMany(300, (index) => ({ key: `missed/${index % 30}`, json: index }));
   follower.start();
   await follower.untilReady();
   const local = await call(follower.apiUrl, {
@@ -88,11 +85,10 @@ test("a follower that was down for longer than the log is kept gets the whole st
     cluster.nodes.filter((node) => node !== follower).map((node) => node.apiUrl),
     0,
   );
-  const write = (index: number) => caller.repeat({ method: "PUT", path: `/v1/config/missed/${index % 30}`, json: index });
-  for (let index = 0; index < 300; index += 1) await write(index);
+  await cluster.leaveBehind(300, (index) => ({ key: `missed/${index % 30}`, json: index }));
   follower.start();
   await follower.untilReady();
-  const { revision } = await write(300);
+  const { revision } = await caller.repeat({ method: "PUT", path: "/v1/config/missed/0", json: 300 });
   const path = `/v1/config?prefix=missed/&limit=100&consistency=stale&minRevision=${revision}`;
   const local = await call(follower.apiUrl, { path, timeoutMs: 10_000 });
   const items = local?.body["items"] as readonly { readonly value: number }[];

@@ -27,13 +27,9 @@ async function fill(caller: RotatingCaller): Promise<void> {
 }
 
 /** So many small writes that the log does not reach back to before them; the last revision. */
-async function leaveBehind(caller: RotatingCaller): Promise<number> {
-  let revision = 0;
+function leaveBehind(cluster: TestCluster): Promise<number> {
   // The log reaches back to the last but one state on disk, and as many entries further as it may keep.
-  for (let index = 0; index < 400; index += 1) {
-    revision = (await caller.repeat({ method: "PUT", path: `/v1/config/small/${index % 20}`, json: index })).revision;
-  }
-  return revision;
+  return cluster.leaveBehind(400, (index) => ({ key: `small/${index % 20}`, json: index }));
 }
 
 const urlsBut = (cluster: TestCluster, ...but: readonly TestNode[]) =>
@@ -80,9 +76,8 @@ test("kill -9 of a receiver in the middle of a snapshot leaves the old state, an
   await using cluster = await TestCluster.start({ environment });
   await fill(new RotatingCaller(cluster.urls, 0));
   const receiver = await cluster.follower();
-  const caller = new RotatingCaller(urlsBut(cluster, receiver), 0);
   await receiver.kill();
-  let revision = await leaveBehind(caller);
+  let revision = await leaveBehind(cluster);
 
   for (const bytes of [1, 4 * MIB, 16 * MIB]) {
     const before = publishedStates(receiver.dataDir);
@@ -101,7 +96,7 @@ test("kill -9 of a receiver in the middle of a snapshot leaves the old state, an
   // Around the moment of the install, wherever it falls: the old state or the new one, never anything else.
   for (const delayMs of [0, 10]) {
     await receiver.kill();
-    revision = await leaveBehind(caller);
+    revision = await leaveBehind(cluster);
     const takenBefore = countOf(receiver, taken);
     receiver.start();
     await until("the state is there", catchUpMsMax, () => (countOf(receiver, taken) > takenBefore ? true : undefined));
@@ -120,7 +115,7 @@ test("kill -9 of the sender in the middle of a snapshot: the next leader sends i
   await fill(new RotatingCaller(cluster.urls, 0));
   const receiver = await cluster.follower();
   await receiver.kill();
-  const revision = await leaveBehind(new RotatingCaller(urlsBut(cluster, receiver), 0));
+  const revision = await leaveBehind(cluster);
   const sender = await cluster.leader();
 
   await startUntilIncoming(receiver, 4 * MIB);
@@ -147,7 +142,7 @@ test("writes go on while a snapshot is on its way, and the receiver ends with al
   const receiver = await cluster.follower();
   await receiver.kill();
   const caller = new RotatingCaller(urlsBut(cluster, receiver), 0);
-  await leaveBehind(caller);
+  await leaveBehind(cluster);
 
   await startUntilIncoming(receiver, 1);
   let revision = 0;

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { at } from "../../src/base/at.ts";
 import { refuseSecretsIn } from "../logged-secrets.ts";
 import { freePorts } from "./ports.ts";
+import { RotatingCaller } from "./rest.ts";
 import { TestNode } from "./test-node.ts";
 import { get, tlsSettings } from "./tls-files.ts";
 import { until } from "./until.ts";
@@ -114,7 +115,7 @@ export class TestCluster {
     return until("a node leads", leaderMsMax, async () => {
       for (const node of this.nodes) {
         if (node === except || !node.isRunning) continue;
-        if ((await roleOf(node)) === "leader") return node;
+        if ((await statusOf(node))["role"] === "leader") return node;
       }
       return undefined;
     });
@@ -127,6 +128,20 @@ export class TestCluster {
       this.nodes.filter((node) => node !== leader && node.isRunning),
       0,
     );
+  }
+
+  /** Makes `count` puts, and settles when no node that runs can serve one that is down, or new, from its log. The last revision. */
+  async leaveBehind(count: number, put: Parameters<RotatingCaller["putMany"]>[1]): Promise<number> {
+    const running = this.nodes.filter((node) => node.isRunning);
+    const { lastIndex } = await statusOf(await this.leader());
+    const urls = running.map((node) => node.apiUrl);
+    const revision = await new RotatingCaller(urls, 0).putMany(count, put);
+    // A leader keeps the entries of a follower until it has missed it for an election timeout.
+    for (const node of running) {
+      const isCut = async () => Number((await statusOf(node))["firstIndex"]) > Number(lastIndex) + 1;
+      await until(`${node.id} has cut its log`, leaderMsMax, async () => ((await isCut()) ? true : undefined));
+    }
+    return revision;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -179,8 +194,8 @@ async function planNodes(
   return { nodes, peerUrls: addresses.map(({ peerPort }) => `${local}:${peerPort}`) };
 }
 
-async function roleOf(node: TestNode): Promise<unknown> {
+/** Empty when the node does not answer. */
+async function statusOf(node: TestNode): Promise<Readonly<Record<string, unknown>>> {
   const answer = await get(`${node.apiUrl}/v1/cluster`);
-  const status: unknown = answer === undefined ? undefined : JSON.parse(answer.text);
-  return typeof status === "object" && status !== null && "role" in status ? status.role : undefined;
+  return answer === undefined ? {} : (JSON.parse(answer.text) as Record<string, unknown>);
 }
