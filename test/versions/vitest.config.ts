@@ -6,8 +6,8 @@ import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 
 /**
- * They compute, and reach next to nothing of Node.js: `test/walls` holds the rooms to that. On the oldest version they run in full, and the
- * simulator plays the same rooms on the newest.
+ * They compute, and reach next to nothing of Node.js: `test/walls` holds the rooms to that. They run on the newest version, and the
+ * compiler keeps them to what the oldest has.
  */
 const computing = [
   ...["base", "raft", "machine", "codec", "node", "fuzz", "simulation"].map((room) => `test/${room}/**`),
