@@ -20,7 +20,6 @@ import type { Network } from "../node/ports.ts";
 import { realTime } from "../node/real-time.ts";
 import { thisNode } from "../node/service.ts";
 import { type SnapshotChannel, SnapshotTransfer } from "../node/snapshots/snapshot-transfer.ts";
-import { membersOf } from "../raft/index.ts";
 import { SchemaThread } from "../schemas/schema-thread.ts";
 import { LmdbStorage } from "../storage/lmdb-storage.ts";
 import { accessOf } from "../transport/proof.ts";
@@ -301,7 +300,7 @@ async function openTransport(
     }),
     admissionsWanted: wanted,
     commitIndex: () => service.inside.raft.status.commitIndex,
-    members: () => membersOf(service.membership()),
+    members: service.memberIds,
     onAdmitted: established.admitted,
     onRefusedForGood: refusedForGood,
     onGenesis: () => {

@@ -354,8 +354,9 @@ export class KeyholdNode implements KeyholdService {
     return this.#driver.raft.status.membership;
   }
 
-  /** Whether `id` is a member, by the membership in force here. */
-  readonly isMember = (id: NodeId): boolean => membersOf(this.membership()).includes(id);
+  /** Voters and learners, by the membership in force here. */
+  readonly memberIds = (): readonly NodeId[] => membersOf(this.membership());
+  readonly isMember = (id: NodeId): boolean => this.memberIds().includes(id);
 
   /** Whether `id` was a member once. */
   readonly isRemoved = (id: NodeId): boolean => isRemoved(this.#driver.tables, id);

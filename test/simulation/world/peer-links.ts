@@ -5,7 +5,6 @@
 import { createStartKeeper, type StartKeeper, type StartKeeperOptions } from "../../../src/bootstrap/start-keeper.ts";
 import { admissionsWanted, type StartClaim } from "../../../src/bootstrap/starts.ts";
 import type { KeyholdNode } from "../../../src/node/node.ts";
-import { membersOf } from "../../../src/raft/index.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { Admission, Welcome } from "../../../src/transport/claim.ts";
 import { StartExchange } from "../../../src/transport/start-exchange.ts";
@@ -74,7 +73,7 @@ export class PeerLinks {
       onAdmitted: world.onAdmitted,
       admissionsWanted: wanted,
       commitIndex: () => service().inside.raft.status.commitIndex,
-      members: () => membersOf(service().membership()),
+      members: () => service().memberIds(),
       peers: () => this.#outgoing.keys(),
       send: (peer, { starts, counts }) => {
         const claims = [...starts].map(([nodeId, start]) => ({ nodeId, ...start }));
