@@ -2,7 +2,8 @@
  * This file takes data folders away from a cluster of real processes, brings old ones back and runs them twice: nothing that was
  * acknowledged may be lost, and a node that must not take part says so and stops.
  */
-import { cpSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createClient, type Watch, type WatchItem } from "../../openapi/client/index.ts";
@@ -14,6 +15,9 @@ import type { TestNode } from "./test-node.ts";
 import { until } from "./until.ts";
 
 const endMsMax = 20_000;
+
+/** As an operator would. `cpSync` of Node.js 24 opens folders to others, and a node refuses those for that reason. */
+const copyFolder = (from: string, to: string) => execFileSync("cp", ["-a", from, to]);
 
 async function put(nodes: readonly TestNode[], key: string): Promise<void> {
   const caller = new RotatingCaller(
@@ -120,7 +124,7 @@ test("a folder that is restored from an older copy is refused by those that saw 
   const others = cluster.nodes.filter((other) => other !== node);
   await node.stop();
   const copy = `${node.dataDir}.copy`;
-  cpSync(node.dataDir, copy, { recursive: true });
+  copyFolder(node.dataDir, copy);
   // Two starts that the copy knows nothing of.
   for (let start = 0; start < 2; start += 1) {
     node.start();
@@ -129,7 +133,7 @@ test("a folder that is restored from an older copy is refused by those that saw 
     await node.stop();
   }
   rmSync(node.dataDir, { recursive: true });
-  cpSync(copy, node.dataDir, { recursive: true });
+  copyFolder(copy, node.dataDir);
   node.start();
   expect(await node.untilEnded(endMsMax)).toBe(78);
   expect(node.output).toContain("never from a copy");
@@ -148,14 +152,14 @@ test("an older copy never gets in, also when it was started ten times while nobo
   const others = cluster.nodes.filter((other) => other !== node);
   await node.stop();
   const copy = `${node.dataDir}.copy`;
-  cpSync(node.dataDir, copy, { recursive: true });
+  copyFolder(node.dataDir, copy);
   node.start();
   await node.untilReady();
   await put(cluster.nodes, "later");
   await node.stop();
   await Promise.all(others.map((other) => other.stop()));
   rmSync(node.dataDir, { recursive: true });
-  cpSync(copy, node.dataDir, { recursive: true });
+  copyFolder(copy, node.dataDir);
   for (let start = 0; start < 10; start += 1) {
     node.start();
     await untilSays(node, '"started"');
@@ -177,7 +181,7 @@ test("with five nodes, an older copy is refused also by those that never met the
   const [knowing, absent] = [others.slice(0, 2), others.slice(2)];
   await node.stop();
   const copy = `${node.dataDir}.copy`;
-  cpSync(node.dataDir, copy, { recursive: true });
+  copyFolder(node.dataDir, copy);
   await Promise.all(absent.map((other) => other.kill()));
   for (let start = 0; start < 2; start += 1) {
     node.start();
@@ -186,7 +190,7 @@ test("with five nodes, an older copy is refused also by those that never met the
     await node.stop();
   }
   rmSync(node.dataDir, { recursive: true });
-  cpSync(copy, node.dataDir, { recursive: true });
+  copyFolder(copy, node.dataDir);
   // The two that were away speak with those that know, and with nobody who could be a majority beside the copy.
   for (const other of absent) other.start();
   await Promise.all(absent.map((other) => other.untilReady()));
@@ -221,7 +225,7 @@ test("a second live copy of a folder is refused, the first serves on, and nothin
   const node = await cluster.follower();
   await node.stop();
   const twin = await cluster.twinOf(node);
-  cpSync(node.dataDir, twin.dataDir, { recursive: true });
+  copyFolder(node.dataDir, twin.dataDir);
   node.start();
   await node.untilReady();
   twin.start();
