@@ -44,8 +44,8 @@ import { createTestCluster } from "keyhold/testing";
 
 await using cluster = await createTestCluster();
 const client = createClient({ endpoints: cluster.endpoints });
-const live = client.config.live("app/", { cache: cacheFile("./made/cache.json"), defaults: { theme: "light" } });
 await client.config.put("app/theme", "dark");
+const live = client.config.live("app/", { cache: cacheFile("./made/cache.json"), defaults: { theme: "light" } });
 const ready = await live.ready();
 const token: HoldToken | undefined = undefined;
 console.log(ready.ok ? ready.value["theme"] : ready.error.code, typeof fencedRedis, token);
