@@ -3,28 +3,42 @@
  * instead of after seconds of loading six hundred files; hunts start hundreds of processes.
  */
 import { rmSync } from "node:fs";
-import { join } from "node:path";
-import { build } from "esbuild";
+import { join, relative } from "node:path";
+import { build, type Plugin } from "esbuild";
 
-/** The scripts that this process made, by their project. */
-const scripts = new Map<string, Promise<string>>();
+/** The texts that stand for some source files, by their paths from the top of the project. */
+export type Replaced = ReadonlyMap<string, string>;
+
+/** The sources as they are. */
+export const noneReplaced: Replaced = new Map();
+
+const root = join(import.meta.dirname, "../..");
+/** The scripts that this process made. */
+const scripts = new Map<Replaced, Promise<string>>();
 // One listener for all of them: a hunt makes dozens.
 process.on("exit", () => {
-  for (const root of scripts.keys()) rmSync(pathOf(root), { force: true });
+  for (let number = 0; number < scripts.size; number++) rmSync(pathOf(number), { force: true });
 });
 
-/** The path of a script that is `test/simulation/main.ts` of the project at `root` as it was when this was first called. */
-export function simulatorScript(root: string): Promise<string> {
-  const made = scripts.get(root) ?? makeScript(root);
-  scripts.set(root, made);
+/** The path of a script that is `test/simulation/main.ts` with `replaced`, as the sources were when this was first called with that map. */
+export function simulatorScript(replaced: Replaced): Promise<string> {
+  const made = scripts.get(replaced) ?? makeScript(pathOf(scripts.size), replaced);
+  scripts.set(replaced, made);
   return made;
 }
 
 /** In the folder of the file that it stands for, so that paths relative to that are right. */
-const pathOf = (root: string) => join(root, `test/simulation/.simulator-${process.pid}.mjs`);
+const pathOf = (number: number) => join(root, `test/simulation/.simulator-${process.pid}-${number}.mjs`);
 
-async function makeScript(root: string): Promise<string> {
-  const script = pathOf(root);
+async function makeScript(script: string, replaced: Replaced): Promise<string> {
+  const replace: Plugin = {
+    name: "replace",
+    setup: ({ onLoad }) =>
+      onLoad({ filter: /\.ts$/ }, ({ path }) => {
+        const contents = replaced.get(relative(root, path));
+        return contents === undefined ? undefined : { contents, loader: "ts" };
+      }),
+  };
   await build({
     entryPoints: [join(root, "test/simulation/main.ts")],
     outfile: script,
@@ -33,6 +47,7 @@ async function makeScript(root: string): Promise<string> {
     format: "esm",
     target: "node20",
     packages: "external",
+    plugins: [replace],
     logLevel: "silent",
   });
   return script;

@@ -14,7 +14,6 @@
  *   --json, --report     print the totals as JSON: at the end, or a line after every seed (for a parent process)
  * Exit code 1 when a run has findings.
  */
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { type BatchTotals, playBatch } from "./batch.ts";
 import { findingText } from "./checks/finding.ts";
@@ -125,7 +124,6 @@ async function playInWorkers(): Promise<BatchTotals> {
     workers,
     from: Number(values.from),
     arguments: arguments_,
-    root: fileURLToPath(new URL("../..", import.meta.url)),
     // Longer than the longest soak: a day.
     timeoutMs: 86_400_000,
     progress: (sofar) => tellProgress(sofar, told),

@@ -3,7 +3,6 @@
  * planted bugs that a few seeds find. `make soak` plays more.
  */
 import { constants, setPriority } from "node:os";
-import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { findingText } from "./checks/finding.ts";
 import { neverHappened } from "./checks/sometimes.ts";
@@ -24,7 +23,6 @@ const seeds = 120;
  * those as well, so that nothing of it is there that was played once only.
  */
 const twiceEvery = 3;
-const root = fileURLToPath(new URL("../..", import.meta.url));
 /** Many times as long as the batch takes beside the suites of processes on two cores: no verdict hangs on it. */
 const timeout = 1_200_000;
 
@@ -36,7 +34,6 @@ test("a batch of seeds has no findings, and meets everything that it must meet",
   const totals = await playWithWorkers({
     workers,
     from: 1,
-    root,
     timeoutMs: timeout - 10_000,
     arguments: ["--seeds", share, "--virtual-seconds", String(virtualSeconds), "--twice-every", String(twiceEvery)],
     progress: () => undefined,

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { addTotals, type BatchTotals, emptyTotals } from "./batch.ts";
-import { simulatorScript } from "./bundle.ts";
+import { noneReplaced, type Replaced, simulatorScript } from "./bundle.ts";
 
 /** A run makes much that is garbage soon: with room for it, collecting takes a twentieth of the time instead of a tenth. */
 const semiSpaceMib = 64;
@@ -24,8 +24,8 @@ export type WorkerOptions = {
   readonly from: number;
   /** What every worker is told besides its share of the seeds. */
   readonly arguments: readonly string[];
-  /** The folder whose `test/simulation/main.ts` is started. */
-  readonly root: string;
+  /** Sources that are played in place of those of the project; default: none. */
+  readonly replaced?: Replaced;
   /** Ends workers that take longer. */
   readonly timeoutMs: number;
   readonly progress: (totals: BatchTotals) => void;
@@ -50,13 +50,13 @@ export async function playWithWorkers(options: WorkerOptions): Promise<BatchTota
 }
 
 async function runWorker(options: WorkerOptions, worker: number, told: (totals: BatchTotals) => void): Promise<void> {
-  const { root, from, workers, timeoutMs } = options;
+  const { replaced = noneReplaced, from, workers, timeoutMs } = options;
   const share = ["--from", String(from + worker), "--step", String(workers), "--report"];
-  const script = await simulatorScript(root);
+  const script = await simulatorScript(replaced);
   const child: ChildProcess = spawn(
     existsSync(newestNode) ? newestNode : process.execPath,
     [`--max-semi-space-size=${semiSpaceMib}`, script, ...share, ...options.arguments],
-    { cwd: root, stdio: ["ignore", "pipe", "pipe"] },
+    { stdio: ["ignore", "pipe", "pipe"] },
   );
   const { stdout, stderr } = child;
   if (stdout === null || stderr === null) throw new Error("a worker without pipes");

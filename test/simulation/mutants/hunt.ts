@@ -1,15 +1,16 @@
 /**
- * This file plants a bug in a copy of the sources and counts the seeds until a check finds something that it does not find
+ * This file plants a bug and counts the seeds until a check finds something that it does not find
  * without the bug.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { addTotals, type BatchTotals, emptyTotals } from "../batch.ts";
+import { noneReplaced, type Replaced } from "../bundle.ts";
 import type { Finding } from "../checks/finding.ts";
 import { playWithWorkers } from "../workers.ts";
 import type { Mutant, Suite } from "./mutant.ts";
-import { plant, root } from "./plant.ts";
+import { edited, plant, root } from "./plant.ts";
 import { runSuite } from "./suite.ts";
 
 /** How long a bug is hunted. */
@@ -69,38 +70,39 @@ export async function hunt(mutants: readonly Mutant[], options: HuntOptions): Pr
 }
 
 async function huntOne(mutant: Mutant, options: HuntOptions): Promise<Hunted> {
-  const copy = await mkdtemp(join(tmpdir(), "keyhold-mutant-"));
-  const without = await mkdtemp(join(tmpdir(), "keyhold-without-"));
-  try {
-    await plant([...(mutant.with ?? []), ...mutant.edits], copy);
-    if (mutant.suite !== undefined) return await huntWithSuite(mutant, mutant.suite, { starts: options.starts, copy });
-    if (mutant.with !== undefined) await plant(mutant.with, without);
-    const places = { mutant, copy, without: mutant.with === undefined ? root : without };
-    const searches: Search[] = [];
-    for (let start = 0; start < options.starts; start++) {
-      const search = await searchFrom(1 + start * startDistance, places, options);
-      searches.push(search);
-      // One search that fails is enough to know.
-      if (search.finding === null) break;
+  const edits = [...(mutant.with ?? []), ...mutant.edits];
+  if (mutant.suite !== undefined) {
+    const copy = await mkdtemp(join(tmpdir(), "keyhold-mutant-"));
+    try {
+      await plant(edits, copy);
+      return await huntWithSuite(mutant, mutant.suite, { starts: options.starts, copy });
+    } finally {
+      await rm(copy, { recursive: true, force: true });
     }
-    return judge(mutant, searches);
-  } finally {
-    await rm(copy, { recursive: true, force: true });
-    await rm(without, { recursive: true, force: true });
   }
+  const without = mutant.with === undefined ? noneReplaced : await edited(mutant.with);
+  const sources = { mutant, planted: await edited(edits), without };
+  const searches: Search[] = [];
+  for (let start = 0; start < options.starts; start++) {
+    const search = await searchFrom(1 + start * startDistance, sources, options);
+    searches.push(search);
+    // One search that fails is enough to know.
+    if (search.finding === null) break;
+  }
+  return judge(mutant, searches);
 }
 
 /** Plays seeds with the bug until one has a finding that it has not without the bug. */
 async function searchFrom(
   from: number,
-  { mutant, copy, without }: { readonly mutant: Mutant; readonly copy: string; readonly without: string },
+  { mutant, planted, without }: { readonly mutant: Mutant; readonly planted: Replaced; readonly without: Replaced },
   options: HuntOptions,
 ): Promise<Search> {
   const totals = emptyTotals();
   while (totals.seeds < options.seedsMax) {
-    const part = await playSeeds(copy, options, { mutant, from: from + totals.seeds, count: options.seedsMax - totals.seeds });
-    // A copy that does not run finds nothing, and is no proof of anything.
-    if (part.seeds === 0) throw new Error(`${mutant.name}: not one seed was played in its copy`);
+    const part = await playSeeds(planted, options, { mutant, from: from + totals.seeds, count: options.seedsMax - totals.seeds });
+    // A script that does not run finds nothing, and is no proof of anything.
+    if (part.seeds === 0) throw new Error(`${mutant.name}: not one seed was played with it`);
     addTotals(totals, part);
     const [failure] = part.failures;
     if (failure === undefined) break;
@@ -112,15 +114,15 @@ async function searchFrom(
   return { seeds: null, finding: null, counts: totals.counts };
 }
 
-/** Runs without a bug, by folder, length and seed: many bugs are found by the same few seeds. */
+/** Runs without a bug, by what else is planted, length and seed: many bugs are found by the same few seeds. */
 const runsWithout = new Map<string, Promise<BatchTotals>>();
 
 async function isCleanWithout(
   seed: number,
-  { mutant, without }: { readonly mutant: Mutant; readonly without: string },
+  { mutant, without }: { readonly mutant: Mutant; readonly without: Replaced },
   options: HuntOptions,
 ): Promise<boolean> {
-  const key = JSON.stringify([without, options.virtualSeconds, isOfSdk(mutant), seed]);
+  const key = JSON.stringify([mutant.with, options.virtualSeconds, isOfSdk(mutant), seed]);
   const run = runsWithout.get(key) ?? playSeeds(without, options, { mutant, from: seed, count: 1 });
   runsWithout.set(key, run);
   return (await run).failures.length === 0;
@@ -132,7 +134,7 @@ function isOfSdk(mutant: Mutant): boolean {
 }
 
 function playSeeds(
-  folder: string,
+  replaced: Replaced,
   options: HuntOptions,
   { mutant, from, count }: { readonly mutant: Mutant; readonly from: number; readonly count: number },
 ): Promise<BatchTotals> {
@@ -144,7 +146,7 @@ function playSeeds(
       ...["--virtual-seconds", String(options.virtualSeconds ?? 60)],
       ...(isOfSdk(mutant) ? ["--sdk"] : []),
     ],
-    root: folder,
+    replaced,
     timeoutMs: searchMsMax,
     progress: () => undefined,
   });

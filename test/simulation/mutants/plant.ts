@@ -1,24 +1,25 @@
 /**
- * This file plants bugs: in a copy of the sources, or in none, to see whether they still can be.
+ * This file plants bugs: in a copy of the sources, or in their texts alone, for the simulator and to see whether they still can be.
  */
 import { cp, readFile, symlink, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import type { Replaced } from "../bundle.ts";
 import type { Edit, Mutant } from "./mutant.ts";
 import { objectionTo, placesOf, readsAs } from "./syntax.ts";
 
 /** The top of the project. */
 export const root = fileURLToPath(new URL("../../..", import.meta.url));
 
-/** Copies what a simulator, and a suite, needs to `copy`, and makes `edits` there. Rejects when one cannot be made. */
+/** Copies what a suite needs to `copy`, and makes `edits` there. Rejects when one cannot be made. */
 export async function plant(edits: readonly Edit[], copy: string): Promise<void> {
   for (const part of ["src", "api", "openapi", "test", "package.json", "tsconfig.json", "Makefile", "package-lock.json"]) {
     // As old as they are: what is built of them is not made again.
-    const filter = (path: string): boolean => basename(path) !== "node_modules";
+    const filter = (path: string): boolean => !/^(node_modules$|\.simulator-)/.test(basename(path));
     await cp(join(root, part), join(copy, part), { recursive: true, preserveTimestamps: true, filter });
   }
   await symlink(join(root, "node_modules"), join(copy, "node_modules"));
-  for (const [file, text] of await edited(edits, copy)) await writeFile(join(copy, file), text);
+  for (const [file, text] of await edited(edits)) await writeFile(join(copy, file), text);
 }
 
 /** The bugs that cannot be planted in the sources as they are, one line each, with why. */
@@ -26,7 +27,7 @@ export async function misplaced(mutants: readonly Mutant[]): Promise<readonly st
   const found: string[] = [];
   for (const { name, edits, with: beside = [] } of mutants) {
     try {
-      const sources = await edited([...beside, ...edits], root);
+      const sources = await edited([...beside, ...edits]);
       for (const [file, text] of sources) {
         const objection = objectionTo(text);
         if (objection !== undefined) found.push(`${name}: ${file} cannot be run: ${objection}`);
@@ -39,10 +40,10 @@ export async function misplaced(mutants: readonly Mutant[]): Promise<readonly st
 }
 
 /** The sources that `edits` change, one edit after the other, as they are then. */
-async function edited(edits: readonly Edit[], folder: string): Promise<ReadonlyMap<string, string>> {
+export async function edited(edits: readonly Edit[]): Promise<Replaced> {
   const sources = new Map<string, string>();
   for (const { file, find, replace } of edits) {
-    const text = sources.get(file) ?? (await readFile(join(folder, file), "utf8"));
+    const text = sources.get(file) ?? (await readFile(join(root, file), "utf8"));
     const places = placesOf(find, text);
     const [place] = places;
     if (place === undefined || places.length > 1)
