@@ -45,9 +45,10 @@ cluster: ## Start the nodes as last built (DATA=, NODES=, BASE_PORT=)
 	@test -f dist/bin/keyhold.js || { echo "There is no build yet: make build" >&2; exit 1; }
 	@exec node dist/bin/keyhold.js dev --nodes $(NODES) --data-dir "$(DATA)" --base-port $(BASE_PORT) $(if $(TLS),--tls) $(if $(AUTH),--auth)
 
-# What only looks and what compiles share two cores while a download waits; after them the tests have all of them.
-test: $(installed) packages ## Check, build, run every test on the recommended Node.js, and what meets Node.js itself on the others
-	@$(MAKE) -j3 $(pinned) lint types build contract unused sbom signatures
+# What only looks and what compiles share two cores; after them the tests have all of them.
+test: node packages ## Check, build, run every test on the recommended Node.js, and what meets Node.js itself on the others
+	@$(MAKE) -j2 $(installed) $(pinned)
+	@$(MAKE) -j2 lint types build contract unused sbom signatures
 	@.ci/versions all
 
 versions: build $(pinned) ## Run the tests that meet Node.js itself on each supported version (Linux)
