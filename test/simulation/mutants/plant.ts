@@ -13,7 +13,17 @@ export const root = fileURLToPath(new URL("../../..", import.meta.url));
 
 /** Copies what a suite needs to `copy`, and makes `edits` there. Rejects when one cannot be made. */
 export async function plant(edits: readonly Edit[], copy: string): Promise<void> {
-  for (const part of ["src", "api", "openapi", "test", "package.json", "tsconfig.json", "Makefile", "package-lock.json"]) {
+  for (const part of [
+    "src",
+    "api",
+    "openapi",
+    "test",
+    "deploy",
+    "package.json",
+    "tsconfig.json",
+    "Makefile",
+    "package-lock.json",
+  ]) {
     // As old as they are: what is built of them is not made again.
     const filter = (path: string): boolean => !/^(node_modules$|\.simulator-)/.test(basename(path));
     await cp(join(root, part), join(copy, part), { recursive: true, preserveTimestamps: true, filter });
