@@ -92,11 +92,11 @@ export function describePast(api: () => TestApi): void {
     const polled = async (headers: object, change: () => Promise<unknown>) => {
       const answer = get("config/polled?waitMs=60000", headers);
       await until(() => api().service.status().watches === 1);
-      await put("polled/other", 0);
       await change();
       return answer;
     };
-    const created = await polled({}, () => put("polled", 1));
+    const created = await polled({}, () => put("polled/other", 0).then(() => put("polled", 1)));
+    // Here it is the very next revision.
     const changed = await polled({ "if-none-match": created.headers["etag"] }, () => put("polled", 2));
     expect([created.body["value"], changed.body["value"]]).toEqual([1, 2]);
     const known = { "if-none-match": changed.headers["etag"] };

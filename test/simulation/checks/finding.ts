@@ -21,6 +21,8 @@ export const checkNames = [
   "one durable vote a term",
   "durable before said",
   "one leader a term",
+  "reads are confirmed",
+  "quarantine",
   "liveness",
   // Folders and members.
   "one cluster formed",

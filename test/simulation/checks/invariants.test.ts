@@ -34,6 +34,7 @@ class FakeNode implements NodeView {
   readonly index: number;
   readonly id: string;
   readonly membership = membership;
+  readonly memberships = [membership];
   alive = true;
   term = 0;
   role: Role = "follower";

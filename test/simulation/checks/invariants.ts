@@ -12,6 +12,7 @@ import type { Entry, HardState, Message, SnapshotMeta } from "../../../src/raft/
 import type { InvariantWorld, NodeView } from "../world/node-view.ts";
 import { claimOf } from "./claims.ts";
 import type { CheckName } from "./finding.ts";
+import { Grounds } from "./grounds.ts";
 import { type Memory, newMemory } from "./node-memory.ts";
 import { SeenEntries } from "./seen-entries.ts";
 import { StateHashes } from "./state-hashes.ts";
@@ -34,9 +35,11 @@ export class Invariants {
   /** Since a disk lost acknowledged entries, what is durable cannot be counted any more. */
   #countsDurable = true;
   readonly #hashes = new StateHashes(this.counts);
+  readonly #grounds: Grounds;
 
   constructor(world: InvariantWorld) {
     this.#world = world;
+    this.#grounds = new Grounds({ ...world, committedTerms: this.#committedTerms });
   }
 
   /** The highest index that any node ever knew to be committed. */
@@ -77,7 +80,9 @@ export class Invariants {
   }
 
   /** Before `write` goes into the log on the disk of `node`. */
-  beforeLogWrite(node: NodeView, { entries }: LogWrite): void {
+  beforeLogWrite(node: NodeView, write: LogWrite): void {
+    this.#grounds.beforeLogWrite(node, write);
+    const { entries } = write;
     const first = entries[0];
     if (first === undefined) return;
     const { bare: log } = node.disk;
@@ -158,6 +163,7 @@ export class Invariants {
 
   /** As `node` hands `message` to the network. What it promises must be on its disk by now. */
   onSend(node: NodeView, message: Message): void {
+    this.#grounds.onSend(node, message);
     const { hardState, bare: log } = node.disk;
     if (message.kind === "appendEntriesAccepted" && hardState.currentTerm === message.term && log.lastIndex < message.matchIndex)
       this.#report(node, "durable before said", `accepted ${message.matchIndex}, but its disk ends at ${log.lastIndex}`);

@@ -333,11 +333,13 @@ const reads: readonly Mutant[] = [
         "const untilMs = raft.monotonicMs + leaseMs(raft, promiseMs);",
       ),
     ],
+    suite: fixed("raft/read-lease"),
   },
   {
     name: "read-lease-outlives-transfer",
     why: "whom the leader itself asks to campaign is elected in spite of all promises",
     edits: [edit("src/raft/step", "raft.role.lease.void = true;", "")],
+    suite: fixed("raft/read-lease"),
   },
   {
     name: "read-ids-start-anew",

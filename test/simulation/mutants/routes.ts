@@ -1,7 +1,7 @@
 /**
  * This file lists bugs in the routes that are composed of several reads and commands.
  */
-import { edit, type Mutant } from "./mutant.ts";
+import { edit, fixed, type Mutant } from "./mutant.ts";
 
 /** Found by `checks/route-checks.ts`. */
 export const routeMutants: readonly Mutant[] = [
@@ -44,6 +44,7 @@ export const routeMutants: readonly Mutant[] = [
     name: "long-poll-skips-a-revision",
     why: "a change right after the read wakes nobody",
     edits: [edit("api/rest/config/key-wait", "toRevision(wait.after + 1)", "toRevision(wait.after + 2)")],
+    suite: { ...fixed("api/rest"), only: "long poll" },
   },
   {
     name: "barrier-opens-at-any-arrival",

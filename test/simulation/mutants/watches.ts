@@ -135,6 +135,11 @@ const ofRoom: readonly Mutant[] = [
         "    if (weights[table] !== null) this.#read.set(table, { key, record });\n    if (record === undefined)",
         "    if (record === undefined)",
       ),
+      edit(
+        "src/machine/state/usage",
+        "if (weights[table] !== null) this.#read.set(table, { key, record });\n    this.#tables.insert(",
+        "this.#tables.insert(",
+      ),
     ],
   },
   {

@@ -19,6 +19,8 @@ export interface NodeView {
   readonly lastIndex: number;
   /** In force, as the process sees it. */
   readonly membership: Membership;
+  /** All of its log, the one in force last. */
+  readonly memberships: readonly Membership[];
   termAt(index: number): number | undefined;
   /** `bare` is read without a node's troubles to read it. */
   readonly disk: { readonly bare: LogReader; readonly hardState: HardState; readonly stateHash: number };

@@ -1,0 +1,131 @@
+/**
+ * This file holds what a node does to the grounds that it must have for it. Some wrong acts do harm only if a rare fault follows at
+ * once: a read that nobody confirmed is stale only when another leader has just committed. Here the act alone is a finding.
+ */
+import type { LogWrite } from "../../../src/node/ports.ts";
+import { type Entry, type LostLog, type Message, toLogIndex } from "../../../src/raft/types.ts";
+import type { NodeView } from "../world/node-view.ts";
+import type { CheckName, Report } from "./finding.ts";
+
+type Actor = Pick<NodeView, "id" | "commitIndex" | "memberships" | "termAt" | "disk">;
+
+/** What is known of the cluster as a whole. */
+type GroundsWorld = {
+  readonly report: Report;
+  readonly nowMs: () => number;
+  /** The term of each entry that is known to be committed, by index. */
+  readonly committedTerms: readonly number[];
+};
+
+type Said<Kind extends Message["kind"]> = Extract<Message, { readonly kind: Kind }>;
+/** What a member has said to the leader of a term: when it last answered a heartbeat, counted in messages, and how long it promised. */
+type Allegiance = { readonly answered: number; readonly promisedUntilMs: number };
+
+/** Sees every message that is sent and every write of a log. */
+export class Grounds {
+  readonly #world: GroundsWorld;
+  #messages = 0;
+  /** When each read was asked for, counted in messages; by node and id. */
+  readonly #reads = new Map<string, number>();
+  /** By member and term. */
+  readonly #allegiances = new Map<string, Allegiance>();
+  /** Terms whose leader has asked another node to campaign. */
+  readonly #handedOver = new Set<number>();
+  /** The term in which each proposal was forwarded, by run and sequence. */
+  readonly #forwardedIn = new Map<string, number>();
+  readonly #changes: Entry[] = [];
+
+  constructor(world: GroundsWorld) {
+    this.#world = world;
+  }
+
+  /** As `node` hands `message` to the network. */
+  onSend(node: Actor, message: Message): void {
+    this.#messages++;
+    const { kind, from, term } = message;
+    if (kind === "heartbeatResponse" && message.round > 0) this.#noteAnswer(message);
+    if (kind === "timeoutNow") this.#handedOver.add(term);
+    if (kind === "proposeRequest")
+      for (const { id } of message.proposals) this.#forwardedIn.set(`${id.runId}/${id.sequence}`, term);
+    if (kind === "readIndexRequest") this.#checkReadId(node, `${from}/${message.readId}`);
+    if (kind === "readIndexResponse" && message.index !== null) this.#checkRead(node, message);
+    if (kind === "appendEntries") for (const entry of message.entries) this.#checkChange(node, entry);
+    if (kind === "voteResponse" && message.voteGranted && node.disk.hardState.lostLog !== null)
+      this.#report(node, "quarantine", `votes for ${message.to} in term ${term} without what it lost`);
+  }
+
+  /** Before `write` goes into the log on the disk of `node`. */
+  beforeLogWrite(node: Actor, { entries, hardState }: LogWrite): void {
+    const { bare: log, hardState: before } = node.disk;
+    if (before.lostLog !== null && hardState?.lostLog === null)
+      this.#checkRecovered(node, before.lostLog, entries.at(-1)?.index ?? log.lastIndex);
+    for (const [place, entry] of entries.entries()) {
+      const { payload, term } = entry;
+      if (payload.kind === "noop") this.#checkClock(node, entry, entries[place - 1]);
+      if (payload.kind !== "command") continue;
+      const forwardedIn = this.#forwardedIn.get(`${payload.id.runId}/${payload.id.sequence}`) ?? term;
+      if (forwardedIn !== term)
+        this.#report(node, "each request once", `entry ${entry.index} of term ${term} was forwarded in term ${forwardedIn}`);
+    }
+  }
+
+  #noteAnswer({ from, term, promiseMs }: Said<"heartbeatResponse">): void {
+    const key = `${from}/${term}`;
+    const promisedUntilMs = Math.max(this.#allegiances.get(key)?.promisedUntilMs ?? 0, this.#world.nowMs() + promiseMs);
+    this.#allegiances.set(key, { answered: this.#messages, promisedUntilMs });
+  }
+
+  /** The answer to an earlier request with this id may still be on its way, also from before a restart. */
+  #checkReadId(node: Actor, key: string): void {
+    if (this.#reads.has(key)) this.#report(node, "reads are confirmed", `asks for read ${key} a second time`);
+    this.#reads.set(key, this.#messages);
+  }
+
+  /** §6.4: a majority has answered this leader since the read was asked for, or (§6.4.1) still keeps a promise to it. */
+  #checkRead(node: Actor, { to, term, readId }: Said<"readIndexResponse">): void {
+    const asked = this.#reads.get(`${to}/${readId}`) ?? 0;
+    const confirms = (id: string): boolean => {
+      const said = this.#allegiances.get(`${id}/${term}`);
+      if (id === node.id || said === undefined) return id === node.id;
+      return said.answered > asked || (this.#world.nowMs() < said.promisedUntilMs && !this.#handedOver.has(term));
+    };
+    const isMajority = (half: readonly string[]): boolean => half.length === 0 || half.filter(confirms).length * 2 > half.length;
+    // One turn may answer under one membership, and append the next.
+    if (!node.memberships.some(({ voters, votersOutgoing }) => isMajority(voters) && isMajority(votersOutgoing)))
+      this.#report(node, "reads are confirmed", `answers read ${readId} of ${to} in term ${term} without a majority`);
+  }
+
+  /** §4.1: a change of members is appended when the one before it is committed. */
+  #checkChange(node: Actor, entry: Entry): void {
+    if (entry.payload.kind !== "membership") return;
+    if (this.#changes.some(({ index, term }) => index === entry.index && term === entry.term)) return;
+    const committed = Math.max(node.commitIndex, this.#world.committedTerms.length - 1);
+    const open = this.#changes.find(({ index, term }) => index > committed && index < entry.index && node.termAt(index) === term);
+    if (open !== undefined) this.#report(node, "changes of members", `appends ${entry.index} before ${open.index} is committed`);
+    this.#changes.push(entry);
+  }
+
+  /** A quarantine ends with a log that reaches as far as all that may have been committed by counting this node. */
+  #checkRecovered(node: Actor, lost: LostLog, lastIndex: number): void {
+    const needed = this.#world.committedTerms.findLastIndex((term, index) => index <= lost.lastIndex && term <= lost.term);
+    if (lastIndex < needed) this.#report(node, "quarantine", `takes part again with ${lastIndex} of ${needed} entries`);
+  }
+
+  /** Cluster time stands still between two terms: the first entry of a leader has the time of the one before it. */
+  #checkClock(node: Actor, first: Entry, before: Entry | undefined): void {
+    const { bare: log } = node.disk;
+    const index = toLogIndex(first.index - 1);
+    const previous =
+      before ?? (index === log.base.lastIncludedIndex ? log.base : log.entries({ from: index, to: index, bytesMax: 1 })[0]);
+    if (previous !== undefined && first.clusterTimeMs !== previous.clusterTimeMs)
+      this.#report(
+        node,
+        "leases",
+        `term ${first.term} begins at ${first.clusterTimeMs} ms, the log ended at ${previous.clusterTimeMs}`,
+      );
+  }
+
+  #report(node: Actor, check: CheckName, finding: string): void {
+    this.#world.report(check, `${node.id} ${finding}`);
+  }
+}
