@@ -17,6 +17,7 @@ import { runProtectionCost } from "./protection-cost.ts";
 import { runSnapshotBench } from "./snapshot-bench.ts";
 import { runStart } from "./start.ts";
 import { runStateBench } from "./state-bench.ts";
+import { runStoreSize } from "./store-size.ts";
 import { runWatchChurn } from "./watch-churn.ts";
 import { runWatchDelivery } from "./watch-delivery.ts";
 import { runWatchers } from "./watchers.ts";
@@ -70,6 +71,14 @@ bench
   .option("--seconds <count>", "how long each is measured", count, 5)
   .option("--warmup <count>", "seconds before that", count, 5)
   .action(runProtectionCost);
+
+bench
+  .command("store-size")
+  .description("puts to a store of many keys and to one of 1,000, on clusters that take turns; a million keys take ten minutes")
+  .option("--keys <count>", "of the large store", count, 1_000_000)
+  .option("--rounds <count>", "measurements of each", count, 7)
+  .option("--seconds <count>", "how long each is measured", count, 4)
+  .action(runStoreSize);
 
 bench
   .command("overload")
@@ -198,7 +207,7 @@ bench
   )
   .option("--puts <count>", "in each lap", count, 50_000)
   .option("--laps <count>", "how many; after 100,000 puts old ones are forgotten", count, 4)
-  .option("--keys <count>", "that are written in turn", count, 10_000)
+  .option("--keys <count>", "that are there, and are written in a scattered order", count, 10_000)
   .option("--json", "print one JSON object")
   .action(runStateBench);
 

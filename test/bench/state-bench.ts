@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type AppliedEntry, applyEntries } from "../../src/machine/apply.ts";
 import { readChanges } from "../../src/machine/config/change-log.ts";
+import { metaKey } from "../../src/machine/state/keys.ts";
 import { readMeta, writeInitialState } from "../../src/machine/state/meta.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import type { Revision } from "../../src/machine/types.ts";
@@ -15,20 +16,24 @@ import { toClusterTimeMs, toLogIndex, toTerm } from "../../src/raft/types.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { make } from "../machine/machine-fixture.ts";
 import { optionsFor } from "../storage/storage-options.ts";
+import { keyNames } from "./key-names.ts";
 
 /** How many puts in each of `laps`, to how many keys. */
 export type StateBenchOptions = { readonly puts: number; readonly laps: number; readonly keys: number; readonly json?: boolean };
 
 /** Entries that are applied together. */
 const together = 20;
+const mapSizeBytes = 2 ** 33;
 const value = "x".repeat(256);
 
 /** Prints processor time, of all threads, and rows for each put, lap by lap; then the time to read all old changes again. */
 export async function runStateBench({ puts, laps, keys, json }: StateBenchOptions): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "keyhold-state-"));
-  const storage = await LmdbStorage.open({ ...optionsFor(directory), mapSizeBytes: 2 ** 31, pinnedFileBytesMax: 2 ** 31 });
+  const storage = await LmdbStorage.open({ ...optionsFor(directory), mapSizeBytes, pinnedFileBytesMax: mapSizeBytes });
   const tables = new StagedTables(storage.tables);
   writeInitialState(tables, { storeId: "bench", membership: storage.log.base.membership });
+  // A put that is refused for want of room would pass for a cheap one.
+  tables.put("meta", metaKey, { ...readMeta(tables), quotaBytes: mapSizeBytes / 2 });
   const writes = new Writes(storage, tables);
   const reports: object[] = [];
   const tell = (report: Readonly<Record<string, number>>) => {
@@ -37,17 +42,27 @@ export async function runStateBench({ puts, laps, keys, json }: StateBenchOption
   };
   try {
     let index = 0;
-    for (let lap = 0; lap < laps; lap++) {
-      const [before, rowsBefore] = [process.cpuUsage(), writes.rows];
-      for (const end = index + puts; index < end; index += together) {
+    const put = async (count: number, nextKey: () => string): Promise<void> => {
+      for (const end = index + count; index < end; ) {
         applyEntries(
           tables,
-          Array.from({ length: together }, (_, i) => putEntry(index + i + 1, keys)),
+          Array.from({ length: together }, () => putEntry(++index, nextKey())),
         );
         await writes.next();
       }
       await writes.finish();
-      tell({ puts: index, cpuUsPerPut: cpuUs(before, puts), rowsPerPut: rounded((writes.rows - rowsBefore) / puts) });
+    };
+    await put(keys, () => `bench/${index % keys}`);
+    const nextKey = keyNames(keys);
+    for (let lap = 0; lap < laps; lap++) {
+      const [before, rowsBefore, beginMs] = [process.cpuUsage(), writes.rows, performance.now()];
+      await put(puts, nextKey);
+      tell({
+        puts: index,
+        cpuUsPerPut: cpuUs(before, puts),
+        usPerPut: rounded(((performance.now() - beginMs) * 1000) / puts),
+        rowsPerPut: rounded((writes.rows - rowsBefore) / puts),
+      });
     }
     const before = process.cpuUsage();
     const changes = readAll(tables);
@@ -95,14 +110,14 @@ class Writes {
   }
 }
 
-function putEntry(index: number, keys: number): AppliedEntry {
+function putEntry(index: number, key: string): AppliedEntry {
   const request = { id: `request-number-${String(index).padStart(20, "0")}`, fingerprint: `${index}`, since: null };
   return {
     index: toLogIndex(index),
     term: toTerm(1),
     clusterTimeMs: toClusterTimeMs(index),
     wallTimeMs: 1_700_000_000_000 + index,
-    payload: { kind: "command", command: { request, caller: null, body: make.put(`bench/${index % keys}`, value) } },
+    payload: { kind: "command", command: { request, caller: null, body: make.put(key, value) } },
   };
 }
 

@@ -2,8 +2,10 @@
  * This file lists the works that the load generator knows. Each is one operation of one client, which throws on any answer that
  * is not a success.
  */
+
 import { unreachable } from "../../src/base/assert.ts";
 import type { Answer, Call, HttpClient } from "./http-client.ts";
+import { keyNames } from "./key-names.ts";
 
 /** The names of all works, as on the command line. */
 export const workNames = ["put", "cas", "get", "stale-get", "lock", "contended-lock"] as const;
@@ -24,11 +26,8 @@ export type WorkOptions = {
 /** The operation named `name`. */
 export function createWork(name: WorkName, { bytes, keys = 1000 }: WorkOptions): Work {
   const value = JSON.stringify("x".repeat(Math.max(0, bytes - 2)));
-  let turn = 0;
-  const nextKey = () => {
-    turn = (turn + 1) % keys;
-    return `/v1/config/bench/${turn}`;
-  };
+  const nextName = keyNames(keys);
+  const nextKey = () => `/v1/config/${nextName()}`;
   switch (name) {
     case "put":
       return async (http) => void (await expectOk(http, { method: "PUT", path: nextKey(), body: value }));

@@ -1,9 +1,11 @@
 /**
  * This file does the works by etcd's own protocol. Clients share connections, as goroutines share etcd's client: sixteen in all.
  */
+
 import { unreachable } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
 import type { Operation } from "../closed-loop.ts";
+import { keyNames } from "../key-names.ts";
 import type { Door, DoorPlan } from "./doors.ts";
 import { EtcdClient } from "./etcd-client.ts";
 
@@ -32,11 +34,7 @@ type Clients = { readonly of: (client: number) => EtcdClient; readonly leaseOf: 
 
 function operationOf({ work, bytes, keys }: DoorPlan, { of, leaseOf }: Clients): Operation {
   const value = "x".repeat(bytes);
-  let turn = 0;
-  const nextKey = () => {
-    turn = (turn + 1) % keys;
-    return `bench/${turn}`;
-  };
+  const nextKey = keyNames(keys);
   const revisions = new Map<number, number>();
   const lockCycle = async (client: number, name: string) => of(client).unlock(await of(client).lock(name, leaseOf(client)));
   switch (work) {

@@ -2,17 +2,16 @@
  * This file lists the works as etcd's JSON gateway takes them: the same operations by the same HTTP client as Keyhold's REST,
  * with keys and values in base64, as the gateway wants them.
  */
+
 import type { HttpClient } from "../http-client.ts";
+import { keyNames } from "../key-names.ts";
 import type { Work, WorkName, WorkOptions } from "../work.ts";
 
 /** The operation named `name`. Locks are not compared here: the gateway leaves their recipe to the client. */
 export function gatewayWork(name: WorkName, { bytes, keys }: Required<WorkOptions>): Work {
   const value = "x".repeat(bytes);
-  let turn = 0;
-  const nextKey = () => {
-    turn = (turn + 1) % keys;
-    return base64(`bench/${turn}`);
-  };
+  const nextName = keyNames(keys);
+  const nextKey = () => base64(nextName());
   switch (name) {
     case "put":
       return async (http) => void (await post(http, "/v3/kv/put", { key: nextKey(), value: base64(value) }));

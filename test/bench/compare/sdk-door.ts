@@ -5,6 +5,7 @@
 import { createClient, type KeyholdClient } from "../../../openapi/client/index.ts";
 import { unreachable } from "../../../src/base/assert.ts";
 import type { Operation } from "../closed-loop.ts";
+import { keyNames } from "../key-names.ts";
 import type { Door, DoorPlan } from "./doors.ts";
 
 const callMsMax = 60_000;
@@ -26,11 +27,7 @@ function successOf<Value>(outcome: Outcome<Value>): Value {
 
 function operationOf({ work, bytes, keys }: DoorPlan, { config, locks }: KeyholdClient): Operation {
   const value = "x".repeat(Math.max(0, bytes - 2));
-  let turn = 0;
-  const nextKey = () => {
-    turn = (turn + 1) % keys;
-    return `bench/${turn}`;
-  };
+  const nextKey = keyNames(keys);
   // A key that was not written yet counts as read: the work of the node is the same.
   const get = async (consistency: "linearizable" | "stale") => {
     const found = await config.get(nextKey(), { consistency });
