@@ -1,0 +1,90 @@
+/**
+ * This file holds each check of `grounds.ts` to an act without its ground, and to the same act with it.
+ */
+import { expect, test } from "vitest";
+import { at } from "../../../src/base/at.ts";
+import {
+  type Entry,
+  type LostLog,
+  type Message,
+  type Payload,
+  toClusterTimeMs,
+  toLogIndex,
+  toNodeId,
+  toTerm,
+} from "../../../src/raft/types.ts";
+import { Grounds } from "./grounds.ts";
+
+const voters = ["n0", "n1", "n2"].map(toNodeId);
+const [leader, follower] = [at(voters, 0), at(voters, 1)];
+const membership = { voters, votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
+const [term, none] = [toTerm(2), toLogIndex(0)];
+const up = { from: follower, to: leader, term };
+const down = { from: leader, to: follower, term };
+
+function entry(index: number, payload: Payload, timeMs = 0): Entry {
+  return { index: toLogIndex(index), term, clusterTimeMs: toClusterTimeMs(timeMs), wallTimeMs: 0, payload };
+}
+
+/** The checks that find something in `acts` of a node with an empty log: messages, writes, and so many milliseconds. */
+function findingsOf(
+  acts: readonly (Message | readonly Entry[] | number)[],
+  { lostLog = null, committedTerms = [0] }: { readonly lostLog?: LostLog | null; readonly committedTerms?: number[] } = {},
+): readonly string[] {
+  const found: string[] = [];
+  let nowMs = 0;
+  const grounds = new Grounds({ report: (check) => void found.push(check), nowMs: () => nowMs, committedTerms });
+  const base = { lastIncludedIndex: none, lastIncludedTerm: toTerm(0), clusterTimeMs: toClusterTimeMs(0), membership };
+  const hardState = { currentTerm: term, votedFor: null, lostLog };
+  const disk = { bare: { base, lastIndex: none, term: () => undefined, entries: () => [] }, hardState, stateHash: 0 };
+  const node = { id: leader, commitIndex: 0, memberships: [membership], termAt: () => term, disk };
+  for (const act of acts) {
+    if (typeof act === "number") nowMs += act;
+    else if ("kind" in act) grounds.onSend(node, act);
+    else grounds.beforeLogWrite(node, { entries: act, hardState: { ...hardState, lostLog: null }, compactTo: undefined });
+  }
+  return found;
+}
+
+const asked: Message = { ...up, kind: "readIndexRequest", readId: 7 };
+const answered: Message = { ...down, kind: "readIndexResponse", readId: 7, index: none };
+const heard = (promiseMs: number): Message => ({ ...up, kind: "heartbeatResponse", round: 1, promiseMs });
+
+test("a read needs an answer of a majority that came after it, and an id of its own", () => {
+  expect(findingsOf([asked, heard(0), answered])).toEqual([]);
+  expect(findingsOf([heard(0), asked, answered])).toEqual(["reads are confirmed"]);
+  expect(findingsOf([asked, { ...heard(0), term: toTerm(1) }, answered])).toEqual(["reads are confirmed"]);
+  expect(findingsOf([asked, asked])).toEqual(["reads are confirmed"]);
+});
+
+test("a promise stands for that answer until it ends, or the leader hands over", () => {
+  expect(findingsOf([heard(100), 99, asked, answered])).toEqual([]);
+  expect(findingsOf([heard(100), 100, asked, answered])).toEqual(["reads are confirmed"]);
+  expect(findingsOf([heard(100), { ...down, kind: "timeoutNow" }, asked, answered])).toEqual(["reads are confirmed"]);
+});
+
+test("a node that lost entries gives no vote, and takes part again only with those that were committed", () => {
+  const lost = { lostLog: { lastIndex: toLogIndex(3), term }, committedTerms: [0, 2, 2] };
+  const vote: Message = { ...down, kind: "voteResponse", voteGranted: true };
+  const entries = [1, 2].map((index) => entry(index, { kind: "noop" }));
+  expect([findingsOf([vote]), findingsOf([vote], lost)]).toEqual([[], ["quarantine"]]);
+  expect([findingsOf([entries], lost), findingsOf([entries.slice(0, 1)], lost)]).toEqual([[], ["quarantine"]]);
+});
+
+test("a change of members waits for the one before it", () => {
+  const entries = [1, 2].map((index) => entry(index, { kind: "membership", membership }));
+  const sent: Message = { ...down, kind: "appendEntries", prevLogIndex: none, prevLogTerm: term, entries, leaderCommit: none };
+  expect([findingsOf([sent], { committedTerms: [0, 2] }), findingsOf([sent])]).toEqual([[], ["changes of members"]]);
+});
+
+test("a proposal is appended in the term in which it was forwarded", () => {
+  const proposal = { id: { runId: "run", sequence: 1 }, command: new Uint8Array() };
+  const forwarded: Message = { ...up, kind: "proposeRequest", epoch: 0, proposals: [proposal] };
+  const written = [entry(1, { kind: "command", ...proposal })];
+  expect(findingsOf([forwarded, written])).toEqual([]);
+  expect(findingsOf([{ ...forwarded, term: toTerm(1) }, written])).toEqual(["each request once"]);
+});
+
+test("a term begins at the time at which the log ended", () => {
+  expect([0, 1].map((timeMs) => findingsOf([[entry(1, { kind: "noop" }, timeMs)]]))).toEqual([[], ["leases"]]);
+});
