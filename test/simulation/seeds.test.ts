@@ -23,10 +23,10 @@ const seeds = 120;
  * those as well, so that nothing of it is there that was played once only.
  */
 const twiceEvery = 3;
-/** Many times as long as the batch takes beside all other suites on two cores: no verdict hangs on it. */
-const timeout = 4_800_000;
+/** Many times as long as the batch takes beside the suites of processes on two cores: no verdict hangs on it. */
+const timeout = 1_200_000;
 
-// What is computed here, and by the processes that are started here, takes the time that other suites wait; never theirs.
+// What is computed here, and by the processes that are started here, takes the time that those suites wait; never theirs.
 setPriority(constants.priority.PRIORITY_LOW);
 
 test("a batch of seeds has no findings, and meets everything that it must meet", { timeout }, async () => {
