@@ -2,6 +2,7 @@
  * This file gives a node its ticks. One that is at rest takes several at a time, so that it wakes about as often as heartbeats are due
  * (DECISIONS 127).
  */
+import { leaseTtlMsMin } from "../machine/limits.ts";
 import { nextDeadline } from "../machine/reads/lookups.ts";
 import type { TableReader } from "../machine/state/tables.ts";
 import type { RaftOptions, RaftView } from "../raft/index.ts";
@@ -18,9 +19,13 @@ export type Ticked = {
   readonly tick: (ticks: number) => void;
 };
 
+/** A client that begins to wait for a lock during a rest has its lease renewed only after it, so a rest is a small part of any TTL. */
+const restMsMax = leaseTtlMsMin / 4;
+
 /** Ticks that come together may be counted after a heartbeat that they came before, so they are a small part of an election timeout. */
-export function restingTicks({ heartbeatTicks, electionTicks }: Pick<RaftOptions, "heartbeatTicks" | "electionTicks">): number {
-  return Math.max(1, Math.min(heartbeatTicks, Math.floor(electionTicks / 4)));
+export function restingTicks(timing: Pick<RaftOptions, "tickMs" | "heartbeatTicks" | "electionTicks">): number {
+  const { tickMs, heartbeatTicks, electionTicks } = timing;
+  return Math.max(1, Math.min(heartbeatTicks, Math.floor(electionTicks / 4), Math.floor(restMsMax / tickMs)));
 }
 
 /** Gives ticks until the function that it returns is called. */

@@ -77,5 +77,9 @@ test("a leader does not rest into the end of a lease", () => {
 });
 
 test("ticks that come together are a quarter of an election timeout at most", () => {
-  expect([30, 12, 3].map((electionTicks) => restingTicks({ heartbeatTicks: 6, electionTicks }))).toEqual([6, 3, 1]);
+  expect([30, 12, 3].map((electionTicks) => restingTicks({ tickMs: 10, heartbeatTicks: 6, electionTicks }))).toEqual([6, 3, 1]);
+});
+
+test("a rest is short enough for the first renewal of a waiter's lease, however rare heartbeats are", () => {
+  expect([5, 20, 200].map((tickMs) => restingTicks({ tickMs, heartbeatTicks: 50, electionTicks: 200 }))).toEqual([25, 6, 1]);
 });
