@@ -83,12 +83,14 @@ async function pollConfig(exchange: Exchange<"getConfig">, context: ApiContext):
   if (query.revision !== undefined) return err(invalidRequest("A key at a revision never changes.", "query/waitMs"));
   const leftMs = timeLeft(query.waitMs ?? 0, context);
   for (;;) {
-    const after = context.service.position().revision;
+    const reached = context.service.position().revision;
     const answer = await getConfig(exchange, context);
     const isKnown = answer.ok
       ? answer.value.status === 304
       : answer.error.code === "key_not_found" && headers["If-None-Match"] === undefined;
     if (!isKnown) return answer;
+    // A node that lagged has applied the client's version only for this read: that is no change to wait for.
+    const after = Math.max(reached, tagRevision(headers["If-None-Match"] ?? "0"));
     const changed = await awaitChange({ key: path.key, after, waitMs: leftMs(), isAwaited: () => true }, exchange, context);
     if (changed.ok && changed.value === null) return answer;
     if (!changed.ok && changed.error.code !== "compacted") return changed;
