@@ -118,7 +118,7 @@ async function atRate(put: (index: number) => Promise<void>, rate: number, secon
   const puts: Promise<void>[] = [];
   const startMs = performance.now();
   for (let index = 0; index < rate * seconds; index++) {
-    await delay(startMs + (index * 1000) / rate - performance.now());
+    await delay(Math.max(0, startMs + (index * 1000) / rate - performance.now()));
     puts.push(put(index));
   }
   await Promise.all(puts);

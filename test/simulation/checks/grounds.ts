@@ -1,6 +1,7 @@
 /**
  * This file holds what a node does to the grounds that it must have for it. Some wrong acts do harm only if a rare fault follows at
  * once: a read that nobody confirmed is stale only when another leader has just committed. Here the act alone is a finding.
+ * Not seen are the reads of a leader itself, which are no messages, and a quarantine that a snapshot ends.
  */
 import type { LogWrite } from "../../../src/node/ports.ts";
 import { type Entry, type LostLog, type Message, toLogIndex } from "../../../src/raft/types.ts";
@@ -91,7 +92,7 @@ export class Grounds {
     };
     const isMajority = (half: readonly string[]): boolean => half.length === 0 || half.filter(confirms).length * 2 > half.length;
     // One turn may answer under one membership, and append the next.
-    if (!node.memberships.some(({ voters, votersOutgoing }) => isMajority(voters) && isMajority(votersOutgoing)))
+    if (!node.memberships.slice(-2).some(({ voters, votersOutgoing }) => isMajority(voters) && isMajority(votersOutgoing)))
       this.#report(node, "reads are confirmed", `answers read ${readId} of ${to} in term ${term} without a majority`);
   }
 
