@@ -6,6 +6,7 @@ import { at } from "../../../src/base/at.ts";
 import {
   type Entry,
   type LostLog,
+  type Membership,
   type Message,
   type Payload,
   toClusterTimeMs,
@@ -26,10 +27,12 @@ function entry(index: number, payload: Payload, timeMs = 0): Entry {
   return { index: toLogIndex(index), term, clusterTimeMs: toClusterTimeMs(timeMs), wallTimeMs: 0, payload };
 }
 
+type Known = { readonly lostLog: LostLog | null; readonly committedTerms: number[]; readonly memberships: readonly Membership[] };
+
 /** The checks that find something in `acts` of a node with an empty log: messages, writes, and so many milliseconds. */
 function findingsOf(
   acts: readonly (Message | readonly Entry[] | number)[],
-  { lostLog = null, committedTerms = [0] }: { readonly lostLog?: LostLog | null; readonly committedTerms?: number[] } = {},
+  { lostLog = null, committedTerms = [0], memberships = [membership] }: Partial<Known> = {},
 ): readonly string[] {
   const found: string[] = [];
   let nowMs = 0;
@@ -37,7 +40,7 @@ function findingsOf(
   const base = { lastIncludedIndex: none, lastIncludedTerm: toTerm(0), clusterTimeMs: toClusterTimeMs(0), membership };
   const hardState = { currentTerm: term, votedFor: null, lostLog };
   const disk = { bare: { base, lastIndex: none, term: () => undefined, entries: () => [] }, hardState, stateHash: 0 };
-  const node = { id: leader, commitIndex: 0, memberships: [membership], termAt: () => term, disk };
+  const node = { id: leader, commitIndex: 0, memberships, termAt: () => term, disk };
   for (const act of acts) {
     if (typeof act === "number") nowMs += act;
     else if ("kind" in act) grounds.onSend(node, act);
@@ -55,6 +58,13 @@ test("a read needs an answer of a majority that came after it, and an id of its 
   expect(findingsOf([heard(0), asked, answered])).toEqual(["reads are confirmed"]);
   expect(findingsOf([asked, { ...heard(0), term: toTerm(1) }, answered])).toEqual(["reads are confirmed"]);
   expect(findingsOf([asked, asked])).toEqual(["reads are confirmed"]);
+});
+
+test("a majority of the members that there were before a change confirms no read after it", () => {
+  const five = { ...membership, voters: [...voters, ...["n3", "n4"].map(toNodeId)] };
+  const memberships = [membership, { ...five, votersOutgoing: voters }, five];
+  expect(findingsOf([asked, heard(0), answered], { memberships })).toEqual(["reads are confirmed"]);
+  expect(findingsOf([asked, heard(0), { ...heard(0), from: at(voters, 2) }, answered], { memberships })).toEqual([]);
 });
 
 test("a promise stands for that answer until it ends, or the leader hands over", () => {
