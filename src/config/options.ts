@@ -3,7 +3,7 @@
  * deploy/ and the help text are checked against it.
  */
 
-import { valueBytesMax } from "../machine/limits.ts";
+import { leaseTtlMsMin, valueBytesMax } from "../machine/limits.ts";
 import { nodeIdPattern } from "../raft/types.ts";
 import { mapBytesMin } from "../storage/budget.ts";
 import { budgetOptions } from "./budget-options.ts";
@@ -177,10 +177,11 @@ export const options = {
     env: "KEYHOLD_TICK_MS",
     flag: "--tick-ms",
     min: 5,
-    max: 1000,
+    max: leaseTtlMsMin / 4,
     unit: "ms",
     default: 20,
-    reason: "The grain of election timeouts; fine enough that two followers rarely time out in the same tick.",
+    reason:
+      "The grain of election timeouts; fine enough that two followers rarely time out in the same tick. A tick also renews the leases of waiters, so it is a quarter of the shortest TTL at most; for longer timeouts set more ticks.",
   },
   heartbeatTicks: {
     kind: "integer",

@@ -99,7 +99,7 @@ const refusals = [
     name: "text where a number belongs",
     env: { KEYHOLD_TICK_MS: "20ms" },
     exitCode: 2,
-    message: 'tickMs: "20ms" (from KEYHOLD_TICK_MS) is not an integer from 5 to 1000 (ms)',
+    message: 'tickMs: "20ms" (from KEYHOLD_TICK_MS) is not an integer from 5 to 125 (ms)',
   },
   {
     name: "a misspelt variable",

@@ -2,7 +2,9 @@
  * This file tests when a node takes its ticks one by one, and when several at a time.
  */
 import { expect, test } from "vitest";
+import { options as settings } from "../../src/config/options.ts";
 import { restingTicks, startTicks } from "../../src/node/ticker.ts";
+import { TicketWaits, type Wait } from "../../src/node/waits/ticket-waits.ts";
 import type { RaftOptions, RaftStatus } from "../../src/raft/index.ts";
 import { toClusterTimeMs } from "../../src/raft/types.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
@@ -82,4 +84,20 @@ test("ticks that come together are a quarter of an election timeout at most", ()
 
 test("a rest is short enough for the first renewal of a waiter's lease, however rare heartbeats are", () => {
   expect([5, 20, 200].map((tickMs) => restingTicks({ tickMs, heartbeatTicks: 50, electionTicks: 200 }))).toEqual([25, 6, 1]);
+});
+
+test("with every tick that can be set, a waiter's shortest lease is renewed when half of it is left", () => {
+  for (let tickMs: number = settings.tickMs.min; tickMs <= settings.tickMs.max; tickMs++) {
+    const timing = { tickMs, heartbeatTicks: settings.heartbeatTicks.max, electionTicks: settings.electionTicks.max };
+    const waits = new TicketWaits();
+    // At time 0, when a rest has just begun.
+    waits.add({ name: "l", ticket: 1, leaseId: "l1", ownTtlMs: 500 } as Wait, () => undefined);
+    let renewedAtMs = 0;
+    for (let nowMs = restingTicks(timing) * tickMs; nowMs < 2_000; nowMs += tickMs) {
+      expect(nowMs - renewedAtMs, `ticks of ${tickMs} ms`).toBeLessThanOrEqual(250);
+      waits.renewDue(nowMs, () => {
+        renewedAtMs = nowMs;
+      });
+    }
+  }
 });
