@@ -4,6 +4,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { holdsLoneSurrogate, jsonDepthMax, parseJson } from "../../api/contract/json-text.ts";
+import { processorMsOf } from "../stopwatch.ts";
 
 const parse = (text: string) => parseJson(Buffer.from(text));
 const nested = (depth: number) => "[".repeat(depth) + "]".repeat(depth);
@@ -50,10 +51,11 @@ test("nesting has a bound, which brackets in strings do not count for", () => {
   expect(parse(`[${nested(2)},${nested(2)}${`,${nested(2)}`.repeat(500)}]`).ok).toBe(true);
 });
 
-test("half a million brackets are refused in the time that it takes to look at them", () => {
-  const startedAt = performance.now();
-  for (const text of [nested(500_000), "[".repeat(1_000_000), '{"a":'.repeat(200_000), `"${"\\".repeat(1_000_000)}`]) {
-    expect(parse(text).ok).toBe(false);
-  }
-  expect(performance.now() - startedAt).toBeLessThan(1_000);
+test("half a million brackets are refused in the time that it takes to look at them", async () => {
+  const refuseAll = () => {
+    for (const text of [nested(500_000), "[".repeat(1_000_000), '{"a":'.repeat(200_000), `"${"\\".repeat(1_000_000)}`]) {
+      expect(parse(text).ok).toBe(false);
+    }
+  };
+  expect(await processorMsOf(refuseAll)).toBeLessThan(1_000);
 });

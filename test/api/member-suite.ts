@@ -5,6 +5,7 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { at } from "../../src/base/at.ts";
 import { type ChangeEnd, type TransferEnd, toNodeId } from "../../src/node/service.ts";
+import { awakeMsOf } from "../stopwatch.ts";
 import { startStranger } from "../transport/stranger.ts";
 import { type Answer, type Method, send, startApi, type TestApi, until } from "./harness.ts";
 
@@ -261,10 +262,10 @@ export function describeMembers(api: () => TestApi): void {
       ]) {
         const stranger = await startStranger(head, unit);
         api().service.show(leaderAt(stranger.url));
-        const startedMs = performance.now();
-        const answer = await ask(transfer);
+        const asked = ask(transfer);
+        expect(await awakeMsOf(() => asked)).toBeLessThan(2_000);
+        const answer = await asked;
         expect([answer.status, answer.body["code"]]).toEqual([504, "outcome_unknown"]);
-        expect(performance.now() - startedMs).toBeLessThan(2_000);
         expect(stranger.calls()).toBe(1);
         stranger.close();
       }

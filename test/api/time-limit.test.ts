@@ -6,9 +6,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { answerAfterMs, timeLimitOf } from "../../api/time-limit.ts";
+import { hostEnvironment } from "../../openapi/client/environment.ts";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import { ok } from "../../src/base/result.ts";
 import { anyone } from "../../src/node/service.ts";
+import { awakeMsOf, setAwakeTimer } from "../stopwatch.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
 let single: TestApi;
@@ -22,8 +24,13 @@ afterAll(async () => {
   await leaderless.stop();
 });
 
-/** One attempt, which leaves half a second for the answer: these are real clocks, on a machine that may be busy. */
-const patience = { attemptTimeoutMs: 2_000, requestTimeoutMs: 4_000, retry: { attemptsMax: 1 } };
+/** One attempt, which leaves half a second for the answer. A pause of this process holds up the node, so the client does not count it. */
+const patience = {
+  attemptTimeoutMs: 2_000,
+  requestTimeoutMs: 4_000,
+  retry: { attemptsMax: 1 },
+  environment: { clock: { ...hostEnvironment.clock, setTimer: setAwakeTimer } },
+};
 
 async function asking<Answer>(api: TestApi, ask: (client: KeyholdClient) => Promise<Answer>): Promise<Answer> {
   const client = createClient({ endpoints: [api.url], ...patience });
@@ -65,11 +72,11 @@ describe.concurrent("a client that gives up on a node before the node's own limi
 test("a request that says how long its client waits is answered before that, and not before it must be", async () => {
   const startedMs = performance.now();
   const path = "/v1/config/k?consistency=stale&minRevision=9999999";
-  const answer = await send(single, "GET", path, { headers: { "keyhold-timeout-ms": "400" } });
+  const sent = send(single, "GET", path, { headers: { "keyhold-timeout-ms": "400" } });
+  expect(await awakeMsOf(() => sent)).toBeLessThan(2_500);
+  const answer = await sent;
   expect([answer.status, answer.body["code"]]).toEqual([504, "revision_not_reached"]);
-  const tookMs = performance.now() - startedMs;
-  expect(tookMs).toBeGreaterThan(290);
-  expect(tookMs).toBeLessThan(2_500);
+  expect(performance.now() - startedMs).toBeGreaterThan(290);
 });
 
 test("a timeout that is none is refused", async () => {

@@ -68,7 +68,7 @@ test("a wait over a socket keeps its place on another socket, and leaves the que
   await expect.poll(queueLength).toBe(2);
   lost.close();
   const granted = next.ask("lock:acquire", kept);
-  await expect.poll(queueLength, { timeout: 5_000 }).toBe(1);
+  await expect.poll(queueLength).toBe(1);
   expect(await next.ask("lock:release", { name: "s", ...hold, storeId: "other" })).toMatchObject({
     error: { code: "store_changed" },
   });

@@ -4,6 +4,7 @@
  */
 import { afterAll, describe, expect, test } from "vitest";
 import { SchemaThread } from "../../src/schemas/schema-thread.ts";
+import { processorMsOf } from "../stopwatch.ts";
 import { memorySchemaChecks } from "./memory-schema-checks.ts";
 
 const thread = new SchemaThread();
@@ -93,12 +94,11 @@ test.each(endless)(
   async (_, schema, value) => {
     const text = JSON.stringify(schema);
     expect(await thread.check(text, [bytes(value)])).toMatchObject({ ok: false, error: { kind: "unusable" } });
-    const beganMs = performance.now();
     // Nothing is wrong with this value, and nothing is said against it.
-    const next = await thread.check(text, [bytes("2")]);
-    expect(next).toEqual({ ok: false, error: { kind: "putOff", retryMs: expect.any(Number) } });
+    const next = thread.check(text, [bytes("2")]);
     // Another check would have taken a second of a processor.
-    expect(performance.now() - beganMs).toBeLessThan(1_000);
+    expect(await processorMsOf(() => next)).toBeLessThan(1_000);
+    expect(await next).toEqual({ ok: false, error: { kind: "putOff", retryMs: expect.any(Number) } });
     expect(await thread.check('{"type":"number"}', [bytes("1")])).toEqual({ ok: true, value: [null] });
   },
 );

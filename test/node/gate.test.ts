@@ -67,15 +67,16 @@ describe("a node without a majority", () => {
   for (const { name, limit, ask } of kinds) {
     test(`refuses a ${name} too many at once, and has room again when the others ended`, async () => {
       for (let lap = 0; lap < 2; lap++) {
-        const startedMs = performance.now();
-        const atOnce: unknown[] = [];
+        const errors: unknown[] = [];
         const all = Array.from({ length: 50 }, async () => {
           const result = await ask();
           expect(result.ok).toBe(false);
-          if (performance.now() - startedMs < timeoutMs / 2) atOnce.push(result.error);
+          errors.push(result.error);
         });
         const { pendingProposals, pendingReads } = real.node.status();
         expect(pendingProposals + pendingReads).toBe(max);
+        // At once is within this turn of the event loop: no timer has run, however long the turn took.
+        const atOnce = await new Promise((resolve) => queueMicrotask(() => process.nextTick(() => resolve([...errors]))));
         await Promise.all(all);
         expect(atOnce).toEqual(Array.from({ length: 50 - max }, () => ({ kind: "overloaded", limit, max })));
         expect(real.node.status()).toMatchObject({ pendingProposals: 0, pendingReads: 0 });

@@ -6,7 +6,8 @@ import { toNodeId, toTerm } from "../../src/raft/types.ts";
 import type { ChunkHeader } from "../../src/transport/chunk.ts";
 import { ChunkClient } from "../../src/transport/chunk-client.ts";
 import { askGenesis } from "../../src/transport/genesis.ts";
-import { openRecorded, testAccess, testClaim, until } from "./http-harness.ts";
+import { awakeMsOf } from "../stopwatch.ts";
+import { awakeMsUntil, openRecorded, testAccess, testClaim, until } from "./http-harness.ts";
 import { type Stranger, startStranger } from "./stranger.ts";
 
 const cleanups: (() => unknown)[] = [];
@@ -57,7 +58,7 @@ describe("a stranger that answers without end", () => {
       node.transport.setPeers(new Map([[toNodeId("b"), { peerUrl: server.url, apiUrl: "" }]]));
       const stats = () => node.transport.stats().get(toNodeId("b"));
       // Sooner than a beat: it is not silence that ends it.
-      await until(() => fault.test(stats()?.lastError ?? ""), 450);
+      expect(await awakeMsUntil(() => fault.test(stats()?.lastError ?? ""))).toBeLessThan(450);
       await new Promise((resolve) => setTimeout(resolve, 1_500));
       // Those that are no node by their bytes are asked again after half a peer timeout, others after 20, 40, 80, ... ms.
       expect(server.calls()).toBeLessThanOrEqual(/interim|longer than a node sends/.test(stats()?.lastError ?? "") ? 4 : 10);
@@ -66,10 +67,9 @@ describe("a stranger that answers without end", () => {
 
     test(`with ${name} is no genesis`, async () => {
       const server = await stranger(head, unit);
-      const startedMs = performance.now();
-      const asked = await askGenesis(server.url, { nodeId: toNodeId("a"), access: testAccess, timeoutMs: 5_000, expected: null });
-      expect(asked).toMatchObject({ ok: false, error: { kind: "unreachable" } });
-      expect(performance.now() - startedMs).toBeLessThan(1_500);
+      const asked = askGenesis(server.url, { nodeId: toNodeId("a"), access: testAccess, timeoutMs: 5_000, expected: null });
+      expect(await awakeMsOf(() => asked)).toBeLessThan(1_500);
+      expect(await asked).toMatchObject({ ok: false, error: { kind: "unreachable" } });
       await until(() => server.open() === 0);
       expect(server.bytes()).toBeLessThan(underWayBytesMax);
     });
@@ -78,10 +78,8 @@ describe("a stranger that answers without end", () => {
       const server = await stranger(head, unit);
       const client = new ChunkClient({ clusterId: "test", nodeId: toNodeId("a"), access: testAccess, self: testClaim("a") });
       cleanups.push(() => client.close());
-      const startedMs = performance.now();
       const call = { to: toNodeId("b"), peerUrl: server.url, header, chunk: new Uint8Array(8), timeoutMs: 5_000 };
-      await expect(client.send(call)).rejects.toThrow("was not delivered");
-      expect(performance.now() - startedMs).toBeLessThan(1_500);
+      expect(await awakeMsOf(() => expect(client.send(call)).rejects.toThrow("was not delivered"))).toBeLessThan(1_500);
       await until(() => server.open() === 0);
       expect(server.bytes()).toBeLessThan(underWayBytesMax);
     });
@@ -92,7 +90,8 @@ describe("a stranger that answers without end", () => {
     const node = await openRecorded("a", { peerTimeoutMs: 400 });
     cleanups.push(() => node.transport.close());
     node.transport.setPeers(new Map([[toNodeId("b"), { peerUrl: server.url, apiUrl: "" }]]));
-    await until(() => /in time/.test(node.transport.stats().get(toNodeId("b"))?.lastError ?? ""), 1_500);
+    const isGivenUp = () => /in time/.test(node.transport.stats().get(toNodeId("b"))?.lastError ?? "");
+    expect(await awakeMsUntil(isGivenUp)).toBeLessThan(1_500);
   });
 
   test("with a redirect is not followed", async () => {

@@ -6,6 +6,7 @@ import { type Message, type NodeId, toNodeId } from "../../src/raft/types.ts";
 import type { SelfClaim } from "../../src/transport/claim.ts";
 import type { PeerAccess } from "../../src/transport/proof.ts";
 import { HttpTransport, type HttpTransportOptions, type TransportEvent } from "../../src/transport/transport.ts";
+import { awakeMsOf } from "../stopwatch.ts";
 
 /** A transport and everything that it reported. */
 export type Recorded = {
@@ -50,13 +51,20 @@ export async function openRecorded(id: string, options: Partial<HttpTransportOpt
   return { transport, received, unreachable, events, address: { peerUrl: `${scheme}://${host}:${port}`, apiUrl: "" } };
 }
 
-/** Waits until `condition` holds, asking once a millisecond; rejects after `timeoutMs`, saying what was waited for. */
-export async function until(condition: () => boolean, timeoutMs = 30_000): Promise<void> {
+const timeoutMs = 30_000;
+
+/** Waits until `condition` holds, asking once a millisecond; rejects after 30 s, saying what was waited for. */
+export async function until(condition: () => boolean): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   while (!condition()) {
     if (performance.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${condition.toString()}`);
     await new Promise((resolve) => setTimeout(resolve, 1));
   }
+}
+
+/** Milliseconds until `condition` holds, without the pauses of this process. */
+export function awakeMsUntil(condition: () => boolean): Promise<number> {
+  return awakeMsOf(() => until(condition));
 }
 
 /** A message of a few bytes that carries a number. */

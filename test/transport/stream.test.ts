@@ -11,7 +11,8 @@ import { type Message, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../
 import { streamPath } from "../../src/transport/handshake.ts";
 import { encodeMessage } from "../../src/transport/wire.ts";
 import { oneScript } from "../one-script.ts";
-import { connect, numbered, openRecorded, type Recorded, until } from "./http-harness.ts";
+import { awakeMsOf } from "../stopwatch.ts";
+import { awakeMsUntil, connect, numbered, openRecorded, type Recorded, until } from "./http-harness.ts";
 import {
   type Closable,
   deafServer,
@@ -125,9 +126,7 @@ describe("at its limits", () => {
     const a = await open("n1", { peerTimeoutMs: 60_000 });
     await connect(a, "n2", server.url);
     for (let sent = 0; sent < 1000; sent += 1) a.transport.send(large(8000));
-    const start = performance.now();
-    await a.transport.close();
-    expect(performance.now() - start).toBeLessThan(1000);
+    expect(await awakeMsOf(() => a.transport.close())).toBeLessThan(1000);
   });
 
   test("closing delivers what was accepted before it", async () => {
@@ -187,19 +186,16 @@ describe("when the other side misbehaves", () => {
   test("a server that accepts and says nothing is given up within 1.5 peer timeouts", async () => {
     const server = await use(muteServer());
     const a = await open("n1", { peerTimeoutMs: 200 });
-    const start = performance.now();
     a.transport.setPeers(new Map([[n2, { peerUrl: server.url, apiUrl: "" }]]));
-    await until(() => a.transport.stats().get(n2)?.lastError === "peer did not accept the stream in time");
-    expect(performance.now() - start).toBeLessThan(400);
+    const isGivenUp = () => a.transport.stats().get(n2)?.lastError === "peer did not accept the stream in time";
+    expect(await awakeMsUntil(isGivenUp)).toBeLessThan(400);
   });
 
   test("a peer that stops reading is given up within two peer timeouts, and reported", async () => {
     const server = await use(deafServer(rawAnswer("n2")));
     const a = await open("n1", { peerTimeoutMs: 200 });
     await connect(a, "n2", server.url);
-    const start = performance.now();
-    await until(() => a.unreachable.length > 0);
-    expect(performance.now() - start).toBeLessThan(400);
+    expect(await awakeMsUntil(() => a.unreachable.length > 0)).toBeLessThan(400);
     expect(a.events).toContainEqual({ kind: "outgoingClosed", peer: "n2", reason: "peer stopped answering" });
   });
 
@@ -268,9 +264,7 @@ describe("when the other side misbehaves", () => {
     link.freeze();
     await until(() => a.unreachable.includes(n2) && b.unreachable.includes(n1));
     link.heal();
-    const healed = performance.now();
-    await until(() => a.transport.stats().get(n2)?.connected === true);
-    expect(performance.now() - healed).toBeLessThan(600);
+    expect(await awakeMsUntil(() => a.transport.stats().get(n2)?.connected === true)).toBeLessThan(600);
     a.transport.send(numbered("n1", "n2", 1));
     await until(() => b.received.length === 1);
   });
@@ -297,13 +291,11 @@ describe("when the other side goes and comes", () => {
     const lines = createInterface({ input: child.stdout });
     const connected: string[] = [];
     lines.on("line", (line) => connected.push(line));
-    await until(() => connected.at(-1) === "connected", 20_000);
+    await until(() => connected.at(-1) === "connected");
     expect(a.unreachable).toEqual([]);
     const exited = once(child, "exit");
-    const killed = performance.now();
     child.kill("SIGKILL");
-    await until(() => a.unreachable.length > 0);
-    const reportedMs = performance.now() - killed;
+    const reportedMs = await awakeMsUntil(() => a.unreachable.length > 0);
     expect(a.unreachable).toEqual([n2]);
     expect(reportedMs).toBeLessThan(2_000);
     await exited;
@@ -318,9 +310,7 @@ describe("when the other side goes and comes", () => {
     await until(() => (a.transport.stats().get(n2)?.reconnects ?? 0) >= 6);
     const again = await open("n2", { listen: { host: "127.0.0.1", port } });
     await connect(again, "n1", a.address.peerUrl);
-    const start = performance.now();
-    await until(() => a.transport.stats().get(n2)?.connected === true);
-    expect(performance.now() - start).toBeLessThan(300);
+    expect(await awakeMsUntil(() => a.transport.stats().get(n2)?.connected === true)).toBeLessThan(300);
   });
 });
 
