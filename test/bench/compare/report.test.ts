@@ -18,8 +18,13 @@ test("a median of half the rate is behind, and half the latency is ahead", () =>
   );
   const delays = [...of("keyhold", "p50Ms", [2]), ...of("etcd", "p50Ms", [4])];
   expect(lastLine(markdownOf([{ ...row, verdict: { metric: "p50Ms", better: "less" } }], delays))).toBe(
-    "| work | Keyhold: p50 2 ms | etcd: p50 4 ms | 2.00x, **ahead** |",
+    "| work | Keyhold: p50 2 ms | etcd: p50 4 ms | 2.00x by p50, **ahead** |",
   );
+});
+
+test("a difference of a few percent is none", () => {
+  const rates = [...of("keyhold", "perSecond", [103]), ...of("etcd", "perSecond", [100])];
+  expect(markdownOf([{ ...row, verdict: { metric: "perSecond", better: "more" } }], rates)).toMatch(/ 1\.03x, level \|$/);
 });
 
 test("a row that only one side has measured is left out", () => {

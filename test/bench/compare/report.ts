@@ -27,15 +27,20 @@ export function markdownOf(rows: readonly Row[], measurements: readonly Measurem
   return ["| work | Keyhold | beside | Keyhold is |", "|---|---|---|---|", ...lines].join("\n");
 }
 
+/** Rounds of the same work differ by more than this part. */
+const levelWithin = 0.05;
+
 type Sides = { readonly ours: readonly Measured[]; readonly theirs: readonly Measured[] };
 
 function comparison({ title, verdict }: Row, [ourSide, theirSide]: Pair, { ours, theirs }: Sides): string {
   const { metric, better } = verdict;
   const [our, their] = [median(ours, metric), median(theirs, metric)];
   const ratio = better === "more" ? our / their : their / our;
-  const word = ratio >= 1 ? "**ahead**" : "behind";
+  const word = Math.abs(ratio - 1) <= levelWithin ? "level" : ratio > 1 ? "**ahead**" : "behind";
+  // Such a row shows a rate as well, which is not what is compared.
+  const by = metric === "p50Ms" ? " by p50" : "";
   const cell = (side: Side, all: readonly Measured[]) => `${sides[side].title}: ${textOf(medians(all))}${spread(all, metric)}`;
-  return `| ${title} | ${cell(ourSide, ours)} | ${cell(theirSide, theirs)} | ${ratio.toFixed(2)}x, ${word} |`;
+  return `| ${title} | ${cell(ourSide, ours)} | ${cell(theirSide, theirs)} | ${ratio.toFixed(2)}x${by}, ${word} |`;
 }
 
 function medians(all: readonly Measured[]): Measured {
@@ -52,7 +57,8 @@ function median(all: readonly Measured[], metric: string): number {
 function spread(all: readonly Measured[], metric: string): string {
   if (all.length < 2) return "";
   const values = all.map((measured) => measured[metric] ?? 0);
-  return ` (${number(Math.min(...values))} to ${number(Math.max(...values))})`;
+  const range = `${number(Math.min(...values))} to ${number(Math.max(...values))}`;
+  return metric === "p50Ms" ? ` (p50 ${range} ms)` : ` (${range})`;
 }
 
 const phrases: Readonly<Record<string, (value: number, all: Measured) => string>> = {
