@@ -3,6 +3,7 @@
  *
  *     IDENTITY        whose directory it is and what it promised; PEERS: the last start that was seen of each other node
  *     KEYS            the data keys, if the directory is encrypted
+ *     HIGH-WATER      how far the log has come at least
  *     LOCK            held by the owner while it lives
  *     DAMAGED         names a state with a corrupt record, until that state is set aside
  *     state-00000001/ the whole state of the node: its log and vote in `log/`, its tables in one LMDB environment

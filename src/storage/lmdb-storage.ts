@@ -4,9 +4,8 @@
 
 import { join } from "node:path";
 import { assert } from "../base/assert.ts";
-import type { Cipher } from "../encryption/keyring.ts";
 import type { TableReader, TableWrite } from "../machine/state/tables.ts";
-import type { Entry, HardState, LogReader, Membership, NodeId, SnapshotMeta } from "../raft/types.ts";
+import type { Entry, HardState, LogReader, SnapshotMeta } from "../raft/types.ts";
 import { type Damage, damageOf, markDamage, readMarker, removeMarker } from "./damage.ts";
 import { checkDataFile } from "./data-file.ts";
 import {
@@ -24,6 +23,7 @@ import {
 } from "./directory.ts";
 import { Environment, mapSlackBytes } from "./environment.ts";
 import { asCorruptRecord, CommitFailure, CorruptRecord, StorageError, StorageFailure } from "./errors.ts";
+import { endIn, HighWater } from "./high-water.ts";
 import { LmdbTables } from "./lmdb-tables.ts";
 import { checkLogWrite, type LogWrite } from "./log/log-write.ts";
 import { createLog, SegmentedLog } from "./log/segmented-log.ts";
@@ -32,46 +32,20 @@ import { type Ownership, takeOwnership } from "./ownership.ts";
 import { quarantine } from "./quarantine.ts";
 import { SnapshotSink } from "./snapshot-sink.ts";
 import { SnapshotSource } from "./snapshot-source.ts";
-import type { StorageEvent } from "./storage-event.ts";
+import type { LmdbStorageOptions } from "./storage-options.ts";
 import { planTableWrites } from "./table-plan.ts";
 import { checkTableWrites } from "./writes.ts";
 import { WritesUnderWay } from "./writes-under-way.ts";
 
-/** How to open a node's storage. */
-export type LmdbStorageOptions = {
-  /** Made, with mode 0700, if it does not exist. One process at a time may use it. */
-  readonly directory: string;
-  /** The ownership of the directory, if it was taken before; released at `close`, or when opening fails. Default: taken here. */
-  readonly ownership?: Ownership;
-  readonly clusterId: string;
-  readonly nodeId: NodeId;
-  /** The membership before the first entry of a new log; ignored when the directory holds a state. */
-  readonly initialMembership: Membership;
-  /** The most bytes that the file of the tables may have. It takes address space, not memory. */
-  readonly mapSizeBytes: number;
-  /** Bytes of a segment of the log. */
-  readonly logSegmentBytes: number;
-  /** Encrypts log and tables (`data-keys.ts`). Default: nothing is encrypted. */
-  readonly cipher?: Cipher | undefined;
-  /** A file longer than this does not grow for the sake of open snapshots: they are given up. */
-  readonly pinnedFileBytesMax: number;
-  /** Bytes of the newest entries that are kept in memory, with all that their commands are views of. */
-  readonly logCacheBytesMax: number;
-  /**
-   * A write failed or a record is damaged: a write under way is not acknowledged, and no later one is carried out.
-   * Called once. The process must end; StorageFailure says how. The next start recovers, or replaces what is damaged.
-   */
-  readonly onFatal: (error: StorageFailure) => void;
-  readonly onEvent: (event: StorageEvent) => void;
-};
-
+/** What belongs to the directory, and outlasts each of its states. */
+type Held = { readonly ownership: Ownership; readonly highWater: HighWater };
 type Present = { readonly environment: Environment; readonly state: StateFolder };
 type Opened = Present & { readonly log: SegmentedLog; readonly tables: LmdbTables };
 
 /** Implements the node's `Disk`. */
 export class LmdbStorage {
   readonly #options: LmdbStorageOptions;
-  readonly #ownership: Ownership;
+  readonly #held: Held;
   #environment: Environment;
   #state: StateFolder;
   readonly #log: SegmentedLog;
@@ -105,16 +79,17 @@ export class LmdbStorage {
   static async #open(options: LmdbStorageOptions, ownership: Ownership): Promise<LmdbStorage> {
     const { directory, initialMembership: membership } = options;
     removeUnfinishedStates(directory);
+    const held = { ownership, highWater: new HighWater(options) };
     const present = presentState(directory) ?? (await createState(options, { hardState: firstHardState, membership }));
     const marker = readMarker(directory, present.number);
-    const opened = marker?.state === present.number ? marker : await LmdbStorage.#tryState(options, ownership, present);
+    const opened = marker?.state === present.number ? marker : await LmdbStorage.#tryState(options, held, present);
     if (opened instanceof LmdbStorage) {
       // A crash may have interrupted an earlier replacement.
       if (marker !== undefined) setAside(directory, marker.state);
       return opened.#ready(marker);
     }
-    const { state, lostLog } = await quarantine(options, present, opened);
-    const fresh = await LmdbStorage.#tryState(options, ownership, state);
+    const { state, lostLog } = await quarantine(options, { state: present, damage: opened }, held.highWater);
+    const fresh = await LmdbStorage.#tryState(options, held, state);
     assert(fresh instanceof LmdbStorage, `the new state ${state.path} is damaged, too`);
     setAside(directory, present.number);
     const path = damagedPath(directory, present.number);
@@ -123,7 +98,7 @@ export class LmdbStorage {
   }
 
   /** Opens one state; returns the damage if it finds any. */
-  static async #tryState(options: LmdbStorageOptions, ownership: Ownership, state: StateFolder): Promise<LmdbStorage | Damage> {
+  static async #tryState(options: LmdbStorageOptions, held: Held, state: StateFolder): Promise<LmdbStorage | Damage> {
     checkLayout(state);
     let storage: LmdbStorage | undefined;
     // What is found before the storage is open is handled here.
@@ -140,12 +115,14 @@ export class LmdbStorage {
         onFailedRead,
       });
       opened.push(log);
+      held.highWater.check(endIn(state, log.end));
       checkDataFile(join(state.path, "data.mdb"));
       const environment = Environment.open(state.path, options);
       opened.push(environment);
       const tables = new LmdbTables(environment, onFailedRead);
       checkTables(options, { tables, log });
-      storage = new LmdbStorage(options, ownership, { state, log, environment, tables });
+      held.highWater.prepare();
+      storage = new LmdbStorage(options, held, { state, log, environment, tables });
       return storage;
     } catch (cause) {
       for (const each of opened) await each.close();
@@ -155,9 +132,9 @@ export class LmdbStorage {
     }
   }
 
-  private constructor(options: LmdbStorageOptions, ownership: Ownership, opened: Opened) {
+  private constructor(options: LmdbStorageOptions, held: Held, opened: Opened) {
     this.#options = options;
-    this.#ownership = ownership;
+    this.#held = held;
     this.#environment = opened.environment;
     this.#state = opened.state;
     this.#log = opened.log;
@@ -211,7 +188,11 @@ export class LmdbStorage {
     assert(!this.#closed, "write after close");
     checkLogWrite(write, this.#log);
     this.#writes.begin("log", {
-      commit: () => this.#log.write(write),
+      commit: async () => {
+        const made = await this.#log.write(write);
+        await this.#held.highWater.passed(endIn(this.#state, made.end));
+        return made;
+      },
       completed: (made) => {
         const { lostLog } = this.hardState;
         this.#log.completed(made);
@@ -305,6 +286,7 @@ export class LmdbStorage {
     await sink.environment.close();
     await createLog(logFolder(sink.folder), { ...content, ...logSettingsOf(this.#options) });
     const state = publishState(this.#options.directory, sink.folder);
+    await this.#held.highWater.passed(endIn(state, { segment: 0, sector: 0 }));
     return { state, environment: Environment.open(state.path, this.#options) };
   }
 
@@ -338,7 +320,11 @@ export class LmdbStorage {
     await this.#retired;
     await this.#environment.close();
     await this.#log.close();
-    await this.#ownership.release();
+    try {
+      if (!this.#failed) await this.#held.highWater.close(endIn(this.#state, this.#log.end));
+    } finally {
+      await this.#held.ownership.release();
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -7,6 +7,7 @@ import { type LostLog, type Membership, toLogIndex } from "../raft/types.ts";
 import { type Damage, writeMarker } from "./damage.ts";
 import { logFolder, type StateFolder } from "./directory.ts";
 import { CorruptRecord } from "./errors.ts";
+import { endIn, type HighWater } from "./high-water.ts";
 import { type Salvaged, salvageLog } from "./log/salvage.ts";
 import { beyondRepair, checkIdentity, createState, type Owner } from "./node-records.ts";
 
@@ -19,10 +20,11 @@ export type Quarantine = { readonly state: StateFolder; readonly lostLog: LostLo
  */
 export async function quarantine(
   owner: Owner & { readonly initialMembership: Membership },
-  damaged: StateFolder,
-  damage: Damage,
+  { state: damaged, damage }: { readonly state: StateFolder; readonly damage: Damage },
+  highWater: HighWater,
 ): Promise<Quarantine> {
-  const { hardState: before, lastIndex } = salvage(owner, damaged);
+  const { hardState: before, lastIndex, end } = salvage(owner, damaged);
+  highWater.check(endIn(damaged, end));
   writeMarker(owner.directory, damage);
   const lostLog = { lastIndex: toLogIndex(Math.max(lastIndex, before.lostLog?.lastIndex ?? 0)), term: before.currentTerm };
   // As a new node begins: if the leader still holds the whole log, this node applies it anew from the first entry, and

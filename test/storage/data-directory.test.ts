@@ -17,8 +17,9 @@ import {
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
-import { LmdbStorage, type LmdbStorageOptions } from "../../src/storage/lmdb-storage.ts";
+import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import type { StorageEvent } from "../../src/storage/storage-event.ts";
+import type { LmdbStorageOptions } from "../../src/storage/storage-options.ts";
 import { noop } from "../contracts/entries.ts";
 import { written } from "../contracts/storage-contract.ts";
 import { optionsFor } from "./storage-options.ts";
@@ -93,10 +94,10 @@ test("only the owner may look into the directory", async () => {
   expect(statSync(join(directory, "state-00000001")).mode & 0o777).toBe(0o700);
 });
 
-test("after close nothing but the state is left in the directory", async () => {
+test("after close nothing but the state and its mark are left in the directory", async () => {
   const directory = temporaryFolder();
   await create(directory);
-  expect(readdirSync(directory)).toEqual(["state-00000001"]);
+  expect(readdirSync(directory)).toEqual(["HIGH-WATER", "state-00000001"]);
 });
 
 test("a first start that was cut short does not matter", async () => {
@@ -104,7 +105,7 @@ test("a first start that was cut short does not matter", async () => {
   mkdirSync(join(directory, "state-00000001.new"));
   writeFileSync(join(directory, "state-00000001.new", "data.mdb"), Buffer.alloc(4096, 0xff));
   await create(directory);
-  expect(readdirSync(directory)).toEqual(["state-00000001"]);
+  expect(readdirSync(directory)).toEqual(["HIGH-WATER", "state-00000001"]);
 });
 
 test("the state with the highest number counts, older and unfinished ones are removed", async () => {
@@ -202,6 +203,7 @@ test("a state from before the log had files of its own is refused, with what to 
   const directory = temporaryFolder();
   await create(directory);
   rmSync(join(directory, "state-00000001", "log"), { recursive: true });
+  rmSync(join(directory, "HIGH-WATER"));
   expect(await refusal(optionsFor(directory))).toMatchObject({
     code: "unknownFormat",
     message: expect.stringMatching(/is of format 4 or older.* this version reads format 9 .* Start a new cluster with empty/),

@@ -2,7 +2,17 @@
  * This file tests what happens to a node whose disk changed a byte: damage is found by the checksum, the state is set aside,
  * and the node begins anew with its vote and the length of the log that it lost. Without its vote it does not begin.
  */
-import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync, writeFileSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { type HardState, toNodeId, toTerm } from "../../src/raft/types.ts";
@@ -17,7 +27,7 @@ import { temporaryFolder } from "./temporary-folder.ts";
 const vote: HardState = { currentTerm: toTerm(7), votedFor: toNodeId("b"), lostLog: null };
 const dataFile = (directory: string) => join(directory, "state-00000001", "data.mdb");
 const logFile = (directory: string, state = 1) => join(directory, `state-0000000${state}`, "log", "00000001.log");
-const folders = (directory: string) => readdirSync(directory).filter((name) => !name.startsWith("LOCK"));
+const folders = (directory: string) => readdirSync(directory).filter((name) => !/^(LOCK|HIGH-WATER)/.test(name));
 
 /** A vote in term 7, entries 1 to 3 of 300 equal bytes each, and a row. */
 async function create(directory: string): Promise<void> {
@@ -144,6 +154,8 @@ test("a log that ends before what was applied has lost a write that was synced, 
     await written(storage, { entries: [noop(4, 7)], tableWrites: [appliedAt(baseAt(4, 7))] });
   }
   writeFileSync(logFile(directory), before);
+  // The mark would tell first.
+  rmSync(join(directory, "HIGH-WATER"));
   expect(await refusal(directory)).toMatchObject({
     code: "beyondRepair",
     message: expect.stringContaining("it ends at 3, and entries up to 4 were applied"),

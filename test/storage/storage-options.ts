@@ -2,7 +2,7 @@
  * This file holds the options with which tests open LMDB storages.
  */
 import { toNodeId } from "../../src/raft/types.ts";
-import type { LmdbStorageOptions } from "../../src/storage/lmdb-storage.ts";
+import type { LmdbStorageOptions } from "../../src/storage/storage-options.ts";
 import { membership } from "../contracts/entries.ts";
 
 /** Options for a storage in `directory`, with small limits. */

@@ -83,7 +83,7 @@ export const rooms: readonly Room[] = [
       ...["src/encryption", "src/machine/policies.ts", "src/storage/log"],
     ],
     packages: [
-      ...["lmdb", "msgpackr"],
+      ...["lmdb", "msgpackr", "node:fs/promises"],
       ...["node:crypto", "node:fs", "node:net", "node:os", "node:path", "node:timers/promises", "node:util", "node:zlib"],
     ],
     played: {

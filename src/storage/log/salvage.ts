@@ -5,6 +5,7 @@
 import type { HardState } from "../../raft/types.ts";
 import { CorruptRecord } from "../errors.ts";
 import type { Identity } from "../records.ts";
+import type { Place } from "./record-places.ts";
 import { RecordReader } from "./record-reader.ts";
 import { firstSector } from "./segment.ts";
 import { openSegments } from "./segment-files.ts";
@@ -12,7 +13,7 @@ import { openSegments } from "./segment-files.ts";
 const sectorsAhead = 256;
 
 /** What is certain of a log, whatever else is damaged. */
-export type Salvaged = { readonly hardState: HardState; readonly lastIndex: number };
+export type Salvaged = { readonly hardState: HardState; readonly lastIndex: number; readonly end: Place };
 
 /**
  * Reads all heads in `folder`. Throws CorruptRecord when the newest one cannot be read, or may be missing; and what `accept` throws when the
@@ -28,8 +29,8 @@ export function salvageLog(folder: string, accept: (identity: Identity) => void)
       const reader = new RecordReader(segment, { sectorsAhead });
       let next = firstSector;
       for (const { sector, sectors, hardState, lastIndex } of reader.headsFrom(firstSector)) {
-        newest = { hardState, lastIndex };
         next = sector + sectors;
+        newest = { hardState, lastIndex, end: { segment: segment.number, sector: next } };
         foundIn = segment.number;
       }
       // In a segment before the last, a later head tells more than the one that is unreadable here.

@@ -100,6 +100,11 @@ export class SegmentedLog implements LogReader {
     return this.#open.hardState;
   }
 
+  /** Where the next record goes, if it fits. */
+  get end(): Place {
+    return this.#open.end;
+  }
+
   /** Bytes of the log when it was opened, by `entryBytes`. */
   get bytesLoaded(): number {
     return this.#open.bytes;

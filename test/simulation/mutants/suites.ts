@@ -280,6 +280,21 @@ const waiting: readonly Mutant[] = [
   },
 ];
 
+const losses: readonly Mutant[] = [
+  {
+    name: "new-segment-is-not-marked",
+    why: "a log that has lost its newest file passes for whole",
+    edits: [edit("src/storage/high-water", "end.segment !== this.#written.segment", "false")],
+    suite: fixed("storage/high-water"),
+  },
+  {
+    name: "quarantine-with-an-old-vote",
+    why: "a log that is both shortened and damaged begins anew with a vote that was not its last",
+    edits: [edit("src/storage/quarantine", "highWater.check(endIn(damaged, end));", "")],
+    suite: fixed("storage/high-water"),
+  },
+];
+
 /** Bugs that a test file finds, not the simulator. */
 export const suiteMutants: readonly Mutant[] = [
   ...startMutants,
@@ -288,5 +303,6 @@ export const suiteMutants: readonly Mutant[] = [
   ...formations,
   ...forgetting,
   ...waiting,
+  ...losses,
   ...floodMutants,
 ];

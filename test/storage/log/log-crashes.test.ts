@@ -191,7 +191,7 @@ test("damage to the last record is told from a torn write, and the vote is known
     writeFileSync(path, bytes);
     await expect(contentIn(folder)).rejects.toThrow(CorruptRecord);
     if (votes === undefined) expect(() => salvageLog(folder, () => undefined)).toThrow("its newest record cannot be read");
-    else expect(salvageLog(folder, () => undefined)).toEqual({ hardState: votes, lastIndex: 2 });
+    else expect(salvageLog(folder, () => undefined)).toMatchObject({ hardState: votes, lastIndex: 2 });
   }
 });
 
@@ -212,6 +212,6 @@ test("a segment that lost its only record is noticed when another one was made a
     writeFileSync(path, bytes);
     await expect(contentIn(folder)).rejects.toThrow(CorruptRecord);
     if (votes === undefined) expect(() => salvageLog(folder, () => undefined)).toThrow("its newest record cannot be read");
-    else expect(salvageLog(folder, () => undefined)).toEqual({ hardState: votes, lastIndex: 3 });
+    else expect(salvageLog(folder, () => undefined)).toMatchObject({ hardState: votes, lastIndex: 3 });
   }
 });
