@@ -59,7 +59,7 @@ function answerOthers(
       self: { instanceId, start: 1, runId: "forming", ancestors: [], forgotten: 0 },
     },
     listen: { host: config.peerHost, port: config.peerPort },
-    headersTimeoutMs: Math.ceil(config.tickMs * config.electionTicks),
+    peerTimeoutMs: config.tickMs * config.electionTicks,
     ownUrl: () => config.members.find(({ id }) => id === config.nodeId)?.peerUrl ?? null,
     onMessage: () => null,
     onSnapshotChunk: () => Promise.resolve({ kind: "refused", reason: "starting" }),

@@ -201,7 +201,8 @@ export const options = {
     max: 1000,
     unit: "ticks",
     default: 25,
-    reason: "500 ms: above the stalls of a busy event loop or disk. A process that dies is noticed at once, by its connections.",
+    reason:
+      "500 ms: above the stalls of a busy event loop or disk. A process that dies is noticed at once, by its connections. Nodes may differ in it, as long as it is several heartbeats of each of the others.",
   },
   readLeases: {
     kind: "boolean",

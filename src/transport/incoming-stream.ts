@@ -22,6 +22,8 @@ export type IncomingOptions = {
   readonly headers: Readonly<Record<string, string>>;
   /** The run of the sender. */
   readonly runId: string;
+  /** Beats of this node in one beat of the sender. */
+  readonly slowness: number;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly onMessage: OnMessage;
@@ -69,7 +71,7 @@ export class IncomingStream {
 
   /** Whether anything came within the last peer timeout. */
   get isHeard(): boolean {
-    return !this.#closed && this.#silentBeats <= beatsPerTimeout;
+    return !this.#closed && this.#silentBeats <= beatsPerTimeout * this.#options.slowness;
   }
 
   get receivedFrames(): number {
@@ -84,7 +86,7 @@ export class IncomingStream {
   beat(): void {
     this.#answered = false;
     this.#silentBeats += 1;
-    if (this.#silentBeats > silentBeatsMax) this.#end("peer went silent");
+    if (this.#silentBeats > silentBeatsMax * this.#options.slowness) this.#end("peer went silent");
   }
 
   /** Ends the stream without calling `onClosed`. */

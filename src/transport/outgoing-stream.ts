@@ -15,7 +15,7 @@ import { openCall, type PeerCall, readText, textLengthMax, unproven } from "./pe
 import { accessTo, agentTo } from "./peer-connection.ts";
 import { problemIn, refusedText } from "./problem-text.ts";
 import type { PeerAccess } from "./proof.ts";
-import { provenBeats, silentBeatsMax } from "./pulse.ts";
+import { provenBeats, pulseHeaders, silentBeatsMax, slownessIn } from "./pulse.ts";
 
 /** The peer of a stream, its bounds and its callbacks. */
 export type OutgoingOptions = {
@@ -24,6 +24,7 @@ export type OutgoingOptions = {
   readonly peerUrl: string;
   /** Bytes accepted and not yet given to the operating system. */
   readonly bufferBytesMax: number;
+  readonly peerTimeoutMs: number;
   /** The longest wait between two attempts. */
   readonly backoffMsMax: number;
   /** 0 <= random() < 1; spreads reconnects. */
@@ -64,6 +65,8 @@ type Attempt = {
   open: boolean;
   beats: number;
   silentBeats: number;
+  /** Beats of this node in one beat of the peer, once it has said so. */
+  slowness: number;
   inFlightFrames: number;
   inFlightBytes: number;
 };
@@ -147,7 +150,7 @@ export class OutgoingStream {
     const { attempt } = this.#state;
     attempt.beats += 1;
     attempt.silentBeats += 1;
-    if (attempt.silentBeats > silentBeatsMax) {
+    if (attempt.silentBeats > silentBeatsMax * attempt.slowness) {
       this.#fail(attempt, attempt.open ? "peer stopped answering" : "peer did not accept the stream in time");
     } else if (attempt.open) {
       if (attempt.beats >= provenBeats) this.#backoffMs = backoffMsMin;
@@ -217,9 +220,13 @@ export class OutgoingStream {
   }
 
   #connect(): void {
-    const { identity, peer, peerUrl } = this.#options;
+    const { identity, peer, peerUrl, peerTimeoutMs } = this.#options;
     this.#attempts += 1;
-    const headers = { ...callerHeaders(identity, peer, this.#options.ownUrl()), "content-type": "application/octet-stream" };
+    const headers = {
+      ...callerHeaders(identity, peer, this.#options.ownUrl()),
+      ...pulseHeaders(peerTimeoutMs),
+      "content-type": "application/octet-stream",
+    };
     let attempt: Attempt | undefined;
     try {
       const agent = agentTo({ peerUrl, expected: peer, credentials: identity.credentials });
@@ -277,6 +284,7 @@ export class OutgoingStream {
     response.on("close", () => this.#fail(attempt, "peer ended the stream"));
     if (this.#state.kind !== "trying" || this.#state.attempt !== attempt) return;
     attempt.open = true;
+    attempt.slowness = slownessIn(response.headers, this.#options.peerTimeoutMs);
     attempt.silentBeats = 0;
     this.#lastError = null;
     this.#options.onOpened(welcomeIn(response.headers));
@@ -356,6 +364,7 @@ const idleAttempt = {
   open: false,
   beats: 0,
   silentBeats: 0,
+  slowness: 1,
   inFlightFrames: 0,
   inFlightBytes: 0,
 } as const;

@@ -31,6 +31,7 @@ import {
 import { IncomingStream, type OnMessage } from "./incoming-stream.ts";
 import { challengePath } from "./peer-call.ts";
 import { Challenges, challengeHeaders, type PeerAccess, proveAnswer, provenCaller } from "./proof.ts";
+import { pulseHeaders, slownessIn } from "./pulse.ts";
 import type { StartsReport } from "./starts-frame.ts";
 import { admitByCertificate } from "./tls-callers.ts";
 
@@ -41,8 +42,8 @@ export type ListenAddress = { readonly host: string; readonly port: number };
 export type PeerServerOptions = {
   readonly identity: Identity;
   readonly listen: ListenAddress;
-  /** Milliseconds that a caller may take to send its headers. */
-  readonly headersTimeoutMs: number;
+  /** Also the milliseconds that a caller may take to send its headers. */
+  readonly peerTimeoutMs: number;
   /** Where other nodes reach this one, once it knows. */
   readonly ownUrl: () => string | null;
   readonly onMessage: OnMessage;
@@ -131,8 +132,8 @@ export class PeerServer {
       {
         // A stream is one request whose body never ends.
         requestTimeout: 0,
-        headersTimeout: options.headersTimeoutMs,
-        connectionsCheckingInterval: options.headersTimeoutMs,
+        headersTimeout: Math.ceil(options.peerTimeoutMs),
+        connectionsCheckingInterval: Math.ceil(options.peerTimeoutMs),
         maxHeaderSize: headerBytesMax,
         noDelay: true,
         // A missing Host is answered and counted like every other request that is no node's.
@@ -150,7 +151,7 @@ export class PeerServer {
     admitByCertificate(this.#server, {
       credentials,
       plain: access,
-      handshakeMsMax: 2 * options.headersTimeoutMs,
+      handshakeMsMax: 2 * Math.ceil(options.peerTimeoutMs),
       waiting: this.#unproven,
       onRefused: options.onRefused,
     });
@@ -286,9 +287,12 @@ export class PeerServer {
       this.#addToTotals(sender, replaced);
       replaced.destroy();
     }
+    const { identity, peerTimeoutMs } = this.#options;
+    const more = { ...welcomeHeaders(welcome), ...pulseHeaders(peerTimeoutMs) };
     const stream = IncomingStream.open({
-      receiver: this.#options.identity.nodeId,
-      headers: this.#headers(call, { status: 200, type: "application/octet-stream", body: "" }, welcomeHeaders(welcome)),
+      receiver: identity.nodeId,
+      headers: this.#headers(call, { status: 200, type: "application/octet-stream", body: "" }, more),
+      slowness: slownessIn(request.headers, peerTimeoutMs),
       sender,
       runId,
       request,

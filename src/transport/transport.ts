@@ -152,7 +152,7 @@ export class HttpTransport implements AsyncDisposable {
     const server = await PeerServer.open({
       identity,
       listen,
-      headersTimeoutMs: Math.ceil(peerTimeoutMs),
+      peerTimeoutMs,
       ownUrl: options.ownUrl ?? (() => null),
       onMessage: (message) => {
         transport.#companions.received(message, performance.now());
@@ -252,6 +252,7 @@ export class HttpTransport implements AsyncDisposable {
       peer,
       peerUrl,
       bufferBytesMax,
+      peerTimeoutMs,
       // After a partition heals, a stream is open again within an election timeout.
       backoffMsMax: peerTimeoutMs / 2,
       random: random ?? Math.random,

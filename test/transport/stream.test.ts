@@ -218,6 +218,16 @@ describe("when the other side misbehaves", () => {
     expect(a.unreachable).toEqual([]);
   });
 
+  test("idle streams stay up between nodes whose peer timeouts differ tenfold", async () => {
+    const [a, b] = [await open("n1", { peerTimeoutMs: 60 }), await open("n2", { peerTimeoutMs: 600 })];
+    await connect(a, "n2", b.address.peerUrl);
+    await connect(b, "n1", a.address.peerUrl);
+    const bytesAtStart = a.transport.stats().get(n2)?.receivedBytes ?? 0;
+    // Each ping is 8 bytes, and between two of the slow node the other one beats ten times.
+    await until(() => a.unreachable.length > 0 || (a.transport.stats().get(n2)?.receivedBytes ?? 0) >= bytesAtStart + 32);
+    expect([a.unreachable, b.unreachable]).toEqual([[], []]);
+  });
+
   test.each([
     ["the next message", 600_000],
     ["a beat", 2_000],
