@@ -3,12 +3,14 @@
  * (UTF-8 cannot encode them, and strict parsers refuse whole answers that contain them), and deep nesting.
  */
 import { isUtf8 } from "node:buffer";
-import { exactJson } from "../../src/base/exact-json.ts";
+import { parseWithin } from "../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 
 /** Nested arrays and objects: more than configuration has, and fewer than common parsers accept (128 in the strictest). */
 export const jsonDepthMax = 100;
+/** Items of a body that has a number which JavaScript cannot hold: a MiB of ids with 20 digits has no more. */
+const exactItemsMax = 50_000;
 
 /**
  * `bytes` as JSON, or the problem. Takes time in proportion to their number, whatever they contain. `around` is how many arrays and objects
@@ -33,9 +35,13 @@ export function parseParts(
   const text = bytes.toString("utf8");
   let value: unknown;
   try {
-    value = exactJson.parse(text);
+    value = parseWithin(text, exactItemsMax);
   } catch (cause) {
     return err(invalidRequest(`The body is not JSON: ${messageOf(cause)}.`, "body"));
+  }
+  if (value === undefined) {
+    const detail = `The body has a number that needs more than a double, and more than ${exactItemsMax} items. Write that number as a string, or send less.`;
+    return err(invalidRequest(detail, "body"));
   }
   return ok({ value, isUnicode: !escapesLoneSurrogate(text) });
 }

@@ -16,6 +16,9 @@ const waitingBytesMax = 64 * 1024 * 1024;
 /** While so many writes are under way no large body is begun: every renewal would wait behind all of them. */
 const pendingWritesMax = 512;
 const busyPauseMs = 1;
+/** A heartbeat takes several turns of the event loop. So a turn that took this long is followed by a rest, not by another of its kind. */
+const longTurnMs = 50;
+const restMs = 10;
 
 type Ports = Pick<ApiPorts, "clock" | "turns"> & { readonly timers: Pick<ApiPorts["timers"], "after"> };
 /** The size of a body, and the milliseconds that its answer may take. */
@@ -54,8 +57,17 @@ class Lane {
 
   #begin({ bytes, timeoutMs }: Bulk): Turn {
     this.#begunBytes += bytes;
-    if (this.#begunBytes >= turnBytesMax) this.#ports.turns.soon(() => this.#nextTurn());
+    if (this.#begunBytes >= turnBytesMax) this.#endTurn();
     return ok(timeoutMs);
+  }
+
+  #endTurn(): void {
+    const { clock, turns, timers } = this.#ports;
+    const beganAtMs = clock.monotonicMs();
+    turns.soon(() => {
+      if (clock.monotonicMs() - beganAtMs < longTurnMs) this.#nextTurn();
+      else timers.after(restMs, () => this.#nextTurn());
+    });
   }
 
   #nextTurn(): void {

@@ -23,24 +23,78 @@ type Replace = (name: string, value: unknown) => unknown;
 
 /** Sixteen digits, or a power of three: all other numbers are exact. */
 const mayBeInexact = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
-/** Such numbers and all strings, names with their colon. */
-const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"(?:\s*:)?|-?(?:\d[\d.]{15}|\d[\d.]*[eE][+-]?\d{3})[\d.eE+-]*/g;
+/** Characters of the shortest one, as 1e400. */
+const inexactLengthMin = 5;
 /** Stands before a number while that is a string, and twice where a string begins with it. JSON has one way to write it. */
 const mark = "\u0001";
 const writtenMark = '"\\u0001';
 
 /** As `JSON.parse`, with an ExactNumber for each number that is another one in JavaScript. */
 function parse(text: string): unknown {
+  return parseWithin(text, Number.POSITIVE_INFINITY);
+}
+
+/**
+ * As `exactJson.parse`; undefined when `text` has such a number and more than `itemsMax` commas and opening brackets outside of strings. Each of
+ * them then costs ten times what it costs `JSON`, here and when it is written again.
+ */
+export function parseWithin(text: string, itemsMax: number): unknown {
   const parsed: unknown = JSON.parse(text);
   if (!mayBeInexact.test(text)) return parsed;
+  const marked = withMarks(text, itemsMax);
+  if (marked.kind === "tooMany") return undefined;
+  return marked.kind === "exact" ? parsed : unmarked(JSON.parse(marked.text));
+}
+
+type Marked = { readonly kind: "exact" } | { readonly kind: "tooMany" } | { readonly kind: "marked"; readonly text: string };
+
+/**
+ * JSON `text` with a marked string for each such number. One pass over its characters: a client chooses them,
+ * and a regular expression for each number of a MiB takes half an election timeout.
+ */
+function withMarks(text: string, itemsMax: number): Marked {
+  let marked = "";
+  let copied = 0;
+  let items = 0;
   let isExact = true;
-  const marked = text.replace(tokens, (token) => {
-    if (token.startsWith('"')) return token.startsWith(writtenMark) && token.endsWith('"') ? writtenMark + token.slice(1) : token;
-    if (decimalOf(token) === decimalOf(String(Number(token)))) return token;
-    isExact = false;
-    return `${writtenMark}${token}"`;
-  });
-  return isExact ? parsed : unmarked(JSON.parse(marked));
+  for (let at = 0, end = 0; at < text.length; at = end) {
+    const first = text.charAt(at);
+    end = first === '"' ? stringEnd(text, at) : first === "-" || isDigit(first) ? numberEnd(text, at) : at + 1;
+    if (first === "," || first === "[" || first === "{") items += 1;
+    else if (first === '"' && text.startsWith(writtenMark, at) && !isName(text, end)) {
+      marked += text.slice(copied, at) + writtenMark;
+      copied = at + 1;
+    } else if (first !== '"' && end - at >= inexactLengthMin && !isHeld(text.slice(at, end))) {
+      marked += `${text.slice(copied, at)}${writtenMark}${text.slice(at, end)}"`;
+      copied = end;
+      isExact = false;
+    }
+    if (!isExact && items > itemsMax) return { kind: "tooMany" };
+  }
+  return isExact ? { kind: "exact" } : { kind: "marked", text: marked + text.slice(copied) };
+}
+
+function stringEnd(text: string, start: number): number {
+  let at = start + 1;
+  while (text.charAt(at) !== '"') at += text.charAt(at) === "\\" ? 2 : 1;
+  return at + 1;
+}
+
+function numberEnd(text: string, start: number): number {
+  let at = start + 1;
+  while (at < text.length && (isDigit(text.charAt(at)) || ".eE+-".includes(text.charAt(at)))) at += 1;
+  return at;
+}
+
+/** Whether a colon follows the string that ends before `end`. */
+function isName(text: string, end: number): boolean {
+  let at = end;
+  while (at < text.length && text.charAt(at) <= " ") at += 1;
+  return text.charAt(at) === ":";
+}
+
+function isDigit(character: string): boolean {
+  return character >= "0" && character <= "9";
 }
 
 /** As `JSON.stringify`: an ExactNumber is written as it was read, and what has no JSON form gives undefined. */
@@ -71,6 +125,10 @@ function unmarked(value: unknown): unknown {
     return rest.startsWith(mark) ? rest : new ExactNumber(rest);
   }
   if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) {
+    for (let index = 0; index < value.length; index++) value[index] = unmarked(value[index]);
+    return value;
+  }
   const fields = value as Record<string, unknown>;
   for (const name in fields) fields[name] = unmarked(fields[name]);
   return value;
@@ -78,16 +136,25 @@ function unmarked(value: unknown): unknown {
 
 function holdsExactNumber(value: unknown): boolean {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return false;
-  return value instanceof ExactNumber || Object.values(value).some(holdsExactNumber);
+  return value instanceof ExactNumber || (Array.isArray(value) ? value : Object.values(value)).some(holdsExactNumber);
 }
 
-/** A number as its digits without zeros around them, and the power of ten: the same for all ways to write it. */
-function decimalOf(number: string): string {
-  const [, whole = "", fraction = "", power = "0"] = /^-?(\d+)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/.exec(number) ?? [];
-  const digits = (whole + fraction).replace(/^0+/, "");
-  // Only from the first of a run of zeros: from each of them it takes their square.
-  const shown = digits.replace(/(?<!0)0+$/, "");
-  // What is no number, as infinity, is equal to itself only.
-  if (shown === "") return whole === "" ? number : "0";
-  return `${shown}e${Number(power) - fraction.length + digits.length - shown.length}`;
+/** Whether JavaScript writes the same number again. It is the nearest that it has, so the same digits mean the same power as well. */
+function isHeld(text: string): boolean {
+  const digits = significantDigits(text);
+  const size = Math.abs(Number(text));
+  if (size === 0 || size === Number.POSITIVE_INFINITY) return digits === "";
+  // Smaller numbers have fewer bits.
+  return (digits.length <= 15 && size > 1e-307) || digits === significantDigits(size.toExponential());
+}
+
+/** The digits of a number before its power, without zeros around them. */
+function significantDigits(text: string): string {
+  let [first, end] = [-1, -1];
+  for (let at = 0; at < text.length && text.charAt(at) !== "e" && text.charAt(at) !== "E"; at++) {
+    if (text.charAt(at) < "1") continue;
+    if (first < 0) first = at;
+    end = at + 1;
+  }
+  return first < 0 ? "" : text.slice(first, end).replace(".", "");
 }

@@ -34,10 +34,16 @@ test("a turn begins one full batch, and small ones beside it; one that has waite
   const { send, endTurn } = setUp();
   for (const name of ["a", "b", "c"]) void send(name, 20_000);
   void send("renewals", 200);
-  expect(await endTurn(100)).toEqual(["a 1000", "renewals 1000"]);
-  expect(await endTurn(501)).toEqual(["b 900"]);
+  expect(await endTurn(40)).toEqual(["a 1000", "renewals 1000"]);
+  expect([await endTurn(491), await endTurn(501)]).toEqual([["b 960"], []]);
   void send("d", 20_000);
   expect(await endTurn(600)).toEqual(["c batchTimeoutMs", "d 1000"]);
+});
+
+test("a turn that took long is followed by a rest, in which the node serves its peers", async () => {
+  const { send, endTurn } = setUp();
+  for (const name of ["a", "b"]) void send(name, 20_000);
+  expect([await endTurn(200), await endTurn(210), await endTurn(211)]).toEqual([["a 1000"], [], ["b 790"]]);
 });
 
 test("the bodies that wait are bounded", async () => {

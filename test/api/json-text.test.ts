@@ -59,3 +59,12 @@ test("half a million brackets are refused in the time that it takes to look at t
   };
   expect(await processorMsOf(refuseAll)).toBeLessThan(1_000);
 });
+
+test("a body with a number that JavaScript cannot hold has 50,000 items at most, wherever that number stands; others have any", () => {
+  const list = (length: number, item: string) => Array(length).fill(item).join();
+  expect(parse(`[${list(50_000, "12345678901234567890")}]`).ok).toBe(true);
+  expect(parse(`[1e400,"${",".repeat(60_000)}"]`).ok).toBe(true);
+  expect(parse(`[${list(60_000, "0.1234567890123456")}]`).ok).toBe(true);
+  for (const text of [`[${list(50_001, "1e400")}]`, `[1e400,${list(25_000, "{}")}]`, `[${list(50_000, "0")},1e400]`])
+    expect(parse(text)).toMatchObject({ ok: false, error: { detail: expect.stringContaining("more than 50000 items") } });
+});

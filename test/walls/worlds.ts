@@ -20,7 +20,7 @@ export type Allowed = {
 /** Equal on every machine and on every call; `Math.random` is not, so `Math` is listed by its members. */
 const deterministic = [
   ...["Error", "JSON", "Map", "Number", "Object", "Set", "String", "Uint8Array"],
-  ...["Math.ceil", "Math.floor", "Math.imul", "Math.max", "Math.min"],
+  ...["Array.isArray", "Math.abs", "Math.ceil", "Math.floor", "Math.imul", "Math.max", "Math.min"],
 ];
 
 /** By world; a `free` file may use everything. */
@@ -29,7 +29,7 @@ export const worlds: { readonly [W in Exclude<World, "free">]: Allowed } = {
   played: {
     globals: [
       ...deterministic,
-      ...["Array", "ArrayBuffer", "BigInt", "Buffer", "Math.abs", "Math.round", "Math.trunc", "Symbol", "TypeError", "URIError"],
+      ...["Array", "ArrayBuffer", "BigInt", "Buffer", "Math.round", "Math.trunc", "Symbol", "TypeError", "URIError"],
       ...[
         "TextEncoder",
         "URL",
