@@ -286,6 +286,19 @@ export function describeBatches(api: () => TestApi): void {
       expect(answers[2]?.body["value"]).toBe(1);
     });
 
+    test("keeps what names a lease in its place among the operations on that lease", async () => {
+      const [granted] = await run(api(), [{ operation: "grantLease", ttlMs: 60_000 }]);
+      const leaseId = granted?.body["leaseId"];
+      const answers = await run(api(), [
+        get("batch/leased"),
+        put("batch/leased", 1, { leaseId }),
+        { operation: "keepAliveLease", leaseId },
+        { operation: "revokeLease", leaseId },
+        { operation: "acquireLock", name: "batch/leased", leaseId },
+      ]);
+      expect(statusesOf(answers)).toEqual([404, 201, 200, 200, 404]);
+    });
+
     test("begins no operation after its time", async () => {
       const key = "batch/late";
       const operations = [{ ...get(key), minRevision: 999_999 }, put(key, 1), put("batch/late/other", 1)];

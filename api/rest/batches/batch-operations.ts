@@ -62,13 +62,6 @@ function nameFaultIn(operation: BatchOperation): string | null {
   return "name" in operation ? keyFault(operation.name) : null;
 }
 
-/** What an operation is about: two with the same place are carried out in order. Null when there can be no other. */
-export function placeOf(operation: BatchOperation): string | null {
-  if ("key" in operation) return `config ${operation.key}`;
-  if ("name" in operation) return `lock ${operation.name}`;
-  return "leaseId" in operation ? `lease ${operation.leaseId}` : null;
-}
-
 /** Whether an operation changes nothing. */
 export function readsOnly({ operation }: BatchOperation): boolean {
   return operation === "getConfig" || operation === "verifyLock";

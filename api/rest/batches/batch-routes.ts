@@ -11,14 +11,8 @@ import { rateLimited } from "../../contract/refused-request.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
 import { jsonText } from "../exchange-options.ts";
 import { type Answer, checkJsonType, type Exchange, isAlwaysServed, type Router } from "../routing.ts";
-import {
-  type BatchOperation,
-  carryOut,
-  compileOperationCheck,
-  type OperationCheck,
-  placeOf,
-  readsOnly,
-} from "./batch-operations.ts";
+import { type BatchOperation, carryOut, compileOperationCheck, type OperationCheck, readsOnly } from "./batch-operations.ts";
+import { BatchOrder } from "./batch-order.ts";
 
 /** Operations of a batch: some milliseconds of work for a node. */
 export const batchOperationsMax = 512;
@@ -79,22 +73,16 @@ async function runBatch({ operations, inOrder, isUnicode }: Batch, { exchange, c
   const { clock } = context.ports;
   const endsAtMs = clock.monotonicMs() + exchange.timeoutMs;
   const answers = new BatchAnswers(exchange, context);
-  /** The last operation on each key, lock name or lease. */
-  const last = new Map<string, Promise<string>>();
+  const order = new BatchOrder();
   const begun = operations.map((unchecked) => {
     if (!isUnicode && holdsLoneSurrogate(unchecked)) return answers.text(err(notUnicode));
     const checked = check(unchecked);
     if (!checked.ok) return answers.text(checked);
     const operation = checked.value;
     if (exchange.isShed && !isAlwaysServed(operation.operation)) return answers.text(err(context.shedding.refuse()));
-    const place = inOrder ? placeOf(operation) : null;
-    const before = place === null ? undefined : last.get(place);
-    const answer =
-      before === undefined
-        ? answers.answer(operation, exchange.timeoutMs)
-        : before.then(() => answers.answerBefore(endsAtMs, operation));
-    if (place !== null) last.set(place, answer);
-    return answer;
+    const begin = (hasWaited: boolean) =>
+      hasWaited ? answers.answerBefore(endsAtMs, operation) : answers.answer(operation, exchange.timeoutMs);
+    return inOrder ? order.add(operation, begin) : begin(false);
   });
   if (exchange.isShed && begun.every((answer) => typeof answer === "string")) await context.shedding.holdBack(exchange);
   return jsonText(`{"answers":[${(await Promise.all(begun)).join(",")}]}`);
