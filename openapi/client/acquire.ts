@@ -36,6 +36,7 @@ export async function acquireHold(
   let isHeldBack = taken.has(name);
   let request: AcquireRequest = newRequest(waitMs);
   let placesLost = 0;
+  let earlyAnswers = 0;
   /** The grant is not older than this: the first request, or the last one that was answered with a place in the queue. */
   let notGrantedAt: Moment | undefined;
   for (;;) {
@@ -51,6 +52,11 @@ export async function acquireHold(
       notGrantedAt = reply.value.sentAt;
       taken.add(name);
       isHeldBack = true;
+      // A node may hold answers for less time than it was asked to. Each request renews the lease, so the pause is a part of the TTL.
+      const isEarly = elapsedMs(clock, notGrantedAt) < Math.min(bounded.holdMs / 2, options.ttlMs / 4);
+      const pauseMsMax = Math.min(options.ttlMs / 4, Math.max(0, waitMs - elapsedMs(clock, beganAt)));
+      if (isEarly)
+        await pause(clock, Math.min(transport.backoffMs(earlyAnswers++), pauseMsMax), options.signal, transport.closed);
       continue;
     }
     if (reply.error.code === "lease_gone") {

@@ -13,9 +13,16 @@ export type Fetched = { readonly data?: unknown; readonly error?: unknown; reado
 /** An operation as the text of a JSON object that is still open: its request's name follows. */
 export type OpenOperation = string & { readonly "~open": true };
 
+/**
+ * Calls wait only for those of their own lane: a stale read needs no leader, and a renewal must not wait for slow writes. All others
+ * share one.
+ */
+export type LaneName = "stale" | "renewal";
+
 /** One attempt of a call that may travel with others. */
 export type Passenger = {
   readonly operation: OpenOperation;
+  readonly lane: LaneName | undefined;
   readonly name: RequestName | undefined;
   /** The only store that may carry it out. */
   readonly storeId: string | undefined;
@@ -25,7 +32,7 @@ export type Passenger = {
   readonly ending: Ending;
   /** Called when the request leaves, at the latest: from then on the operation may be carried out. */
   readonly leaves: () => void;
-  /** Sends the call as a request of its own. */
+  /** Sends the call as a request of its own, in the time that it has left. */
   readonly alone: () => Promise<Fetched>;
 };
 
@@ -68,7 +75,7 @@ type Waiting = {
   gone: () => void;
 };
 
-/** The calls to one node. `callsUnderWay` are those in the requests under way. */
+/** The calls of one kind to one node. `callsUnderWay` are those in the requests under way. */
 type Lane = { waiting: Waiting[]; underWay: number; callsUnderWay: number; isLeaving: boolean; takesBatches: boolean };
 
 /** Puts the calls of one client together, for each node apart. */
@@ -84,14 +91,15 @@ export class Batches {
 
   /** Settles with what the node at `baseUrl` answers, or rejects as `fetch` does. */
   join(baseUrl: string, passenger: Passenger): Promise<Fetched> {
-    const lane = this.#lanes.get(baseUrl) ?? {
+    const key = passenger.lane === undefined ? baseUrl : `${passenger.lane} ${baseUrl}`;
+    const lane = this.#lanes.get(key) ?? {
       waiting: [],
       underWay: 0,
       callsUnderWay: 0,
       isLeaving: false,
       takesBatches: true,
     };
-    this.#lanes.set(baseUrl, lane);
+    this.#lanes.set(key, lane);
     if (!lane.takesBatches) return passenger.alone();
     return new Promise((settle, fail) => {
       const untilMs = this.#clock.monotonicMs() + passenger.timeoutMs;

@@ -22,7 +22,7 @@ import { createStaged, type StagedClient } from "./staged.ts";
 import { createTransact, type Expectation, type Guard, sentExpectation, type Transact } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
 import { createPatch, createUpdate, type Patch, typed } from "./update.ts";
-import { type Body, type ConfigEntry, type ConfigItem, decodeEntry, encodeComment, encodeValue, isJson } from "./value.ts";
+import { type Body, type ConfigEntry, type ConfigItem, decodeEntry, encodeComment, encodeValue, jsonOf } from "./value.ts";
 
 /** Options of `config.put`. */
 export type PutOptions = WriteOptions & {
@@ -300,6 +300,7 @@ export function createConfigClient(transport: Transport): ConfigClient {
       send: (target) => rest.GET("/v1/config/{key}", { ...target, params: { path: { key }, query } }),
       // A read that waits for a revision would hold up the others.
       together: options.minRevision === undefined ? openOperation({ operation: "getConfig", key, ...query }) : undefined,
+      lane: options.consistency === "stale" ? "stale" : undefined,
       mutates: false,
       timeoutMs: options.timeoutMs,
       signal: options.signal,
@@ -379,15 +380,15 @@ function createGet(get: PlainGet) {
   };
 }
 
-/** The put as an operation of a batch: JSON as it is, text as a string. Bytes go alone: they would have to be encoded once more. */
-function putOperation(key: string, { bytes, contentType }: Body, options: PutOptions): OpenOperation | undefined {
-  const isText = /^text\//i.test(contentType);
-  if (typeof bytes !== "string" || !(isText || isJson(contentType)) || options.force === true) return undefined;
+/** The put as an operation of a batch; undefined when it goes alone. */
+function putOperation(key: string, body: Body, options: PutOptions): OpenOperation | undefined {
+  const json = jsonOf(body);
+  if (json === undefined || options.force === true) return undefined;
   const { leaseId, comment } = options;
-  const type = contentType === "application/json" ? undefined : contentType;
+  const type = body.contentType === "application/json" ? undefined : body.contentType;
   return openOperation(
     { operation: "putConfig", key, ...present({ expect: sentExpectation(options.expect), leaseId, comment, contentType: type }) },
-    isText ? JSON.stringify(bytes) : bytes,
+    json,
   );
 }
 

@@ -148,6 +148,7 @@ export function renewLease(
     operation: "keepAliveLease",
     send: (target) => transport.rest.POST("/v1/leases/{id}/keepalive", { ...target, params: { path: { id: leaseId } } }),
     together: openOperation({ operation: "keepAliveLease", leaseId }),
+    lane: "renewal",
     mutates: true,
     timeoutMs: options.timeoutMs,
     attemptTimeoutMs: options.attemptTimeoutMs,

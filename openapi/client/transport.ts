@@ -5,7 +5,7 @@
  */
 import createFetchClient, { defaultPathSerializer } from "openapi-fetch";
 import type { operations, Problem, paths } from "../generated/types.ts";
-import { Batches, type Fetched, type OpenOperation } from "./batches.ts";
+import { Batches, type Fetched, type LaneName, type OpenOperation } from "./batches.ts";
 import { Ending } from "./ending.ts";
 import { createEndpoints, type Endpoints } from "./endpoints.ts";
 import { type Moment, momentOf, onAbort, pause } from "./environment.ts";
@@ -54,6 +54,7 @@ export type Call<Operation extends keyof operations> = {
   readonly send: (target: Target) => Promise<Fetched>;
   /** The same request as an operation of a batch; undefined when it does not travel with others. */
   readonly together?: OpenOperation | undefined;
+  readonly lane?: LaneName | undefined;
   /** Whether an attempt without an answer may have changed something. */
   readonly mutates: boolean;
   /** The name of a mutation, so that it is not carried out twice. */
@@ -280,24 +281,28 @@ function isForgotten(problem: Problem): boolean {
 /** One request to one endpoint. Never rejects. */
 async function attemptOnce(
   settings: Settings,
-  request: Pick<Call<keyof operations>, "send" | "together" | "name" | "storeId">,
+  request: Pick<Call<keyof operations>, "send" | "together" | "lane" | "name" | "storeId">,
   target: AttemptBounds & Pick<Target, "headers">,
 ): Promise<Attempted> {
   const ending = new Ending();
   const unlink = target.ending.onEnd(() => ending.end(target.ending.reason));
-  const cancelTimer = settings.environment.clock.setTimer(target.timeoutMs, () => ending.end(new Error("timeout")));
+  const { clock } = settings.environment;
+  const beganAtMs = clock.monotonicMs();
+  const cancelTimer = clock.setTimer(target.timeoutMs, () => ending.end(new Error("timeout")));
   let hasLeft = false;
   const leaves = () => {
     hasLeft = true;
   };
   try {
     const { baseUrl, nodeMs: timeoutMs } = target;
-    const headers = () => ({ ...target.headers, "Keyhold-Timeout-Ms": String(toldMs(timeoutMs)) });
+    // It may have waited for other calls, or have been part of a batch that was refused.
+    const leftMs = () => timeoutMs - Math.floor(clock.monotonicMs() - beganAtMs);
+    const headers = () => ({ ...target.headers, "Keyhold-Timeout-Ms": String(toldMs(leftMs())) });
     const alone = () => sendAlone(settings, request, { baseUrl, headers: headers(), signal: ending.signal, leaves });
-    const { together: operation, name, storeId } = request;
+    const { together: operation, lane, name, storeId } = request;
     const { data, error, response } =
       operation !== undefined && mayTravel(name, timeoutMs, settings)
-        ? await target.batches.join(baseUrl, { operation, name, storeId, timeoutMs, ending, leaves, alone })
+        ? await target.batches.join(baseUrl, { operation, lane, name, storeId, timeoutMs, ending, leaves, alone })
         : await alone();
     if (data !== undefined) return { kind: "answered", data };
     if (isProblem(error)) return { kind: "refused", problem: error };

@@ -29,6 +29,16 @@ export function encodeValue(value: unknown, contentType: string | undefined, jso
   return { bytes: text, contentType: contentType ?? "application/json" };
 }
 
+/**
+ * A body as the `value` of an operation: JSON as it is, text as a string. Undefined for bytes, which would have to be encoded once more,
+ * and for text with half a surrogate pair, which only its encoding as UTF-8 repairs.
+ */
+export function jsonOf({ bytes, contentType }: Body): string | undefined {
+  if (typeof bytes !== "string") return undefined;
+  if (isJson(contentType)) return bytes;
+  return /^text\//i.test(contentType) && !/\p{Surrogate}/u.test(bytes) ? JSON.stringify(bytes) : undefined;
+}
+
 /** Whether values of this content type are sent and returned as JSON. */
 export function isJson(contentType: string): boolean {
   const type = (contentType.split(";", 1)[0] ?? "").trim().toLowerCase();

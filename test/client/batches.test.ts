@@ -168,6 +168,68 @@ test("text travels as text", async () => {
   expect(asked[0]?.operations).toMatchObject([{ value: 'a "b"', contentType: "text/plain" }, { value: null }]);
 });
 
+test("a value is the same in a batch as alone, or it goes alone", async () => {
+  const { client, asked } = scripted(each(written));
+  await Promise.all([
+    client.config.put("json", { a: 1 }, { contentType: "text/x+json" }),
+    client.config.put("pair", "\u{1f511}", { contentType: "text/plain" }),
+    client.config.put("half", "\ud83d", { contentType: "text/plain" }),
+  ]);
+  expect(asked.flatMap(({ operations }) => operations.map(({ value }) => value))).toEqual([{ a: 1 }, "\u{1f511}"]);
+  expect(pathsOf(asked)).toContain("/v1/config/half");
+});
+
+test("a call that waited for others tells its node only the time that it has left", async () => {
+  const [clock, held] = [new ManualClock(), gate()];
+  const answer = each(written);
+  const { client, asked } = scripted((one) => held.opened.then(() => answer(one)), { environment: { clock } });
+  const calls: Promise<unknown>[] = [];
+  for (const key of ["1", "2"]) {
+    calls.push(client.config.put(key, 1));
+    await until(`request ${key}`, () => asked.length === Number(key));
+  }
+  calls.push(client.config.put("3", 1));
+  await new Promise((resolve) => setImmediate(resolve));
+  clock.advance(2_300);
+  held.open();
+  await Promise.all(calls);
+  expect(asked.map(({ headers }) => headers.get("keyhold-timeout-ms"))).toEqual(["3000", "3000", "700"]);
+});
+
+test("stale reads and renewals wait for no write", async () => {
+  const answer = each(written);
+  const stuck = new Promise<Response>(() => undefined);
+  const { client, asked } = scripted((one, count) => (count <= 2 ? stuck : answer(one)), {
+    environment: { clock: new ManualClock() },
+  });
+  for (const key of ["1", "2"]) {
+    void client.config.put(key, 1);
+    await until(`request ${key}`, () => asked.length === Number(key));
+  }
+  void client.config.put("3", 1);
+  void client.config.get("a", { consistency: "stale" });
+  void client.config.get("b", { consistency: "stale" });
+  void client.leases.keepAlive("l1");
+  await until("both", () => asked.length === 4);
+  expect(pathsOf(asked.slice(2)).toSorted()).toEqual(["/v1/batch", "/v1/leases/l1/keepalive"]);
+  expect(asked.flatMap(keysOf)).toEqual(["a", "b"]);
+});
+
+test("a waiter whose node holds no answer back asks again after a pause, within a quarter of its TTL", async () => {
+  const clock = new ManualClock();
+  const body = { name: "l", ticket: 46, position: 1, leaseId: "l46", ttlMs: 2_000, idempotencyKey: "x" };
+  const { client, asked } = scripted(() => jsonOf({ status: 202, body }), {
+    retry: { delayMsMin: 200, delayMsMax: 5_000 },
+    environment: { clock, random: () => 1 },
+  });
+  void client.locks.acquire("l", { ttlMs: 2_000, waitMs: 60_000 });
+  for (const [index, pauseMs] of [200, 400, 500, 500].entries()) {
+    await until(`a pause of ${pauseMs} ms`, () => clock.dueInMs()[0] === pauseMs);
+    expect(asked).toHaveLength(index + 2);
+    clock.advance(pauseMs);
+  }
+});
+
 test("a call that is given up does not end the others, and the last one ends the request", async () => {
   const held = gate();
   const answer = each(written);

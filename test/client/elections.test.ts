@@ -46,7 +46,7 @@ test("a leader whose lock is broken stands for election again", async () => {
   const client = connect();
   const stop = new AbortController();
   const fences: number[] = [];
-  const leading = client.elections.lead("e/broken", { ttlMs: 500, signal: stop.signal }, async (hold) => {
+  const leading = client.elections.lead("e/broken", { ttlMs: 3_000, signal: stop.signal }, async (hold) => {
     fences.push(hold.fence);
     await Promise.race([untilAborted(hold.signal), untilAborted(stop.signal)]);
     // As `fetch` and others do that are given the signal.

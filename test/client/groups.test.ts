@@ -7,10 +7,12 @@ import { waitersOf, withTestCluster } from "./test-cluster-clients.ts";
 
 const connect = withTestCluster();
 
+type Member = { readonly member: string; readonly about?: string; readonly ttlMs?: number };
+
 /** A member that stays until `leave` is called. */
-function joined(client: KeyholdClient, group: string, options: { readonly member: string; readonly about?: string }) {
+function joined(client: KeyholdClient, group: string, options: Member) {
   const stop = new AbortController();
-  const membership = client.groups.join(group, { ttlMs: 500, signal: stop.signal, ...options }, async (hold) => {
+  const membership = client.groups.join(group, { ttlMs: 60_000, signal: stop.signal, ...options }, async (hold) => {
     await new Promise<void>((resolve) => {
       for (const signal of [hold.signal, stop.signal]) signal.addEventListener("abort", () => resolve());
     });
@@ -31,7 +33,7 @@ test("members are told of each other, in the order of names, until they leave or
   })();
   await expect.poll(() => seen).toEqual([""]);
   const doomed = connect();
-  const bob = joined(doomed, "g/one", { member: "bob", about: "http://bob" });
+  const bob = joined(doomed, "g/one", { member: "bob", about: "http://bob", ttlMs: 3_000 });
   await expect.poll(() => seen.at(-1)).toBe("bob");
   const ada = joined(connect(), "g/one", { member: "ada" });
   await expect.poll(() => seen.at(-1)).toBe("ada,bob");
@@ -44,7 +46,7 @@ test("members are told of each other, in the order of names, until they leave or
   });
   // It releases nothing, as a process that was killed.
   doomed.close();
-  await expect.poll(() => seen.at(-1), { timeout: 10_000 }).toBe("ada");
+  await expect.poll(() => seen.at(-1)).toBe("ada");
   expect(await bob.membership).toMatchObject({ ok: false, error: { code: "aborted" } });
   ada.leave();
   expect(await ada.membership).toEqual({ ok: true, value: "left" });

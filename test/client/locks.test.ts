@@ -53,11 +53,12 @@ describe("acquire", () => {
   });
 
   test("a wait goes on after every 202, with the same request id and body", async () => {
-    const { node, client } = await connect((_asked, count) => (count < 3 ? queued : granted));
-    const result = await client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 120_000 });
-    expect(result.ok).toBe(true);
-    expect(node.asked).toHaveLength(3);
-    expect(new Set(idsOf(node, "acquire")).size).toBe(1);
+    const { clock, node, client } = await connect((_asked, count) => (count < 3 ? queued : granted));
+    const result = client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 120_000 });
+    await until("the pause after an answer that was not held back", () => clock.dueInMs()[0] === 0);
+    clock.advance(0);
+    expect((await result).ok).toBe(true);
+    expect([node.asked.length, new Set(idsOf(node, "acquire")).size]).toEqual([3, 1]);
     expect(new Set(node.asked.map((asked) => asked.body.toString())).size).toBe(1);
   });
 
