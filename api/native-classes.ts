@@ -6,7 +6,7 @@
 import { IncomingMessage, ServerResponse } from "node:http";
 import type { Express } from "express";
 import { assert } from "../src/base/assert.ts";
-import type { Caller } from "../src/node/service.ts";
+import type { Caller, Revision } from "../src/node/service.ts";
 import type { ApiPorts } from "./ports.ts";
 
 /** A request; its id in answers and logs is made when it is first asked for. */
@@ -19,6 +19,8 @@ export type AppResponse = ServerResponse & {
   route: string;
   /** Undefined until it is known who asks. */
   caller: Caller | undefined;
+  /** The revision of the last read that was made for it. */
+  readRevision: Revision | undefined;
   /**
    * Lines of the head, each with its end, that go before the headers of `writeHead`. They are written as they are: node:http looks at
    * every character of a header, and most headers are the same on every answer.
@@ -41,6 +43,7 @@ export function createNativeClasses(app: Express, clock: ApiPorts["clock"]): Nat
     readonly startedAtMs = clock.monotonicMs();
     route = "none";
     caller: Caller | undefined = undefined;
+    readRevision: Revision | undefined = undefined;
     readyLines = "";
   }
   const { _storeHeader: storeHead } = ServerResponse.prototype as unknown as HeadWriter;

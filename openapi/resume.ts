@@ -3,7 +3,7 @@
  * whose node died. Start a cluster (`make run`), then: npx tsx openapi/resume.ts [URL of one node] [URL of another]
  */
 import { io } from "socket.io-client";
-import type { WatchError, WatchEvents, WatchOpen, WatchOpenAck } from "./generated/types.ts";
+import type { ConfigWritten, WatchError, WatchEvents, WatchOpen, WatchOpenAck } from "./generated/types.ts";
 
 const [first = "http://127.0.0.1:7001", second = "http://127.0.0.1:7002"] = process.argv.slice(2);
 const say = (line: string) => process.stdout.write(`${line}\n`);
@@ -36,5 +36,6 @@ async function put(value: string): Promise<{ readonly revision: number; readonly
     headers: { "content-type": "application/json" },
     body: JSON.stringify(value),
   });
-  return { revision: Number(answer.headers.get("keyhold-revision")), storeId: answer.headers.get("keyhold-store") ?? "" };
+  const { modRevision } = (await answer.json()) as ConfigWritten;
+  return { revision: modRevision, storeId: answer.headers.get("keyhold-store") ?? "" };
 }

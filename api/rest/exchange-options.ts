@@ -3,7 +3,6 @@
  * where a list continues.
  */
 
-import type { ServerResponse } from "node:http";
 import { assert } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
@@ -19,6 +18,7 @@ import type { ApiContext } from "../context.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
 import type { RateLimited } from "../contract/refused-request.ts";
 import type { Reply } from "../contract/reply.ts";
+import type { AppResponse } from "../native-classes.ts";
 import { fewAtOnce } from "./few-at-once.ts";
 import { jsonHeaders } from "./respond.ts";
 
@@ -50,13 +50,16 @@ export function readOptionsOf({
   query,
   timeoutMs,
   response,
-}: Asked & { readonly query: ReadQuery; readonly response: ServerResponse }): ReadOptions {
+}: Asked & { readonly query: ReadQuery; readonly response: AppResponse }): ReadOptions {
   return {
     caller,
     consistency: query.consistency ?? "linearizable",
     minRevision: query.minRevision === undefined ? null : toRevision(query.minRevision),
     timeoutMs,
     isWanted: () => !response.destroyed,
+    onMade: (revision) => {
+      response.readRevision = revision;
+    },
   };
 }
 

@@ -115,7 +115,7 @@ export function createResponder({ service, metrics, logger, answers, closing, po
       if (body !== undefined && reply.rest === undefined && reply.stream === undefined) {
         headers.push("Content-Length", String(typeof body === "string" ? Buffer.byteLength(body) : body.byteLength));
       }
-      const position = service.position();
+      const position = positionFor(response, service.position());
       const { leaderUrl } = position;
       // Not for everybody: it may be an address of an inner network.
       const isKnown = response.caller !== undefined && response.caller.kind !== "nobody";
@@ -138,6 +138,12 @@ export function createResponder({ service, metrics, logger, answers, closing, po
       });
     },
   };
+}
+
+/** The answer to a GET names the revision at which it was read, so that a watch from the next one misses nothing (DECISIONS 147). */
+function positionFor({ readRevision: revision, req: { method } }: AppResponse, now: Position): Position {
+  const isRead = method === "GET" || method === "HEAD";
+  return isRead && revision !== undefined && revision !== now.revision ? { ...now, revision } : now;
 }
 
 /** A flat list of headers as lines, each with its end. */

@@ -353,7 +353,8 @@ export interface paths {
          *     less work: an operation that fails does not affect the others, and **nothing is atomic**. An operation that does not fit its schema is
          *     answered with `invalid_request` in its place; only a body that is no batch at all is refused as a whole.
          *
-         *     Operations on the same key, lock name or lease are carried out one after the other, in the order of the batch. With `inOrder: false` all
+         *     Operations on the same key, lock name or lease are carried out one after the other, in the order of the batch; one that names a lease for
+         *     its key or lock also keeps its place among the renewals and revocations of that lease. With `inOrder: false` all
          *     begin together, like requests that are sent at the same moment, which takes less time when keys repeat.
          *
          *     The answer comes when the last operation has ended; `Keyhold-Timeout-Ms` is the time for all of them. One whose turn comes later is not
@@ -4597,7 +4598,7 @@ export interface components {
     };
     requestBodies: never;
     headers: {
-        /** @description The revision that the answering node had reached. */
+        /** @description The revision that the answering node had reached. For a GET of one key, lock or lease it is the one at which that was read, so a watch from the next revision misses nothing. After a write it can be later than the revision of the write, which the body has. */
         readonly "Keyhold-Revision": components["schemas"]["Revision"];
         /** @description The Raft term of the answering node. */
         readonly "Keyhold-Term": number;

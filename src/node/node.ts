@@ -248,7 +248,7 @@ export class KeyholdNode implements KeyholdService {
     if (options.consistency === "stale" && options.minRevision === null && this.#answers.hasRoomNow)
       return this.#answers.make(
         async (): Promise<Result<QueryAnswers[Kind], ServiceError>> =>
-          this.#isRecovering ? err({ kind: "recovering" }) : this.#present.answer<Kind>(query, options.caller),
+          this.#isRecovering ? err({ kind: "recovering" }) : this.#present.answer<Kind>(query, options),
       );
     const deadlineMs = this.#nowMs() + options.timeoutMs;
     const entered = this.#reads.enter(0);
@@ -260,7 +260,7 @@ export class KeyholdNode implements KeyholdService {
       const drop = (why: NotMade) => resolve(err(refusalOf(why, options)));
       const wait = { kind: readKindOf(query), deadlineMs, isWanted: options.isWanted, drop };
       const serve = (call: () => void) => this.#answers.serve(extended(wait, { make: contained(call, reject) }));
-      const answer = () => resolve(this.#present.answer<Kind>(query, options.caller));
+      const answer = () => resolve(this.#present.answer<Kind>(query, options));
       const serveConsistently = contained(() => {
         const answerStale = () => (this.#isRecovering ? resolve(err({ kind: "recovering" })) : answer());
         if (options.consistency === "stale") return serve(answerStale);

@@ -3,7 +3,7 @@
  */
 
 import { ok, type Result } from "../base/result.ts";
-import { type Caller, isTrusted } from "../machine/caller.ts";
+import { isTrusted } from "../machine/caller.ts";
 import type { ChangeBatch } from "../machine/change.ts";
 import type { Guard } from "../machine/command.ts";
 import { queryTouches } from "../machine/identity/touches.ts";
@@ -17,6 +17,7 @@ import type { LeaseId } from "../machine/types.ts";
 import type { LogIndex } from "../raft/types.ts";
 import type { Access } from "./access.ts";
 import type { Clock } from "./ports.ts";
+import type { ReadOptions } from "./service.ts";
 import type { AnswerQueue } from "./waits/answer-queue.ts";
 import { HotEntries } from "./waits/hot-entries.ts";
 
@@ -52,8 +53,9 @@ export class PresentState {
   /** Answers, and charges the answer queue for the work that will follow. */
   answer<Kind extends Query["kind"]>(
     query: Extract<Query, { readonly kind: Kind }>,
-    caller: Caller,
+    { caller, onMade }: Pick<ReadOptions, "caller" | "onMade">,
   ): Result<QueryAnswers[Kind], QueryRefusal> {
+    onMade?.(this.meta.revision);
     const asked: Query = query;
     const key = asked.kind === "config" && asked.revision === null ? asked.key : null;
     const hot = key === null ? undefined : this.#hot.get(key);

@@ -130,6 +130,8 @@ export type ReadOptions = {
   readonly timeoutMs: number;
   /** Whether somebody still waits for the answer; asked before it is made. Default: always. */
   readonly isWanted?: () => boolean;
+  /** Told the revision of the state that is read. When the answer arrives, the node may have applied more. */
+  readonly onMade?: (revision: Revision) => void;
 };
 
 /** How far this node's state is; cheap, read for every response. */

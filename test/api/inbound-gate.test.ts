@@ -90,7 +90,8 @@ for (const [what, frame] of [
   ["CONNECTs of namespaces that do not exist", textFrame(`40/${"x".repeat(100)},`)],
 ] as const) {
   test(`a websocket that sends ${what} and reads nothing is cut off when there is no room for such`, async () => {
-    const api = await startApi({ watch: { inbound: { connectionBytesMax: 4096, allBytesMax: 0 } } });
+    // On a busy machine the time to say who it is would end first.
+    const api = await startApi({ watch: { unknownCallerMs: 60_000, inbound: { connectionBytesMax: 4096, allBytesMax: 0 } } });
     try {
       const socket = connect(api.api.port, "127.0.0.1");
       sockets.push(socket);

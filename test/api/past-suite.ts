@@ -1,7 +1,7 @@
 /**
  * This file tests what is done with revisions: diffs, rollbacks, dumps, long polls, reads in a transaction, and compaction.
  */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { callsOf, outcomeOf } from "./calls.ts";
 import { sendRaw, startApi, type TestApi, until } from "./harness.ts";
 
@@ -103,6 +103,19 @@ export function describePast(api: () => TestApi): void {
     expect((await get("config/polled?waitMs=20", known)).status).toBe(304);
     expect((await polled(known, () => remove("config/polled"))).status).toBe(404);
     expect(api().service.status().watches).toBe(0);
+  });
+
+  test("a long poll that has heard of no change reads again at its end, and says so when it cannot", async () => {
+    const known = { "if-none-match": `"${await callsOf(api).written("polled/quiet", 1)}"` };
+    const { service } = api();
+    const open = service.openWatch.bind(service);
+    // The node loses its leader once the poll waits.
+    vi.spyOn(service, "openWatch").mockImplementationOnce((options) => {
+      const opened = open(options);
+      service.failNext({ kind: "noLeader" });
+      return opened;
+    });
+    expect(await outcomeOf(get("config/polled/quiet?waitMs=20", known))).toBe("no_leader");
   });
 
   test("a transaction compares versions and values, and reads at its own revision", async () => {

@@ -64,7 +64,10 @@ test("a socket whose token was revoked is told so, whatever its principal has us
   const client = new WatchClient(api.on, { auth: { token } });
   onTestFinished(() => client.close());
   await client.until(() => client.of("hello").length === 1);
-  await sendAs(api.on, token, { method: "GET", path: "/v1/identity/self" });
+  // It uses up the budget, unless the socket has already.
+  await fetch(`${api.on.url}/v1/identity/self`, { headers: { authorization: `Bearer ${token}` } }).then((answer) =>
+    answer.text(),
+  );
   await sendAs(api.on, api.admin, { method: "DELETE", path: "/v1/identity/tokens/revoked" });
   expect(await client.ask("lease:keepalive", { leaseIds: ["l900"] })).toMatchObject({ error: { code: "unauthenticated" } });
 });

@@ -26,7 +26,7 @@ test("an entry that is remembered is the same for all who may read it, as long a
   const looks: unknown[] = [];
   const answers = { charge: (cost: unknown) => void looks.push(cost) };
   const present = new PresentState({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, answers, access });
-  const read = (caller: Caller) => present.answer<"config">({ kind: "config", key: "a", revision: null }, caller);
+  const read = (caller: Caller) => present.answer<"config">({ kind: "config", key: "a", revision: null }, { caller });
   const [ada, bob, eve] = [callerNamed("ada"), callerNamed("bob"), callerNamed("eve")];
 
   const first = read(ada);
@@ -47,7 +47,7 @@ test("an entry that is remembered does not keep the request that its key was cut
   const access = new Access({ tables, readIndex: () => undefined }, clock);
   const answers = { charge: () => undefined };
   const present = new PresentState({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, answers, access });
-  const read = (key: string) => present.answer<"config">({ kind: "config", key, revision: null }, anyone);
+  const read = (key: string) => present.answer<"config">({ kind: "config", key, revision: null }, { caller: anyone });
   const bytes = heapKeptBy(() => {
     for (const key of keys) read(cutFromHead(key));
   });

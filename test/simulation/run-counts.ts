@@ -53,13 +53,13 @@ export function countsOf(run: {
   add(countFacts(run.facts));
   add(run.remade);
   for (const room of run.room) add(room);
-  const { operations, locks, staleReads, routes } = run.records;
+  const { operations, locks, reads, routes } = run.records;
   for (const { ask, status } of routes) add({ [`${ask.kind}.${status}`]: 1 }, "route.");
   add({
     operations: operations.length,
     unknownOperations: operations.filter((operation) => operation.output.kind === "unknown").length,
     mismatches: operations.filter((operation) => operation.output.kind === "mismatch").length,
-    staleReads: staleReads.length,
+    staleReads: reads.filter(({ stale }) => stale).length,
     grants: locks.filter((event) => event.kind === "granted").length,
     grantsAfterWait: locks.filter((event) => event.kind === "granted" && event.waited).length,
     renewals: locks.filter((event) => event.kind === "renewed").length,

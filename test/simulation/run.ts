@@ -11,11 +11,11 @@ import { checkLinearizable, describeVerdict } from "./checks/linearizability.ts"
 import { checkLocks } from "./checks/lock-checks.ts";
 import { checkChanges } from "./checks/membership-checks.ts";
 import { isLimitAgreed } from "./checks/quota-checks.ts";
+import { checkReads } from "./checks/read-checks.ts";
 import { checkForeignRequests, checkRequests } from "./checks/request-checks.ts";
 import { checkRevisionOrder } from "./checks/revision-order.ts";
 import { checkRoutes } from "./checks/route-checks.ts";
 import { checkSdk } from "./checks/sdk-checks.ts";
-import { checkStaleReads } from "./checks/stale-read-checks.ts";
 import { checkWatches } from "./checks/watch-checks.ts";
 import { checkWork } from "./checks/work-checks.ts";
 import { Marks } from "./clients/marks.ts";
@@ -88,7 +88,7 @@ class Run {
       operations: [],
       locks: [],
       answers: [],
-      staleReads: [],
+      reads: [],
       routes: [],
       watches: () => this.#watchers.flatMap((watcher) => watcher.records()),
     };
@@ -319,7 +319,7 @@ class Run {
       if (node.durableAppliedIndex === entries.length && node.disk.stateHash !== truth.stateHash)
         this.#report("state machine safety", `${node.id} differs from the log applied anew`);
     }
-    const { operations, locks, answers, staleReads } = this.#records;
+    const { operations, locks, answers, reads } = this.#records;
     // In every other run the search does not believe revisions, so that a lying one cannot hide a bug.
     const mode = options.seed % 2 === 0 ? "revisions" : "values";
     const verdict = checkLinearizable(operations, { mode, stepsMax: checkerStepsMax, committed });
@@ -337,7 +337,7 @@ class Run {
       ...checkWatches(truth.facts, this.#records.watches(), { findingsMax }),
       ...checkRequests(truth.facts, answers, { findingsMax, answersAfterWait: truth.answersAfterWait }),
       ...checkForeignRequests(truth.facts, start.storeId, { findingsMax }),
-      ...checkStaleReads(staleReads, committed),
+      ...checkReads(reads, committed),
       ...checkRoutes(truth.facts, this.#records.routes),
       ...truth.audits.flatMap((audit) => audit.findings),
       ...truth.snapshotFindings,

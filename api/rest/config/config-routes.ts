@@ -92,9 +92,11 @@ async function pollConfig(exchange: Exchange<"getConfig">, context: ApiContext):
     // A node that lagged has applied the client's version only for this read: that is no change to wait for.
     const after = Math.max(reached, tagRevision(headers["If-None-Match"] ?? "0"));
     const changed = await awaitChange({ key: path.key, after, waitMs: leftMs(), isAwaited: () => true }, exchange, context);
-    if (changed.ok && changed.value === null) return answer;
     if (!changed.ok && changed.error.code !== "compacted") return changed;
-    if (leftMs() <= 1) return getConfig(exchange, context);
+    const isOver = changed.ok && changed.value === null;
+    if (isOver && (context.closing() || exchange.response.destroyed)) return answer;
+    // Also when nothing was heard: a node that was paused or cut off hears nothing.
+    if (isOver || leftMs() <= 1) return getConfig(exchange, context);
   }
 }
 

@@ -185,7 +185,7 @@ export class ClientPort {
     });
   }
 
-  /** A read of one key; linearizable unless `stale`. `revision` is where the node stood when a stale read was served. */
+  /** A read of one key; linearizable unless `stale`. `revision` is where the node stood when it was made. */
   get(
     key: string,
     options: CallOptions & { readonly stale: boolean; readonly minRevision: Revision | null },
@@ -203,17 +203,16 @@ export class ClientPort {
         { what: "a read", withinMs: timeoutMs },
         (service) => {
           const consistency = stale ? "stale" : "linearizable";
-          const answer = service.read(
+          const onMade = (made: Revision) => {
+            revision = made;
+          };
+          return service.read(
             { kind: "config", key, revision: null },
-            { caller: anyone, consistency, minRevision, timeoutMs },
+            { caller: anyone, consistency, minRevision, timeoutMs, onMade },
           );
-          // A stale read is answered at once, unless it waits for a revision; then it is judged by that.
-          revision = service.position().revision;
-          return answer;
         },
         (result) => {
-          const reached = node.process?.service.position().revision ?? minRevision ?? 0;
-          if (result.ok && minRevision !== null) this.#checkReached(node, minRevision, reached);
+          if (result.ok && minRevision !== null) this.#checkReached(node, minRevision, revision);
           reply(result.ok ? { kind: "ok", value: { entry: result.value, revision } } : { kind: "notDone" });
         },
       );

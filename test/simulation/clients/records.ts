@@ -8,12 +8,13 @@ import type { RouteRecord } from "../checks/route-checks.ts";
 import type { WatchRecord } from "../checks/watch-checks.ts";
 import type { KeyOperation } from "./history.ts";
 
-/** A read that promised nothing about being recent: it must still show what the log held at some revision. */
-export type StaleRead = {
+/** A read, which must show what the log held at `revision`. A `stale` one promised nothing about being recent. */
+export type KeyRead = {
   readonly key: string;
   readonly value: string | null;
   readonly keyRevision: number;
   readonly revision: number;
+  readonly stale: boolean;
 };
 
 /** All records of one run. */
@@ -21,7 +22,7 @@ export type Records = {
   readonly operations: KeyOperation[];
   readonly locks: LockEvent[];
   readonly answers: RequestAnswer[];
-  readonly staleReads: StaleRead[];
+  readonly reads: KeyRead[];
   readonly routes: RouteRecord[];
   readonly watches: () => readonly WatchRecord[];
 };

@@ -199,9 +199,8 @@ export class Client {
             report("stale reads", `a stale read of ${key} from ${minRevision} on showed ${keyRevision}, when ${seen} was seen`);
           this.#noteRevision(keyRevision);
           if (value !== null) this.#seen.set(key, { value, revision: keyRevision });
-          if (stale && minRevision !== null) return;
-          if (stale) records.staleReads.push({ key, value, keyRevision, revision });
-          else {
+          records.reads.push({ key, value, keyRevision, revision, stale });
+          if (!stale) {
             const output: KeyOutput = { kind: "read", value, revision: keyRevision };
             records.operations.push({
               client: this.number,

@@ -46,7 +46,7 @@ export class Remake {
     const leases = records.locks
       .flatMap((event) => (event.kind === "granted" ? (parseLeaseId(event.leaseId) ?? []) : []))
       .slice(-oldLeasesMax);
-    for (const list of [records.operations, records.locks, records.answers, records.staleReads, records.routes]) list.length = 0;
+    for (const list of [records.operations, records.locks, records.answers, records.reads, records.routes]) list.length = 0;
     replaceResources(records);
     for (const watcher of watchers) watcher.judged();
     for (const client of clients) client.forget();

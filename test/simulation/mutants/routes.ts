@@ -41,6 +41,11 @@ export const routeMutants: readonly Mutant[] = [
     ],
   },
   {
+    name: "read-under-a-later-revision",
+    why: "a watch from the revision of the answer misses a change that the answer lacks",
+    edits: [edit("api/rest/respond", "positionFor(response, service.position())", "service.position()")],
+  },
+  {
     name: "long-poll-skips-a-revision",
     why: "a change right after the read wakes nobody",
     edits: [edit("api/rest/config/key-wait", "toRevision(wait.after + 1)", "toRevision(wait.after + 2)")],

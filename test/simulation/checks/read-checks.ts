@@ -1,12 +1,12 @@
 /**
- * This file judges reads that promised nothing about being recent: each shows what the log held at the revision of its node.
+ * This file judges the revision that comes with a read, recent or not: the read shows what the log held at it.
  */
-import type { StaleRead } from "../clients/records.ts";
+import type { KeyRead } from "../clients/records.ts";
 import type { Finding } from "./finding.ts";
 
-/** A stale read shows the key as it was at the revision of the node that answered. */
-export function checkStaleReads(
-  reads: readonly StaleRead[],
+/** A read shows the key as it was at the revision that its answer names. */
+export function checkReads(
+  reads: readonly KeyRead[],
   committed: readonly { revision: number; key: string; value: string | null }[],
 ): readonly Finding[] {
   const byKey = new Map<string, { revision: number; value: string | null }[]>();
@@ -18,7 +18,7 @@ export function checkStaleReads(
     const value = last?.value ?? null;
     if (value !== read.value || (value !== null && last?.revision !== read.keyRevision)) {
       find(
-        `a stale read of ${read.key} at ${read.revision} showed ${read.value}@${read.keyRevision}, the log says ${value}@${last?.revision ?? 0}`,
+        `a read of ${read.key} at ${read.revision} showed ${read.value}@${read.keyRevision}, the log says ${value}@${last?.revision ?? 0}`,
       );
     }
   }
