@@ -35,10 +35,11 @@ export function withRun({ runs, forgotten }: FolderRuns, runId: string): FolderR
   const start = 1 + runs.reduce((last, run) => (run.isMet ? Math.max(last, run.start) : last), forgotten);
   const kept = [...runs, { runId, start, isMet: false }];
   if (kept.length <= folderRunsMax) return { runs: kept, forgotten };
-  // A run that was never let in is not missed; for one that was let in, its number is kept.
-  const unmet = runs.findIndex((run) => !run.isMet);
-  const [dropped] = kept.splice(Math.max(0, unmet), 1);
-  return { runs: kept, forgotten: dropped?.isMet === true ? Math.max(forgotten, dropped.start) : forgotten };
+  // Any run may be remembered, also one that never heard that it was let in. So the oldest goes, and its number is kept; but starts in
+  // vain must not push out all those that were let in.
+  const unmet = runs.filter((run) => !run.isMet);
+  if (unmet.length > folderRunsMax / 2) return { runs: kept.filter((run) => run !== unmet[0]), forgotten };
+  return { runs: kept.slice(1), forgotten: Math.max(forgotten, at(runs, 0).start) };
 }
 
 /** The line after another node let the present run in. */

@@ -77,6 +77,20 @@ describe("a run", () => {
     for (let start = 0; start < 500; start += 1) expect(told(register, met.start())).toMatch("remembered");
   });
 
+  test("is admitted whichever earlier run a peer remembers, however long the line, while half of its runs heard that they were let in", () => {
+    const property = fc.property(fc.array(fc.boolean(), { minLength: 40, maxLength: 120 }), (heard) => {
+      const folder = new LineOfRuns(n2);
+      const earlier: StartRegister[] = [];
+      for (const [index, hasHeard] of heard.entries()) {
+        const claim = folder.start();
+        expect(earlier.filter((register) => register.judge(claim, calm).kind !== "admitted")).toEqual([]);
+        if (hasHeard || index % 2 === 0) folder.met();
+        earlier.push(registerOf(claim));
+      }
+    });
+    fc.assert(property);
+  });
+
   test("is admitted, by its number, by a peer that was away for more runs than the line holds", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));

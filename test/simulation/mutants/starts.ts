@@ -28,8 +28,14 @@ export const startMutants: readonly Mutant[] = [
   },
   {
     name: "line-forgets-who-was-let-in",
-    why: "who remembers a run that was let in would refuse the folder for good",
-    edits: [edit("src/storage/folder-runs", "const unmet = runs.findIndex((run) => !run.isMet);", "const unmet = 0;")],
+    why: "starts in vain raise the number up to which any run passes for an ancestor",
+    edits: [edit("src/storage/folder-runs", "unmet.length > folderRunsMax / 2", "false")],
+    suite: fixed("bootstrap/starts"),
+  },
+  {
+    name: "full-line-forgets-the-killed-start",
+    why: "who has let in a run that was killed before it heard so refuses the folder for good",
+    edits: [edit("src/storage/folder-runs", "unmet.length > folderRunsMax / 2", "unmet.length > 0")],
     suite: fixed("bootstrap/starts"),
   },
   {
