@@ -30,7 +30,7 @@ export class HighWater {
   readonly #owner: Owner;
   readonly #path: string;
   readonly #found: LogEnd | undefined;
-  /** What this run wrote last. */
+  /** Where the last write of this run ended. */
   #written: LogEnd | undefined;
 
   /** Reads the mark. One that is missing, as in a folder of an earlier version, or damaged, says nothing. */
@@ -40,11 +40,11 @@ export class HighWater {
     this.#found = existsSync(this.#path) ? markIn(readFileSync(this.#path, "latin1")) : undefined;
   }
 
-  /** Makes the file where there is no sound one, before the first write needs it. Throws NoRoom. */
-  prepare(): void {
-    if (this.#found !== undefined) return;
+  /** Moves the mark to the end of the log that a run begins with, and makes the file where there is no sound one. Rejects with NoRoom. */
+  async begin(end: LogEnd): Promise<void> {
+    if (this.#found !== undefined) return this.#write(end);
     try {
-      writePrivate(this.#path, textOf(nowhere));
+      writePrivate(this.#path, textOf(end));
     } catch (error) {
       throw isNoRoom(error) ? new NoRoom(this.#path, { now: 0, needed: markBytes }, error) : error;
     }
@@ -62,6 +62,7 @@ export class HighWater {
   /** To be awaited between the sync of a write and its acknowledgement. Only the first write of a run, and of each segment, moves the mark. */
   async passed(end: LogEnd): Promise<void> {
     if (end.state !== this.#written?.state || end.segment !== this.#written.segment) await this.#write(end);
+    this.#written = end;
   }
 
   /** Moves the mark to the very end of a log that this run wrote to. */
@@ -72,7 +73,6 @@ export class HighWater {
   async #write(end: LogEnd): Promise<void> {
     // Not truncated. It is made where somebody has removed it meanwhile.
     await writeFile(this.#path, textOf(end), { flag: constants.O_WRONLY | constants.O_CREAT | constants.O_DSYNC, mode: 0o600 });
-    this.#written = end;
   }
 }
 

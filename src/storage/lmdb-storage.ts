@@ -121,7 +121,7 @@ export class LmdbStorage {
       opened.push(environment);
       const tables = new LmdbTables(environment, onFailedRead);
       checkTables(options, { tables, log });
-      held.highWater.prepare();
+      await held.highWater.begin(endIn(state, log.end));
       storage = new LmdbStorage(options, held, { state, log, environment, tables });
       return storage;
     } catch (cause) {

@@ -92,6 +92,18 @@ test("of all the states and marks that a folder had, a state is taken with its o
   }
 });
 
+test("a run that writes nothing marks what the killed one before it had written", async () => {
+  const directory = temporaryFolder();
+  await using storage = await open(directory);
+  await append(storage);
+  const early = copyOf(directory);
+  await append(storage);
+  const killed = copyOf(directory);
+  expect(await startIn(killed)).toBe(2);
+  putBack(state, { from: early, into: killed });
+  expect(await startIn(killed)).toBe("beyondRepair");
+});
+
 test.each([
   ["missing", (path: string) => rmSync(path)],
   ["empty", (path: string) => writeFileSync(path, "")],
