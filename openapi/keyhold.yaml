@@ -848,7 +848,7 @@ paths:
       description: |
         Up to 512 operations in at most 1 MiB, each with its own answer, in the same order. Each is what a request of its own would be, for much
         less work: an operation that fails does not affect the others, and **nothing is atomic**. An operation that does not fit its schema is
-        answered with `invalid_request` in its place; only a body that is no batch at all is refused as a whole.
+        answered with `invalid_request` in its place; only a body that is no batch at all, or is beyond the bounds of any JSON body, is refused as a whole.
 
         Operations on the same key, lock name or lease are carried out one after the other, in the order of the batch; one that names a lease for
         its key or lock also keeps its place among the renewals and revocations of that lease. With `inOrder: false` all
@@ -2891,7 +2891,7 @@ components:
       name: Keyhold-Timeout-Ms
       in: header
       description: |
-        For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+        For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
         known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
         own settings say (5 s by default).
       schema: { type: integer, minimum: 1, maximum: 86400000 }

@@ -2328,7 +2328,7 @@ export const document: Record<string, unknown> = {
           "batch"
         ],
         "summary": "Many operations in one request",
-        "description": "Up to 512 operations in at most 1 MiB, each with its own answer, in the same order. Each is what a request of its own would be, for much\nless work: an operation that fails does not affect the others, and **nothing is atomic**. An operation that does not fit its schema is\nanswered with `invalid_request` in its place; only a body that is no batch at all is refused as a whole.\n\nOperations on the same key, lock name or lease are carried out one after the other, in the order of the batch; one that names a lease for\nits key or lock also keeps its place among the renewals and revocations of that lease. With `inOrder: false` all\nbegin together, like requests that are sent at the same moment, which takes less time when keys repeat.\n\nThe answer comes when the last operation has ended; `Keyhold-Timeout-Ms` is the time for all of them. One whose turn comes later is not\nbegun, and answers 503 `overloaded` with the limit `batchTimeoutMs`. Answers to reads have 1 MiB together: a read beyond that answers 503\n`overloaded` with the limit `batchAnswerBytes`. Send these again.\n",
+        "description": "Up to 512 operations in at most 1 MiB, each with its own answer, in the same order. Each is what a request of its own would be, for much\nless work: an operation that fails does not affect the others, and **nothing is atomic**. An operation that does not fit its schema is\nanswered with `invalid_request` in its place; only a body that is no batch at all, or is beyond the bounds of any JSON body, is refused as a whole.\n\nOperations on the same key, lock name or lease are carried out one after the other, in the order of the batch; one that names a lease for\nits key or lock also keeps its place among the renewals and revocations of that lease. With `inOrder: false` all\nbegin together, like requests that are sent at the same moment, which takes less time when keys repeat.\n\nThe answer comes when the last operation has ended; `Keyhold-Timeout-Ms` is the time for all of them. One whose turn comes later is not\nbegun, and answers 503 `overloaded` with the limit `batchTimeoutMs`. Answers to reads have 1 MiB together: a read beyond that answers 503\n`overloaded` with the limit `batchAnswerBytes`. Send these again.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Store"
@@ -8277,7 +8277,7 @@ export const document: Record<string, unknown> = {
       "Timeout": {
         "name": "Keyhold-Timeout-Ms",
         "in": "header",
-        "description": "For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is\nknown then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its\nown settings say (5 s by default).\n",
+        "description": "For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is\nknown then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its\nown settings say (5 s by default).\n",
         "schema": {
           "type": "integer",
           "minimum": 1,

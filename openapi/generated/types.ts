@@ -351,7 +351,7 @@ export interface paths {
          * Many operations in one request
          * @description Up to 512 operations in at most 1 MiB, each with its own answer, in the same order. Each is what a request of its own would be, for much
          *     less work: an operation that fails does not affect the others, and **nothing is atomic**. An operation that does not fit its schema is
-         *     answered with `invalid_request` in its place; only a body that is no batch at all is refused as a whole.
+         *     answered with `invalid_request` in its place; only a body that is no batch at all, or is beyond the bounds of any JSON body, is refused as a whole.
          *
          *     Operations on the same key, lock name or lease are carried out one after the other, in the order of the batch; one that names a lease for
          *     its key or lock also keeps its place among the renewals and revocations of that lease. With `inOrder: false` all
@@ -4588,7 +4588,7 @@ export interface components {
          */
         readonly Store: components["schemas"]["StoreId"];
         /**
-         * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+         * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
          *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
          *     own settings say (5 s by default).
          */
@@ -4992,7 +4992,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5067,7 +5067,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5180,7 +5180,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5298,7 +5298,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5370,7 +5370,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5454,7 +5454,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5526,7 +5526,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5593,7 +5593,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5652,7 +5652,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5706,7 +5706,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5768,7 +5768,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5838,7 +5838,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -5927,7 +5927,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6033,7 +6033,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6101,7 +6101,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6181,7 +6181,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6247,7 +6247,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6313,7 +6313,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6384,7 +6384,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6515,7 +6515,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6612,7 +6612,7 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6677,7 +6677,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6740,7 +6740,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6812,7 +6812,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6916,7 +6916,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -6976,7 +6976,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7073,7 +7073,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7155,7 +7155,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7226,7 +7226,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7300,7 +7300,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7412,7 +7412,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7492,7 +7492,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7567,7 +7567,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7641,7 +7641,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7727,7 +7727,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7809,7 +7809,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7908,7 +7908,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -7984,7 +7984,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8094,7 +8094,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8179,7 +8179,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8275,7 +8275,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8354,7 +8354,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8431,7 +8431,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8503,7 +8503,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8555,7 +8555,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8682,7 +8682,7 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8751,7 +8751,7 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8796,7 +8796,7 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8841,7 +8841,7 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8897,7 +8897,7 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8952,7 +8952,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -8992,7 +8992,7 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9064,7 +9064,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9116,7 +9116,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9187,7 +9187,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9274,7 +9274,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9332,7 +9332,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9396,7 +9396,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9470,7 +9470,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9530,7 +9530,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9598,7 +9598,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9663,7 +9663,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9736,7 +9736,7 @@ export interface operations {
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */
@@ -9800,7 +9800,7 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (to `acquire`: besides `holdMs`). The node answers a little earlier, with what is
+                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
                  *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
                  *     own settings say (5 s by default).
                  */

@@ -24,6 +24,7 @@ async function dump(exchange: Exchange<"dumpConfig">, context: ApiContext): Prom
   if (!visible.ok) return refuse(visible.error, context);
   const opened = service.openSnapshot(visible.value, exchange);
   if (!opened.ok) return refuse(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+  exchange.response.readRevision = opened.value.revision;
   const headers = ["Content-Type", "application/x-ndjson", ...readHeaders(options, context)];
   return ok({ status: 200, headers, body: "", rest: linesOf(opened.value, limits.watch.packetBytesMax) });
 }

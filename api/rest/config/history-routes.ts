@@ -66,6 +66,7 @@ async function diff(exchange: Exchange<"diffConfig">, context: ApiContext): Prom
   const turn = await context.bulkTurns({ bytes, timeoutMs: exchange.timeoutMs });
   if (!turn.ok) return turn;
   const changes = patchJson(from.value && shownJson(from.value), to.value && shownJson(to.value));
+  if (query.to === undefined) exchange.response.readRevision = toRevision(revision);
   const versions = { from: from.value?.modRevision ?? null, to: to.value?.modRevision ?? null };
   return jsonText(`${JSON.stringify({ key, ...versions }).slice(0, -1)},"changes":${changes}}`, {
     headers: readHeaders(options, context),

@@ -11,6 +11,7 @@ import { parseJson } from "../../contract/json-text.ts";
 import { invalidRequest, type Problem, tooLarge, unsupportedMediaType } from "../../contract/problem.ts";
 import { mediaTypeOf, valueKindOf } from "../../contract/wire-format.ts";
 import { checkBlindWrites } from "../blind-writes.ts";
+import type { BulkTurns } from "../bulk-turns.ts";
 import { readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
 import {
@@ -77,7 +78,8 @@ async function patchConfig(exchange: Exchange<"patchConfig">, leftMs: () => numb
     const mayBeBlind = await checkBlindWrites(asked.value.kind === "none" ? [path.key] : [], leftMs(), context);
     if (!mayBeBlind.ok) return refuse(mayBeBlind.error, context);
     const { record } = found.value;
-    const merged = mergedInto(record, patch.value);
+    const turn = (size: number) => context.bulkTurns({ bytes: size, timeoutMs: leftMs() });
+    const merged = await mergedInto(record, { value: patch.value, bytes: bytes.length }, turn);
     if (!merged.ok) return merged;
     // What says nothing new is not written, and has no version of its own.
     const isUnchanged = merged.value === null && record.rollout === undefined;
@@ -141,11 +143,29 @@ async function versionOrNewest(
 type Found = Awaited<ReturnType<typeof readEntry>>;
 
 /** The new value as bytes, null when it is the old one; or why there is none. */
-function mergedInto({ value, contentType }: ConfigRecord, patch: unknown): Result<Uint8Array | null, Problem> {
+async function mergedInto(
+  { value, contentType }: ConfigRecord,
+  patch: { readonly value: unknown; readonly bytes: number },
+  takeTurn: (bytes: number) => ReturnType<BulkTurns>,
+): Promise<Result<Uint8Array | null, Problem>> {
   if (valueKindOf(contentType) !== "json")
     return err(invalidRequest(`The value is ${contentType}, and only JSON can be patched.`, "path/key"));
-  const before = parseJson(Buffer.from(value.buffer, value.byteOffset, value.byteLength));
-  if (!before.ok) return before;
-  const merged = mergePatch(before.value, patch);
-  return ok(merged === undefined ? null : Buffer.from(exactJson.stringify(merged)));
+  // A short patch may make the node parse and write a MiB (DECISIONS 150).
+  const toMerge = await takeTurn(value.byteLength + patch.bytes);
+  if (!toMerge.ok) return toMerge;
+  const merged = mergedBytes(value, patch.value);
+  if (merged === null) return ok(null);
+  const toCheck = await takeTurn(merged.length);
+  if (!toCheck.ok) return toCheck;
+  const checked = parseJson(merged);
+  return checked.ok
+    ? ok(merged)
+    : err(invalidRequest(`A put of the patched value would be refused: ${checked.error.detail}`, "body"));
+}
+
+/** Apart, so that what was parsed is not kept while the next turn is waited for. */
+function mergedBytes(value: Uint8Array, patch: unknown): Buffer | null {
+  const before = exactJson.parse(Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString());
+  const merged = mergePatch(before, patch);
+  return merged === undefined ? null : Buffer.from(exactJson.stringify(merged));
 }

@@ -4,11 +4,12 @@
  */
 import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { nameBytesMax, nameFault, type ReadOptions } from "../../../src/node/service.ts";
+import { nameBytesMax, nameFault, type ReadOptions, toRevision } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { type Problem, referenceBroken } from "../../contract/problem.ts";
 import { valueKindOf } from "../../contract/wire-format.ts";
-import { jsonText, readHeaders, readOptionsOf } from "../exchange-options.ts";
+import { jsonText, readHeaders, readOptionsOf, timeLeft } from "../exchange-options.ts";
+import { type FewAtOnce, fewAtOnce } from "../few-at-once.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
 import { readEntry } from "./config-routes.ts";
 
@@ -20,22 +21,30 @@ const scheme = "keyhold:";
 
 /** Binds the operation. */
 export function bindResolveRoute(router: Router, context: ApiContext): void {
-  router.bind("resolveConfig", (exchange) => resolveConfig(exchange, context), { waitsForRoom: "beforeMade" });
+  const inTurn = fewAtOnce(context.ports);
+  router.bind("resolveConfig", (exchange) => resolveConfig(exchange, inTurn, context), { waitsForRoom: "beforeMade" });
 }
 
-async function resolveConfig(exchange: Exchange<"resolveConfig">, context: ApiContext): Promise<Answer> {
-  const { path, query } = exchange;
+/** A short request may parse and write a MiB, so few are under way at once, and each step takes its turn with batches (DECISIONS 150). */
+async function resolveConfig(exchange: Exchange<"resolveConfig">, inTurn: FewAtOnce, context: ApiContext): Promise<Answer> {
+  const { path, query, response } = exchange;
+  const leftMs = timeLeft(exchange.timeoutMs, context);
   const options = readOptionsOf(exchange);
   const newest = await readEntry({ key: path.key, revision: query.revision }, options, context);
   if (!newest.ok) return newest;
   // The node has what that read has shown, and more perhaps: from here on everything is read as it is now.
   const revision = query.revision ?? context.service.position().revision;
-  const resolution = new Resolution(revision, { ...options, consistency: "stale", minRevision: null }, context);
-  const value = await resolution.valueOf(path.key, []);
-  if (!value.ok) return value;
-  const { references } = resolution;
-  const json = exactJson.stringify({ key: path.key, value: value.value, revision, references: Object.fromEntries(references) });
-  return jsonText(json, { headers: readHeaders(options, context) });
+  return inTurn(leftMs(), async (timeoutMs) => {
+    const resolution = new Resolution(revision, { ...options, consistency: "stale", minRevision: null, timeoutMs }, context);
+    const value = await resolution.valueOf(path.key, []);
+    if (!value.ok) return value;
+    const turn = await context.bulkTurns({ bytes: resolution.bytes, timeoutMs: leftMs() });
+    if (!turn.ok) return turn;
+    const references = Object.fromEntries(resolution.references);
+    if (query.revision === undefined) response.readRevision = toRevision(revision);
+    const json = exactJson.stringify({ key: path.key, value: value.value, revision, references });
+    return jsonText(json, { headers: readHeaders(options, context) });
+  });
 }
 
 /** A place that refers to another key; what is there is to be put in its place. */
@@ -57,6 +66,11 @@ class Resolution {
     this.#context = context;
   }
 
+  /** Bytes of the values that were read so far. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** The value of a key without references; `way` are the keys that led to it. */
   async valueOf(key: string, way: readonly string[]): Promise<Result<unknown, Problem>> {
     const from = way.at(-1);
@@ -72,6 +86,8 @@ class Resolution {
     const kind = valueKindOf(contentType);
     if (kind === "text") return ok(text);
     if (kind === "bytes") return broken(from ?? key, key, "is neither JSON nor text");
+    const turn = await this.#context.bulkTurns({ bytes: value.byteLength, timeoutMs: this.#options.timeoutMs });
+    if (!turn.ok) return turn;
     const top = { value: exactJson.parse(text) };
     for (const reference of referencesIn(top)) {
       // Nothing can have such a name, and the state is not asked for it.

@@ -46,6 +46,12 @@ export const routeMutants: readonly Mutant[] = [
     edits: [edit("api/rest/respond", "positionFor(response, service.position())", "service.position()")],
   },
   {
+    name: "references-take-no-turn",
+    why: "short requests make a node parse megabytes in one turn, and its peers hear nothing",
+    edits: [edit("api/rest/config/resolve-route", "bytes: value.byteLength, timeoutMs", "bytes: 0, timeoutMs")],
+    suite: fixed("api/costly-json"),
+  },
+  {
     name: "long-poll-skips-a-revision",
     why: "a change right after the read wakes nobody",
     edits: [edit("api/rest/config/key-wait", "toRevision(wait.after + 1)", "toRevision(wait.after + 2)")],

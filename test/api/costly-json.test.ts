@@ -1,0 +1,45 @@
+/**
+ * This file tests the short requests that make a node parse large values: they take turns with batches, so that peers are served in between.
+ */
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { exactJson } from "../../src/base/exact-json.ts";
+import { callsOf, outcomeOf } from "./calls.ts";
+import { send, startApi, type TestApi } from "./harness.ts";
+
+let api: TestApi;
+beforeAll(async () => {
+  api = await startApi();
+});
+afterAll(() => api.stop());
+
+const { get, put } = callsOf(() => api);
+const patch = (key: string, body: string) =>
+  send(api, "PATCH", `/v1/config/${key}`, { body, headers: { "content-type": "application/json" } });
+
+test("of references and patches that come together, one large value is parsed in a turn of the event loop", async () => {
+  const keys = ["a", "b", "c", "d"];
+  for (const key of keys) await put(key, { text: "x".repeat(20_000) });
+  await put("all", [{ $ref: "keyhold:a" }, { $ref: "keyhold:b" }]);
+  const { parse } = exactJson;
+  let turn = 0;
+  const parsedIn: number[] = [];
+  const spy = vi.spyOn(exactJson, "parse").mockImplementation((text) => {
+    if (text.length > 20_000) {
+      parsedIn.push(turn);
+      process.nextTick(() => void turn++);
+    }
+    return parse(text);
+  });
+  const asked = keys.flatMap((key) => [get("resolve/all"), patch(key, '{"n":1}')]);
+  const outcomes = await Promise.all(asked.map(outcomeOf)).finally(() => spy.mockRestore());
+  expect(outcomes).toEqual(Array(8).fill(200));
+  expect([parsedIn.length, new Set(parsedIn).size]).toEqual([12, 12]);
+});
+
+test("a patch makes no value that a put could not have written", async () => {
+  const numbers = `[${Array(30_000).fill("1e400")}]`;
+  await put("grown", {});
+  expect(await outcomeOf(patch("grown", `{"a":${numbers}}`))).toBe(200);
+  expect((await patch("grown", `{"b":${numbers}}`)).body["detail"]).toMatch(/^A put of the patched value .* 50000 items/);
+  expect(await outcomeOf(patch("grown", `{"a":null,"b":${numbers}}`))).toBe(200);
+});
