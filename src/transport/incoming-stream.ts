@@ -69,9 +69,9 @@ export class IncomingStream {
     return this.#options.runId;
   }
 
-  /** Whether anything came within the last peer timeout. */
+  /** Whether anything came within this node's own peer timeout, however slow the sender: a restart is taken for a copy after some of those. */
   get isHeard(): boolean {
-    return !this.#closed && this.#silentBeats <= beatsPerTimeout * this.#options.slowness;
+    return !this.#closed && this.#silentBeats <= beatsPerTimeout;
   }
 
   get receivedFrames(): number {

@@ -25,8 +25,6 @@ export type OutgoingOptions = {
   /** Bytes accepted and not yet given to the operating system. */
   readonly bufferBytesMax: number;
   readonly peerTimeoutMs: number;
-  /** The longest wait between two attempts. */
-  readonly backoffMsMax: number;
   /** 0 <= random() < 1; spreads reconnects. */
   readonly random: () => number;
   /** Frames accepted for the peer are lost, or will be. Never called from within `send`. */
@@ -341,7 +339,7 @@ export class OutgoingStream {
     endAttempt(attempt);
     if (this.#state.kind !== "trying" || this.#state.attempt !== attempt) return;
     // No node answers there, so the longest backoff will do (DECISIONS 55).
-    if (unwanted) this.#backoffMs = Math.max(backoffMsMin, this.#options.backoffMsMax);
+    if (unwanted) this.#backoffMs = this.#backoffMsMax;
     this.#lastError = reason;
     this.#droppedFrames += this.#outbox.length;
     this.#clearOutbox();
@@ -350,9 +348,14 @@ export class OutgoingStream {
     if (attempt.open) this.#options.onBroken();
   }
 
+  /** The longest wait between two attempts: after a partition heals, a stream is open again within an election timeout. */
+  get #backoffMsMax(): number {
+    return Math.max(backoffMsMin, this.#options.peerTimeoutMs / 2);
+  }
+
   #retryLater(): void {
     const delayMs = this.#backoffMs * (0.5 + this.#options.random() / 2);
-    this.#backoffMs = Math.min(2 * this.#backoffMs, Math.max(backoffMsMin, this.#options.backoffMsMax));
+    this.#backoffMs = Math.min(2 * this.#backoffMs, this.#backoffMsMax);
     this.#state = { kind: "waiting", timer: setTimeout(() => this.#connect(), delayMs) };
   }
 }

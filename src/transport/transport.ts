@@ -253,8 +253,6 @@ export class HttpTransport implements AsyncDisposable {
       peerUrl,
       bufferBytesMax,
       peerTimeoutMs,
-      // After a partition heals, a stream is open again within an election timeout.
-      backoffMsMax: peerTimeoutMs / 2,
       random: random ?? Math.random,
       onBroken: () => this.#reportUnreachable(peer),
       ownUrl: this.#options.ownUrl ?? (() => null),
