@@ -36,6 +36,16 @@ test("of references and patches that come together, one large value is parsed in
   expect([parsedIn.length, new Set(parsedIn).size]).toEqual([12, 12]);
 });
 
+test("a patch waits as bytes, and is parsed anew when it is merged", async () => {
+  await put("small", {});
+  const body = JSON.stringify({ text: "y".repeat(20_000) });
+  const spy = vi.spyOn(exactJson, "parse");
+  expect(await outcomeOf(patch("small", body))).toBe(200);
+  const parsedForMerge = spy.mock.calls.filter(([text]) => text === body).length;
+  spy.mockRestore();
+  expect(parsedForMerge).toBe(1);
+});
+
 test("a patch makes no value that a put could not have written", async () => {
   const numbers = `[${Array(30_000).fill("1e400")}]`;
   await put("grown", {});

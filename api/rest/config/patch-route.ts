@@ -57,8 +57,9 @@ async function patchConfig(exchange: Exchange<"patchConfig">, leftMs: () => numb
   const { path, headers, bytes, caller, request, response } = exchange;
   if (!patchTypes.has(mediaTypeOf(request.headers["content-type"] ?? "")))
     return err(unsupportedMediaType("A patch is a JSON merge patch: send it with Content-Type: application/merge-patch+json."));
-  const patch = parseJson(bytes);
-  if (!patch.ok) return patch;
+  const takeTurn: TakeTurn = (size) => context.bulkTurns({ bytes: size, timeoutMs: leftMs() });
+  const isJson = await checkInTurn(bytes, takeTurn);
+  if (!isJson.ok) return isJson;
   const comment = decodeComment(headers["Keyhold-Comment"]);
   if (!comment.ok) return comment;
   const asked = preconditionOf(headers["If-Match"], undefined);
@@ -78,8 +79,7 @@ async function patchConfig(exchange: Exchange<"patchConfig">, leftMs: () => numb
     const mayBeBlind = await checkBlindWrites(asked.value.kind === "none" ? [path.key] : [], leftMs(), context);
     if (!mayBeBlind.ok) return refuse(mayBeBlind.error, context);
     const { record } = found.value;
-    const turn = (size: number) => context.bulkTurns({ bytes: size, timeoutMs: leftMs() });
-    const merged = await mergedInto(record, { value: patch.value, bytes: bytes.length }, turn);
+    const merged = await mergedInto(record, bytes, takeTurn);
     if (!merged.ok) return merged;
     // What says nothing new is not written, and has no version of its own.
     const isUnchanged = merged.value === null && record.rollout === undefined;
@@ -140,32 +140,38 @@ async function versionOrNewest(
   return isGone ? refuse({ kind: "requestForgotten", requestId: "" }, context) : newest;
 }
 
+type TakeTurn = (bytes: number) => ReturnType<BulkTurns>;
 type Found = Awaited<ReturnType<typeof readEntry>>;
 
 /** The new value as bytes, null when it is the old one; or why there is none. */
 async function mergedInto(
   { value, contentType }: ConfigRecord,
-  patch: { readonly value: unknown; readonly bytes: number },
-  takeTurn: (bytes: number) => ReturnType<BulkTurns>,
+  patch: Buffer,
+  takeTurn: TakeTurn,
 ): Promise<Result<Uint8Array | null, Problem>> {
   if (valueKindOf(contentType) !== "json")
     return err(invalidRequest(`The value is ${contentType}, and only JSON can be patched.`, "path/key"));
   // A short patch may make the node parse and write a MiB (DECISIONS 150).
-  const toMerge = await takeTurn(value.byteLength + patch.bytes);
+  const toMerge = await takeTurn(value.byteLength + patch.length);
   if (!toMerge.ok) return toMerge;
-  const merged = mergedBytes(value, patch.value);
+  const merged = mergedBytes(value, patch);
   if (merged === null) return ok(null);
-  const toCheck = await takeTurn(merged.length);
-  if (!toCheck.ok) return toCheck;
-  const checked = parseJson(merged);
-  return checked.ok
-    ? ok(merged)
-    : err(invalidRequest(`A put of the patched value would be refused: ${checked.error.detail}`, "body"));
+  const checked = await checkInTurn(merged, takeTurn);
+  if (checked.ok) return ok(merged);
+  if (checked.error.code !== "invalid_request") return checked;
+  return err(invalidRequest(`A put of the patched value would be refused: ${checked.error.detail}`, "body"));
+}
+
+/** Keeps nothing of what it parses: that takes twenty times its bytes, and many patches may wait. */
+async function checkInTurn(bytes: Buffer, takeTurn: TakeTurn): Promise<Result<null, Problem>> {
+  const turn = await takeTurn(bytes.length);
+  const parsed = turn.ok ? parseJson(bytes) : turn;
+  return parsed.ok ? ok(null) : parsed;
 }
 
 /** Apart, so that what was parsed is not kept while the next turn is waited for. */
-function mergedBytes(value: Uint8Array, patch: unknown): Buffer | null {
+function mergedBytes(value: Uint8Array, patch: Buffer): Buffer | null {
   const before = exactJson.parse(Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString());
-  const merged = mergePatch(before, patch);
+  const merged = mergePatch(before, exactJson.parse(patch.toString()));
   return merged === undefined ? null : Buffer.from(exactJson.stringify(merged));
 }
