@@ -3,13 +3,14 @@
  * the storage fits the port that the node declares.
  */
 
-import { closeSync, mkdtempSync, openSync, readSync, rmSync, truncateSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, expectTypeOf, onTestFinished, test } from "vitest";
+import { expect, expectTypeOf, test, vi } from "vitest";
 import { keyringOf, newKey } from "../../src/encryption/keyring.ts";
 import type { Disk, LogWrite as PortLogWrite } from "../../src/node/ports.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
+import { Environment } from "../../src/storage/environment.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import type { LogWrite } from "../../src/storage/log/log-write.ts";
 import { appliedAt, baseAt, command } from "../contracts/entries.ts";
@@ -68,35 +69,21 @@ test("cached and uncached entries are read as one log", async () => {
 });
 
 test("a commit that LMDB has made and not yet reported is not seen by reads", async () => {
-  const directory = temporaryFolder();
-  await using storage = await LmdbStorage.open(optionsFor(directory));
+  await using storage = await LmdbStorage.open(optionsFor(temporaryFolder()));
   const row = (record: string) => ({ table: "requestOrder", key: "k", record }) as const;
+  const read = () => [storage.tables.get("requestOrder", "k"), ...storage.tables.range("requestOrder", {})];
   await written(storage, { tableWrites: [row("old")] });
-  const file = openSync(join(directory, "state-00000001", "data.mdb"), "r");
-  onTestFinished(() => closeSync(file));
-  const metaPages = () => {
-    const bytes = Buffer.alloc(8192);
-    readSync(file, bytes, 0, bytes.byteLength, 0);
-    return bytes;
-  };
-  const before = metaPages();
-  // Else the write would begin with making room, while the event loop is held below.
-  truncateSync(join(directory, "state-00000001", "data.mdb"), 64_000_000);
-  let reported = false;
-  // Large, so that the write outlasts the timers that end LMDB's shared read transaction: a read then begins a new one.
-  const large = { table: "requestOrder", key: "l", record: "x".repeat(16_000_000) } as const;
-  const done = written(storage, { tableWrites: [row("new"), large] }).then(() => {
-    reported = true;
+  const { commit } = Environment.prototype;
+  let readBeforeReport: unknown;
+  using _ = vi.spyOn(Environment.prototype, "commit").mockImplementation(async function (this: Environment, write) {
+    await commit.call(this, write);
+    // As a timer of lmdb does at any moment: a read without the pin would now begin a transaction that sees the commit.
+    this.root.resetReadTxn();
+    readBeforeReport = read();
   });
-  await new Promise((resolve) => setTimeout(resolve));
-  await new Promise((resolve) => setTimeout(resolve));
-  expect(reported).toBe(false);
-  // The event loop is held, so that the commit happens and its report cannot. The rounds after the meta page has changed
-  // are for LMDB to tell its readers.
-  for (let rounds = 0; rounds < 1000; ) if (!metaPages().equals(before)) rounds++;
-  expect(storage.tables.get("requestOrder", "k")).toBe("old");
-  await done;
-  expect(storage.tables.get("requestOrder", "k")).toBe("new");
+  await written(storage, { tableWrites: [row("new")] });
+  expect(readBeforeReport).toEqual(["old", ["k", "old"]]);
+  expect(read()).toEqual(["new", ["k", "new"]]);
 });
 
 test("usage says how many bytes the file of the tables holds and grows with it", async () => {
