@@ -11,6 +11,7 @@ import { serviceProblem } from "../contract/problem.ts";
 import { rateLimited } from "../contract/refused-request.ts";
 import type { Reply } from "../contract/reply.ts";
 import type { AppResponse } from "../native-classes.ts";
+import { plainBytesMax } from "../rest/bulk-turns.ts";
 import { timeLeft } from "../rest/exchange-options.ts";
 import { takeBytes } from "../rest/request-body.ts";
 import { timeLimitOf } from "../time-limit.ts";
@@ -89,7 +90,7 @@ async function answerOf(
   const body = await takeBytes({ request, response }, size, context.bodies);
   if (body === null) return null;
   if (!body.ok) return refuseWith(body.error);
-  if (response.route === "/v3/kv/txn") {
+  if (response.route === "/v3/kv/txn" || body.value.length > plainBytesMax) {
     const turn = await context.bulkTurns({ bytes: body.value.length, timeoutMs: leftMs() });
     if (!turn.ok) return refuseWith(turn.error);
   }

@@ -1,6 +1,6 @@
 /**
- * This file lets requests with many operations, batches and transactions, take turns. The intake counts each as one request, and a hundred
- * of them that were begun together would keep the node from its peers for seconds.
+ * This file lets requests that are much work take turns: batches, transactions and large JSON. A hundred of them that were begun together,
+ * or one right after the other, would keep the node from its peers for seconds.
  */
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
@@ -12,6 +12,8 @@ const turnBytesMax = 8 * 1024;
 export const batchBytesMax = 1024 * 1024;
 /** Smaller bodies have a lane of their own, so that a batch of a few renewals does not wait behind full ones. */
 const smallBytesMax = 4 * 1024;
+/** A larger body of JSON takes turns whatever it holds: to parse a MiB may cost a fifth of an election timeout. */
+export const plainBytesMax = 64 * 1024;
 const waitingBytesMax = 64 * 1024 * 1024;
 /** While so many writes are under way no large body is begun: every renewal would wait behind all of them. */
 const pendingWritesMax = 512;

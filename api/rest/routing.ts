@@ -13,9 +13,10 @@ import { parseJson } from "../contract/json-text.ts";
 import { invalidByContract, type Problem, problemReply, serviceProblem, unsupportedMediaType } from "../contract/problem.ts";
 import { rateLimited } from "../contract/refused-request.ts";
 import type { Reply } from "../contract/reply.ts";
-import { isUtf8Charset, mediaTypeOf } from "../contract/wire-format.ts";
+import { isUtf8Charset, mediaTypeOf, valueKindOf } from "../contract/wire-format.ts";
 import type { AppResponse } from "../native-classes.ts";
 import { timeLimitOf } from "../time-limit.ts";
+import { plainBytesMax } from "./bulk-turns.ts";
 import { type BodySize, takeBytes } from "./request-body.ts";
 
 /** A request whose parameters and body satisfy the document. */
@@ -174,7 +175,8 @@ async function answer<Id extends OperationId>(route: Route<Id>, request: Request
   }
   const leave = isShed || waitsForOthers(operation.id, checked) ? undefined : shedding.enter();
   try {
-    const turn = route.options.isBulk ? await context.bulkTurns({ bytes: bytes.length, timeoutMs }) : ok(timeoutMs);
+    const isBulk = route.options.isBulk || isLargeJson(request, bytes);
+    const turn = isBulk ? await context.bulkTurns({ bytes: bytes.length, timeoutMs }) : ok(timeoutMs);
     if (!turn.ok) return problemReply(turn.error);
     const result = await route.handler({ caller: caller.value, ...checked, timeoutMs: turn.value, isShed, request, response });
     return result.ok ? result.value : problemReply(result.error);
@@ -216,6 +218,10 @@ const nobody: Caller = { kind: "nobody" };
 
 function mayHaveBody({ headers }: IncomingMessage): boolean {
   return headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > 0;
+}
+
+function isLargeJson({ headers }: IncomingMessage, bytes: Buffer): boolean {
+  return bytes.length > plainBytesMax && valueKindOf(headers["content-type"] ?? "") === "json";
 }
 
 /** Characters from which on text is converted to bytes. */

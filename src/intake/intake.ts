@@ -27,9 +27,14 @@ const wholeBytesMax = 4 * 1024;
 const sliceBytes = { head: 2 * 1024, body: 16 * 1024 };
 /** Bytes that one connection may pass in a turn while it sends a body. */
 const bodyBytesPerVisit = 64 * 1024;
+/** Bytes of bodies that one turn lets end. The work for a body comes with its last byte: for these, 15 ms if they are JSON at its worst. */
+const turnBodyBytesMax = 128 * 1024;
 /** Ends the head of each request: no slice reaches beyond one. */
 const headEnd = Buffer.from("\r\n\r\n");
 const nothing = Buffer.alloc(0);
+
+/** What a turn of the event loop has taken on: requests that began or ended in it, and the whole bodies of those that ended. */
+type Turn = { requests: number; bodyBytes: number; readonly startedMs: number };
 
 type Connection<Answer> = {
   readonly socket: Socket;
@@ -44,6 +49,9 @@ type Connection<Answer> = {
   /** Answers that are not finished yet, in order. */
   readonly open: Set<Answer>;
   latest: IncomingMessage | undefined;
+  /** The turn in which the latest request began, and the bytes of its body that were passed on. */
+  beganIn: Turn | undefined;
+  bodyBytes: number;
   /** The announced length of the latest request's body, less what was passed on. */
   bodyBytesLeft: number;
   /** The last bytes that were passed on, which may be the beginning of a head's end. */
@@ -65,7 +73,7 @@ export class Intake<Answer extends ServerResponse> {
   #cut = 0;
   #drainComing = false;
   /** The present turn of the event loop, if something was parsed in it. */
-  #turn: { requests: number; readonly startedMs: number } | undefined;
+  #turn: Turn | undefined;
 
   constructor(limits: IntakeLimits) {
     this.#limits = limits;
@@ -86,6 +94,8 @@ export class Intake<Answer extends ServerResponse> {
       discarding: false,
       open: new Set(),
       latest: undefined,
+      beganIn: undefined,
+      bodyBytes: 0,
       bodyBytesLeft: 0,
       tail: nothing,
       released: false,
@@ -108,6 +118,8 @@ export class Intake<Answer extends ServerResponse> {
     if (connection === undefined) return;
     connection.open.add(response);
     connection.latest = request;
+    connection.beganIn = this.#turn;
+    connection.bodyBytes = 0;
     connection.bodyBytesLeft = Number(request.headers["content-length"] ?? 0);
     // Emitted when the kernel has taken all of the response.
     response.once("close", () => {
@@ -189,19 +201,21 @@ export class Intake<Answer extends ServerResponse> {
   #hasTime(): boolean {
     const { turnRequestsMax, turnMsMax } = this.#limits;
     if (this.#turn === undefined) {
-      this.#turn = { requests: 0, startedMs: performance.now() };
+      this.#turn = { requests: 0, bodyBytes: 0, startedMs: performance.now() };
       setImmediate(() => {
         this.#turn = undefined;
       });
       return true;
     }
-    return this.#turn.requests < turnRequestsMax && performance.now() - this.#turn.startedMs < turnMsMax;
+    const { requests, bodyBytes, startedMs } = this.#turn;
+    return requests < turnRequestsMax && bodyBytes < turnBodyBytesMax && performance.now() - startedMs < turnMsMax;
   }
 
   #enqueue(connection: Connection<Answer>): void {
     if (connection.heldBytes === 0 || this.#light.has(connection) || this.#heavy.has(connection)) return;
     if (!this.#isReady(connection)) return;
-    const isLight = connection.heldBytes <= wholeBytesMax || connection.released;
+    const begunBytes = connection.latest?.complete === false ? connection.bodyBytes : 0;
+    const isLight = begunBytes + connection.heldBytes <= wholeBytesMax || connection.released;
     (isLight ? this.#light : this.#heavy).add(connection);
     this.#drainSoon();
   }
@@ -218,15 +232,11 @@ export class Intake<Answer extends ServerResponse> {
   /** One slice of one connection after the other, until the time of this turn is over. */
   #drain(): void {
     this.#turn = undefined;
-    // Connections with large requests get a part of every turn, however many small ones there are.
-    for (const connection of this.#heavy) {
-      this.#visit(connection, this.#heavy);
-      break;
-    }
+    // Each kind of connection gets a part of every turn, however many of the other there are.
     for (const queue of [this.#light, this.#heavy]) {
       for (const connection of queue) {
-        if (!this.#hasTime()) break;
         this.#visit(connection, queue);
+        if (!this.#hasTime()) break;
       }
     }
     this.#turn = undefined;
@@ -261,7 +271,18 @@ export class Intake<Answer extends ServerResponse> {
     connection.heldBytes -= length;
     this.#heldBytes -= length;
     if (connection.heldBytes === 0) this.#holders.delete(connection);
-    return connection.pass(slice);
+    const unfinished = connection.latest?.complete === false ? connection.latest : undefined;
+    if (unfinished !== undefined) connection.bodyBytes += length;
+    const wantsMore = connection.pass(slice);
+    if (unfinished?.complete) this.#bodyEnded(connection);
+    return wantsMore;
+  }
+
+  /** The clock does not see what this costs: a handler goes on with a body only when the whole drain is over. */
+  #bodyEnded({ beganIn, bodyBytes }: Connection<Answer>): void {
+    if (this.#turn === undefined) return;
+    this.#turn.bodyBytes += bodyBytes;
+    if (beganIn !== this.#turn) this.#turn.requests += 1;
   }
 
   #discard(connection: Connection<Answer>): void {

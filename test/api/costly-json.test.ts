@@ -1,9 +1,10 @@
 /**
- * This file tests the short requests that make a node parse large values: they take turns with batches, so that peers are served in between.
+ * This file tests the requests that make a node parse large values: they take turns with batches, so that peers are served in between.
  */
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { exactJson } from "../../src/base/exact-json.ts";
 import { callsOf, outcomeOf } from "./calls.ts";
+import { callEtcd, startEtcdApi } from "./etcd-calls.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
 let api: TestApi;
@@ -34,6 +35,29 @@ test("of references and patches that come together, one large value is parsed in
   const outcomes = await Promise.all(asked.map(outcomeOf)).finally(() => spy.mockRestore());
   expect(outcomes).toEqual(Array(8).fill(200));
   expect([parsedIn.length, new Set(parsedIn).size]).toEqual([12, 12]);
+});
+
+test("a large put of JSON takes a turn, by either face; a small one does not, nor one of bytes", async () => {
+  let turns = 0;
+  const soon = (task: () => void) => {
+    turns += 1;
+    setImmediate(task);
+  };
+  const counting = await startEtcdApi({ turns: { soon } });
+  onTestFinished(() => counting.stop());
+  const turnsOf = async (call: () => Promise<{ readonly status: number }>) => {
+    const before = turns;
+    expect((await call()).status).toBeLessThan(300);
+    return turns - before;
+  };
+  const putAs = (type: string, length: number) => () =>
+    send(counting, "PUT", "/v1/config/k", { body: `"${"x".repeat(length)}"`, headers: { "content-type": type } });
+  expect({
+    small: await turnsOf(putAs("application/json", 60_000)),
+    bytes: await turnsOf(putAs("application/octet-stream", 70_000)),
+    large: await turnsOf(putAs("application/json", 70_000)),
+    etcd: await turnsOf(() => callEtcd(counting, "/kv/put", { key: "<k>", value: `<${"x".repeat(70_000)}>` })),
+  }).toEqual({ small: 0, bytes: 0, large: 1, etcd: 1 });
 });
 
 test("a patch waits as bytes, and is parsed anew when it is merged", async () => {

@@ -43,6 +43,8 @@ export type StartOptions = {
   readonly etcdFace?: boolean;
   readonly tls?: ApiTls;
   readonly verifyJwt?: ApiPorts["verifyJwt"];
+  /** In place of the turns of the event loop. */
+  readonly turns?: ApiPorts["turns"];
 };
 
 const contract = createContract(document);
@@ -53,9 +55,10 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
   const service = new FaultyService(real.node);
   const logged: { level: string; message: string; fields: object }[] = [];
   const log = (level: string) => (fields: object, message: string) => void logged.push({ level, message, fields });
+  const ports = realApiPorts();
   const api = await createApiServer({
     service,
-    ports: { ...realApiPorts(), verifyJwt: options.verifyJwt },
+    ports: { ...ports, turns: options.turns ?? ports.turns, verifyJwt: options.verifyJwt },
     document,
     contract,
     logger: { debug: log("debug"), info: log("info"), warn: log("warn"), error: log("error") },

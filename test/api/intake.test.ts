@@ -3,9 +3,9 @@
  * one request unanswered at a time. When too much is held, the connection that holds most is cut.
  */
 import { createServer, type IncomingMessage, type Server } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import { type AddressInfo, connect, type Socket } from "node:net";
 import express from "express";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, describe, expect, test } from "vitest";
 import { type AppResponse, createNativeClasses } from "../../api/native-classes.ts";
 import { Intake } from "../../src/intake/intake.ts";
 import { realTime } from "../../src/node/real-time.ts";
@@ -103,6 +103,58 @@ for (const { name, request } of [
     }
   });
 }
+
+describe("of bodies whose last bytes come together", () => {
+  const plain = (body: string) => `Content-Length: ${body.length}\r\n\r\n${body}`;
+  const chunked = (body: string) => `Transfer-Encoding: chunked\r\n\r\n${body.length.toString(16)}\r\n${body}\r\n0\r\n\r\n`;
+
+  /** The sizes of the bodies that end in each turn of the event loop; a small request is sent after all last bytes. */
+  async function endedByTurn(framed: typeof plain, { count, bytes }: { readonly count: number; readonly bytes: number }) {
+    const turns: number[][] = [];
+    let present: number[] | undefined;
+    const begun: Socket[] = [];
+    const { intake, port } = await sliced((answer, request) => {
+      begun[Number(request.url?.slice(1))] = request.socket;
+      let size = 0;
+      request.on("data", (chunk: Buffer) => (size += chunk.length));
+      request.on("end", () => {
+        if (present === undefined) {
+          present = [];
+          turns.push(present);
+          process.nextTick(() => (present = undefined));
+        }
+        present.push(size);
+        answer();
+      });
+    });
+    const texts = [...Array(count).fill(bytes), 2].map(
+      (size, at) => `PUT /${at} HTTP/1.1\r\nHost: a\r\n${framed("b".repeat(size))}`,
+    );
+    for (const text of texts)
+      connect(port, "127.0.0.1")
+        .on("error", () => undefined)
+        .write(text.slice(0, -1));
+    const isTakenIn = (text: string, at: number) => begun[at]?.bytesRead === text.length - 1;
+    await expect.poll(() => texts.every(isTakenIn) && intake.status.heldBytes === 0).toBe(true);
+    // As the kernel hands them over, but for certain at the same time.
+    for (const [at, text] of texts.entries()) begun[at]?.push(Buffer.from(text.slice(-1)));
+    await expect.poll(() => turns.flat().length).toBe(texts.length);
+    return turns;
+  }
+
+  for (const [name, framed] of Object.entries({ plain, chunked })) {
+    test(`a turn ends few large ones, and a small one does not wait for all of them: ${name}`, async () => {
+      const turns = await endedByTurn(framed, { count: 20, bytes: 70_000 });
+      expect(Math.max(...turns.map((sizes) => sizes.filter((size) => size > 2).length))).toBeLessThanOrEqual(2);
+      expect(turns.flat().indexOf(2)).toBeLessThan(10);
+    });
+
+    test(`a turn ends no more small ones than it may begin: ${name}`, async () => {
+      const turns = await endedByTurn(framed, { count: 200, bytes: 10 });
+      expect(Math.max(...turns.map((sizes) => sizes.length))).toBeLessThanOrEqual(limits.turnRequestsMax);
+    });
+  }
+});
 
 test("when too much is held, a client that pipelines past an open request is cut, and not one that sends a body", async () => {
   const open: (() => void)[] = [];

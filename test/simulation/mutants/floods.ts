@@ -50,6 +50,12 @@ export const floodMutants: readonly Mutant[] = [
     suite: fixed("api/intake"),
   },
   {
+    name: "body-weighs-its-last-slice",
+    why: "thirty puts that send their last bytes together are parsed in one go, and depose a leader",
+    edits: [edit("src/intake/intake", "this.#turn.bodyBytes += bodyBytes;", "this.#turn.bodyBytes += Math.min(bodyBytes, 1);")],
+    suite: fixed("api/intake"),
+  },
+  {
     name: "reads-from-who-owes-answers",
     why: "a client that reads nothing makes the node hold an answer for each request that it sends",
     edits: [edit("src/intake/intake", "(released || open.size === 0 ||", "(released || open.size >= 0 ||")],
