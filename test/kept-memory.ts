@@ -15,6 +15,17 @@ export function heapKeptBy(fill: () => void): number {
   return process.memoryUsage().heapUsed - before;
 }
 
+/** Bytes of the heap and of buffers that cannot be collected now. Unlike the size of the process, they do not depend on when garbage goes. */
+export function bytesKept(): number {
+  setFlagsFromString("--expose-gc");
+  const collect: () => void = runInNewContext("gc");
+  collect();
+  // Buffers are freed by another thread, which the next collection waits for.
+  collect();
+  const { heapUsed, external } = process.memoryUsage();
+  return heapUsed + external;
+}
+
 /** `part` as it is cut out of a head of 16 KiB: V8 keeps the whole for as long as the part. */
 export function cutFromHead(part: string): string {
   return Buffer.from(part.padEnd(16 * 1024))

@@ -301,8 +301,10 @@ export function describeBatches(api: () => TestApi): void {
 
     test("begins no operation after its time", async () => {
       const key = "batch/late";
-      const operations = [{ ...get(key), minRevision: 999_999 }, put(key, 1), put("batch/late/other", 1)];
-      const headers = { "keyhold-timeout-ms": "600" };
+      const waits = { ...get(key), consistency: "stale", minRevision: 999_999 };
+      const operations = [waits, put(key, 1), put("batch/late/other", 1)];
+      const headers = { "keyhold-timeout-ms": "100" };
+      using _ = api().service.giveTime();
       const answer = await send(api(), "POST", "/v1/batch", { body: { operations }, headers });
       const answers = answer.body["answers"] as readonly Answered[];
       expect(statusesOf(answers)).toEqual([504, 503, 201]);

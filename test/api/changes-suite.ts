@@ -70,13 +70,16 @@ export function describeChanges(api: () => TestApi): void {
   });
 
   test("locks can be watched, and a stream ends when nothing comes for as long as was asked for", async () => {
-    const { response, heard } = await listen(api(), "kind=lock&prefix=live&waitMs=300");
-    await send(api(), "POST", "/v1/locks/live/acquire", { body: { ttlMs: 60_000 } });
-    await expect.poll(() => response.complete).toBe(true);
-    expect(heard()).toContain('"kind":"lockGranted","name":"live"');
+    const granted = '"kind":"lockGranted","name":"live"';
+    const { response, heard } = await listen(api(), "kind=lock&prefix=live&waitMs=60000");
+    const { body } = await send(api(), "POST", "/v1/locks/live/acquire", { body: { ttlMs: 60_000 } });
+    await expect.poll(heard).toContain(granted);
+    response.destroy();
+    expect((await send(api(), "GET", `/v1/watch?kind=lock&prefix=live&from=${body["fence"]}&waitMs=50`)).text).toContain(granted);
   });
 
   test("what is not kept, and what is not there yet, is refused before anything is sent", async () => {
+    using _ = api().service.giveTime();
     const answer = await send(api(), "GET", "/v1/watch?from=999999", { headers: { "keyhold-timeout-ms": "200" } });
     expect(answer.body["code"]).toBe("future_revision");
     const last = { "last-event-id": String(Number.MAX_SAFE_INTEGER), "keyhold-timeout-ms": "200" };

@@ -14,6 +14,7 @@ import type {
   WatchOptions,
   WatchRefusal,
 } from "../../src/node/service.ts";
+import { testLimits } from "./limits.ts";
 
 /** A failure to be had: an expected one, or the kind that nobody expects. */
 export type Fault = ServiceError | Error;
@@ -27,6 +28,7 @@ export class FaultyService implements KeyholdService {
   #changeEnds: ChangeEnd[] = [];
   #transferEnds: TransferEnd[] = [];
   #shown: Partial<NodeStatus> = {};
+  #given: { readonly timeoutMs?: number } = {};
 
   constructor(service: KeyholdService) {
     this.#service = service;
@@ -62,6 +64,16 @@ export class FaultyService implements KeyholdService {
     this.#shown = status;
   }
 
+  /** From here on writes, and reads that wait for no revision, have the usual time however little their requests have; until the result is disposed of. */
+  giveTime(): Disposable {
+    this.#given = { timeoutMs: testLimits.requestTimeoutMs };
+    return {
+      [Symbol.dispose]: () => {
+        this.#given = {};
+      },
+    };
+  }
+
   /** Faults that were ordered and not had; a test that leaves some behind tested nothing. */
   get pendingFaults(): number {
     return (
@@ -73,13 +85,15 @@ export class FaultyService implements KeyholdService {
     );
   }
 
-  execute: KeyholdService["execute"] = (command, options) => this.#fault() ?? this.#service.execute(command, options);
+  execute: KeyholdService["execute"] = (command, options) =>
+    this.#fault() ?? this.#service.execute(command, { ...options, ...this.#given });
 
   check: KeyholdService["check"] = (command, options) => this.#fault() ?? this.#service.check(command, options);
 
   acquire: KeyholdService["acquire"] = (command, options) => this.#fault() ?? this.#service.acquire(command, options);
 
-  read: KeyholdService["read"] = (query, options) => this.#fault() ?? this.#service.read(query, options);
+  read: KeyholdService["read"] = (query, options) =>
+    this.#fault() ?? this.#service.read(query, options.minRevision === null ? { ...options, ...this.#given } : options);
 
   changeMembership: KeyholdService["changeMembership"] = (change, options) => {
     const fault = this.#unexpected();

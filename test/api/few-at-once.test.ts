@@ -46,6 +46,7 @@ test.each([
 ])("of three requests to %s that take long, one is refused", async (path, body) => {
   const api = await startEtcdApi({ limits: { requestTimeoutMs: 400 } });
   onTestFinished(() => api.stop());
+  api.service.giveTime();
   let goOn = (): void => undefined;
   const held = new Promise<void>((resolve) => {
     goOn = resolve;

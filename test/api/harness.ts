@@ -45,6 +45,8 @@ export type StartOptions = {
   readonly verifyJwt?: ApiPorts["verifyJwt"];
   /** In place of the turns of the event loop. */
   readonly turns?: ApiPorts["turns"];
+  /** The monotonic clock of the API. Its timers, and the node, keep real time. */
+  readonly monotonicMs?: () => number;
 };
 
 const contract = createContract(document);
@@ -56,9 +58,10 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
   const logged: { level: string; message: string; fields: object }[] = [];
   const log = (level: string) => (fields: object, message: string) => void logged.push({ level, message, fields });
   const ports = realApiPorts();
+  const clock = { ...ports.clock, monotonicMs: options.monotonicMs ?? ports.clock.monotonicMs };
   const api = await createApiServer({
     service,
-    ports: { ...ports, turns: options.turns ?? ports.turns, verifyJwt: options.verifyJwt },
+    ports: { ...ports, clock, turns: options.turns ?? ports.turns, verifyJwt: options.verifyJwt },
     document,
     contract,
     logger: { debug: log("debug"), info: log("info"), warn: log("warn"), error: log("error") },

@@ -33,6 +33,7 @@ let api: TestApi;
 beforeAll(async () => {
   // Those that would wait for something end soon.
   api = await startApi({ limits: { requestTimeoutMs: 500, acquireHoldMsMax: 5 }, watch: { futureWaitMs: 5 }, etcdFace: true });
+  api.service.giveTime();
 });
 afterAll(async () => {
   agent.destroy();

@@ -13,7 +13,6 @@ afterEach(async () => {
 });
 
 const kib = 1024;
-const delay = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function backlog(): Promise<number> {
   const { text } = await api.api.metrics.render();
@@ -48,14 +47,13 @@ test("incomplete messages count, and the connection that holds most is cut off",
   const large = frame(`42/watch,["watch:ack",{"watchId":"${"x".repeat(60 * kib)}"}]`);
   small.write(large.subarray(0, 30 * kib));
   for (let i = 0; i < 20; i += 1) (await open()).write(large.subarray(0, 60 * kib));
-  await delay(500);
-  expect(await backlog()).toBeGreaterThan(250 * kib);
-  expect(await backlog()).toBeLessThanOrEqual(400 * kib);
+  await expect
+    .poll(() => api.logged.filter(({ message }) => message.includes("too much waits")).length)
+    .toBeGreaterThanOrEqual(14);
+  await expect.poll(backlog).toSatisfy((bytes) => bytes > 250 * kib && bytes <= 400 * kib);
   expect(small.destroyed).toBe(false);
-  expect(api.logged.filter(({ message }) => message.includes("too much waits")).length).toBeGreaterThanOrEqual(14);
   for (const socket of sockets) socket.destroy();
-  await delay(200);
-  expect(await backlog()).toBe(0);
+  await expect.poll(backlog).toBe(0);
 }, 30_000);
 
 test("messages that were handled do not count any more, and neither do pings and control frames", async () => {
@@ -67,7 +65,6 @@ test("messages that were handled do not count any more, and neither do pings and
     await new Promise((resolve) => socket.write(message, resolve));
     await new Promise((resolve) => socket.write(ping, resolve));
   }
-  for (let waits = 0; waits < 200 && (await backlog()) > 0; waits += 1) await delay(10);
-  expect(await backlog()).toBe(0);
+  await expect.poll(backlog).toBe(0);
   expect(socket.destroyed).toBe(false);
 }, 30_000);

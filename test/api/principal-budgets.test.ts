@@ -7,6 +7,7 @@ import { PrincipalBudgets } from "../../api/principal-budgets.ts";
 import type { Caller } from "../../src/node/service.ts";
 import { recordRefusal } from "./contract-recorder.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
+import { until } from "./harness.ts";
 import { testLimits } from "./limits.ts";
 import { WatchClient } from "./watch-client.ts";
 
@@ -147,7 +148,8 @@ test("a principal has as many watches and waits on a node as it may, whatever th
       sendAs(few.on, token, { method: "POST", path: "/v1/locks/n/acquire", body: { ttlMs: 60_000, waitMs } });
     const held = await acquire(fay, 0);
     const waiting = acquire(eve, 60_000);
-    await expect.poll(async () => (await acquire(eve, 60_000)).body).toMatchObject({ limit: "waitersPerPrincipal", max: 1 });
+    await until(() => few.on.service.position().revision > Number(held.body["fence"]));
+    expect((await acquire(eve, 60_000)).body).toMatchObject({ limit: "waitersPerPrincipal", max: 1 });
     // What does not wait needs no place, and a release none either.
     expect((await acquire(eve, 0)).body["code"]).toBe("lock_held");
     const { leaseId, fence } = held.body;

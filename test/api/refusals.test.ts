@@ -9,15 +9,17 @@ import { answersSeen, forgetAnswers, recordRefusal } from "./contract-recorder.t
 import { send, startApi, type TestApi } from "./harness.ts";
 
 let api: TestApi;
+/** For requests that do not arrive in time: here a whole one could be too late as well. */
+let hasty: TestApi;
 beforeAll(async () => {
   forgetAnswers();
-  api = await startApi({ limits: { headersTimeoutMs: 700, bodyTimeoutMs: 1_500 } });
+  [api, hasty] = await Promise.all([startApi(), startApi({ limits: { headersTimeoutMs: 300, bodyTimeoutMs: 600 } })]);
 });
 afterAll(async () => {
-  await api.stop();
+  await Promise.all([api.stop(), hasty.stop()]);
 });
 
-const host = () => `127.0.0.1:${api.api.port}`;
+const host = (of = api) => `127.0.0.1:${of.api.port}`;
 const headers = (count: number) => Array.from({ length: count }, (_, i) => `${(i % 36).toString(36)}:a\r\n`).join("");
 const json = "Content-Type: application/json\r\n";
 
@@ -131,13 +133,13 @@ const refused: readonly Case[] = [
   },
   {
     name: "a head that does not end",
-    bytes: () => `GET /livez HTTP/1.1\r\nHost: ${host()}\r\n`,
+    bytes: () => `GET /livez HTTP/1.1\r\nHost: ${host(hasty)}\r\n`,
     status: 408,
     code: "request_timeout",
   },
   {
     name: "a body that does not come",
-    bytes: () => `POST /v1/leases HTTP/1.1\r\nHost: ${host()}\r\n${json}Content-Length: 10\r\n\r\n{`,
+    bytes: () => `POST /v1/leases HTTP/1.1\r\nHost: ${host(hasty)}\r\n${json}Content-Length: 10\r\n\r\n{`,
     status: 408,
     code: "request_timeout",
   },
@@ -151,15 +153,16 @@ const refused: readonly Case[] = [
 
 describe("is answered with a problem, counted and logged", () => {
   test.concurrent.each(refused)("$name", async ({ name, bytes, status, code }) => {
-    const answer = only(await exchange(bytes()));
+    const of = status === 408 ? hasty : api;
+    const answer = only(await exchange(bytes(), of));
     expect(answer.status, answer.text).toBe(status);
     expect(answer.body).toMatchObject({ code, status });
     expect(answer.headers["keyhold-served-by"], name).toBe("n1");
     recordRefusal({ method: "GET", path: "/", ...answer });
     expect(
-      api.logged.some(({ message, fields }) => message === "answered" && "status" in fields && fields.status === status),
+      of.logged.some(({ message, fields }) => message === "answered" && "status" in fields && fields.status === status),
     ).toBe(true);
-    const metrics = await send(api, "GET", "/metrics");
+    const metrics = await of.api.metrics.render();
     expect(metrics.text).toMatch(new RegExp(`keyhold_http_request_duration_seconds_count\\{[^}]*status="${status}"\\}`));
   });
 });

@@ -73,7 +73,7 @@ test("a node that closes answers what is under way, and nothing new", async () =
   const path = "/v1/locks/l/acquire?holdMs=200";
   const waiting = send(api, "POST", path, { body: { ttlMs: 60_000, waitMs: 60_000 } });
   await untilQueued(api);
-  const stopped = api.stop();
+  const stopped = api.api.close(60_000).then(() => api.stop());
   const answer = await waiting;
   expect(answer.status).toBe(202);
   expect(answer.headers["connection"]).toBe("close");

@@ -5,6 +5,7 @@ import { connect, type Socket } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { defaultApiLimits } from "../../api/context.ts";
 import { BodyBudget } from "../../api/rest/body-budget.ts";
+import { bytesKept } from "../kept-memory.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
 const MIB = 1024 * 1024;
@@ -19,7 +20,7 @@ afterEach(async () => {
 });
 
 async function start(): Promise<TestApi> {
-  api = await startApi({ limits: { bodies: limits } });
+  api = await startApi({ limits: { bodies: limits, bodyTimeoutMs: 60_000 } });
   return api;
 }
 
@@ -45,7 +46,7 @@ function begin(running: TestApi, head: string): { readonly socket: Socket; reado
 
 test("300 values that lack one byte take a bounded amount of memory, and honest writes of any size pass beside them", async () => {
   const running = await start();
-  const before = process.memoryUsage().rss;
+  const before = bytesKept();
   const almost = Buffer.alloc(MIB - 1, "x");
   const answers: (() => string)[] = [];
   const statuses = new Set<number>();
@@ -64,11 +65,10 @@ test("300 values that lack one byte take a bounded amount of memory, and honest 
   expect([...statuses].sort()).toEqual([200, 201]);
   expect(most).toBeGreaterThan(MIB);
   expect(most).toBeLessThanOrEqual(limits.unfinishedBytesMax);
-  expect(process.memoryUsage().rss - before).toBeLessThan(200 * MIB);
-  await delay(100);
-  const refused = answers.map((answer) => answer()).filter((text) => text.length > 0);
-  expect(refused.length).toBeGreaterThan(200);
-  for (const text of refused) {
+  expect(bytesKept() - before).toBeLessThan(100 * MIB);
+  const refused = () => answers.map((answer) => answer()).filter((text) => text.length > 0);
+  await expect.poll(() => refused().length).toBeGreaterThan(200);
+  for (const text of refused()) {
     expect(text).toMatch(/^HTTP\/1\.1 503 [\s\S]*"code":"overloaded"[\s\S]*"limit":"unfinishedBodyBytes"/);
     expect(text).toMatch(/connection: close/i);
   }
@@ -76,13 +76,13 @@ test("300 values that lack one byte take a bounded amount of memory, and honest 
 
 test("of a body in tiny chunks its bytes are held, not the framing", async () => {
   const running = await start();
-  const before = process.memoryUsage().rss;
+  const before = bytesKept();
   const { socket } = begin(running, "PUT /v1/config/tiny HTTP/1.1");
   socket.write("Transfer-Encoding: chunked\r\n\r\n");
   const unit = Buffer.from(`1;${"e".repeat(8_000)}\r\na\r\n`.repeat(500));
   for (let i = 0; i < 50; i += 1) await new Promise((resolve) => socket.write(unit, resolve));
   expect(await gauge(running, "keyhold_bodies_unfinished_bytes")).toBeLessThanOrEqual(64 * 1024);
-  expect(process.memoryUsage().rss - before).toBeLessThan(120 * MIB);
+  expect(bytesKept() - before).toBeLessThan(60 * MIB);
 }, 60_000);
 
 test("a body is put together as it was sent, however it is cut", async () => {

@@ -3,6 +3,7 @@
  */
 import { connect, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
+import { bytesKept } from "../kept-memory.ts";
 import { send, until as soon, startApi, type TestApi } from "./harness.ts";
 
 const MIB = 1024 * 1024;
@@ -50,7 +51,7 @@ async function listOnce(): Promise<number> {
 test("thirty clients that pipeline lists and read nothing take a bounded amount of memory, and one beside them is served", async () => {
   await startWithPage();
   await send(api, "PUT", "/v1/config/small", { body: "0" });
-  const before = process.memoryUsage().rss;
+  const before = bytesKept();
   const term = api.service.status().term;
   for (let i = 0; i < 30; i += 1) deaf(list().repeat(64));
   // Until there is no room for one more.
@@ -75,8 +76,8 @@ test("thirty clients that pipeline lists and read nothing take a bounded amount 
   expect(most).toBeLessThanOrEqual(answers.sendingBytesMax + pageBytes + 2_000);
   expect(await gauge("keyhold_answers_cut")).toBeGreaterThan(0);
   expect(api.service.status().term).toBe(term);
-  // The kernel's buffers are not in it; what was made and thrown away, and is not collected yet, is.
-  expect(process.memoryUsage().rss - before).toBeLessThan(400 * MIB);
+  // The kernel's buffers are not in it.
+  expect(bytesKept() - before).toBeLessThan(100 * MIB);
 }, 60_000);
 
 test("a pipelined request is not even begun before the answer to the first one was read", async () => {
@@ -101,7 +102,8 @@ test("a pipelined request is not even begun before the answer to the first one w
   socket.resume();
   while (bytes < 64 * pageBytes) await delay(10);
   expect(reads).toBe(64);
-  expect(await gauge("keyhold_answers_unsent_bytes")).toBe(0);
+  // An answer has more than `pageBytes`, so the end of the last one may still be on its way.
+  await expect.poll(() => gauge("keyhold_answers_unsent_bytes")).toBe(0);
 }, 60_000);
 
 test("a client that reads nothing of an answer for too long is cut off, and named in the log; one that reads slowly is not", async () => {
@@ -120,7 +122,7 @@ test("a client that reads nothing of an answer for too long is cut off, and name
   // A paused socket does not see its end.
   silent.resume();
   await closed;
-  while (bytes < pageBytes && !slow.destroyed) await delay(10);
+  while (bytes <= pageBytes && !slow.destroyed) await delay(10);
   expect(bytes).toBeGreaterThan(pageBytes);
   expect(await gauge("keyhold_answers_cut")).toBe(1);
   expect(api.logged.filter(({ fields }) => "code" in fields && fields.code === "slow_consumer")).toHaveLength(1);

@@ -4,6 +4,7 @@
  */
 
 import { connect as connectPlain } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { newProvider, newVerifier, provider } from "../jwt/provider.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
@@ -187,7 +188,8 @@ test("who keeps a lease alive hears of its locks only while it may know them", a
 });
 
 test("a connection is closed some time after its token has ended, and others stay", async () => {
-  const own = await startGuardedApi({ watch: { unknownCallerMs: 1_000 } });
+  let skippedMs = 0;
+  const own = await startGuardedApi({ monotonicMs: () => performance.now() + skippedMs, watch: { progressIntervalMs: 50 } });
   onTestFinished(() => own.on.stop());
   const [staying, leaving] = [
     new WatchClient(own.on, { auth: { token: await own.principal([]) } }),
@@ -196,7 +198,7 @@ test("a connection is closed some time after its token has ended, and others sta
   clients.push(staying, leaving);
   for (const client of [staying, leaving]) await client.until(() => client.of("hello").length === 1);
   await sendAs(own.on, own.admin, { method: "DELETE", path: "/v1/identity/tokens/leaving" });
-  await expect.poll(() => leaving.socket.disconnected).toBe(true);
+  for (; leaving.socket.connected; skippedMs += 1_000) await delay(20);
   expect(await staying.ask("watch:close", { watchId: "w" })).toEqual({ ok: true });
 });
 

@@ -290,7 +290,10 @@ describe("a client that does not read", () => {
     const windowBytes = 32 * 1024 * 1024;
     // They take each other's room, so the shorter time counts.
     const patience = { slowConsumerMs: 200, slowConsumerContendedMs: 200 };
+    // Time passes only until those that do not read are cut off: the one that reads may take as long as it needs.
+    let nowMs = 0;
     const small = await startApi({
+      monotonicMs: () => nowMs,
       watch: { ...patience, sendingBytesMax: 64 * 1024, packetBytesMax: 64 * 1024, windowBytes },
     });
     const mutes: ReturnType<typeof mute>[] = [];
@@ -299,7 +302,7 @@ describe("a client that does not read", () => {
       const open = `42/watch,["watch:open",${JSON.stringify({ watchId: "w", targets: configUnder("big/"), from: "snapshot" })}]`;
       for (let i = 0; i < 3; i++) mutes.push(mute(small, frameOf(open)));
       const cutOff = () => small.logged.filter(({ fields }) => (fields as { code?: string }).code === "slow_consumer").length;
-      while (cutOff() < 3) await new Promise((resolve) => setTimeout(resolve, 20));
+      for (; cutOff() < 3; nowMs += 20) await new Promise((resolve) => setTimeout(resolve, 20));
       const watcher = await client(small);
       await watcher.ask("watch:open", { watchId: "r", targets: configUnder("big/"), from: "snapshot" });
       await watcher.until(() => watcher.of("watch:synced", "r").length === 1);

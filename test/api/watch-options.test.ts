@@ -54,7 +54,13 @@ test("a key says whether its lease expired, or was ended", async () => {
   const { leaseId } = (await post("leases", { ttlMs: 60_000 })).body;
   await put(`leased/revoked?lease=${leaseId}`, 1);
   await remove(`leases/${leaseId}`);
-  await put(`leased/expired?lease=${(await post("leases", { ttlMs: 1_500 })).body["leaseId"]}`, 1);
+  // In one batch, so that the lease cannot end before it has the key. Its id is the revision of its grant.
+  const next = `l${fixture.api.service.position().revision + 1}`;
+  const operations = [
+    { operation: "grantLease", ttlMs: 500 },
+    { operation: "putConfig", key: "leased/expired", value: 1, leaseId: next },
+  ];
+  expect((await post("batch", { operations })).body["answers"]).toMatchObject([{ status: 201 }, { status: 201 }]);
   expect((await first(2)).map((event) => event["expired"])).toEqual([undefined, true]);
 });
 
