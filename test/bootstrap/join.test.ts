@@ -25,7 +25,8 @@ afterEach(async () => {
 
 /** Asks the addresses in their order, as the node n9. */
 function join(...joinUrls: string[]): Promise<Genesis> {
-  const config = { nodeId: "n9", joinUrls, peerSecret: secret, insecure: false, tickMs: 20, electionTicks: 25 };
+  // A question may take an election timeout, and one that runs out of it would be asked once more than is counted here.
+  const config = { nodeId: "n9", joinUrls, peerSecret: secret, insecure: false, tickMs: 400, electionTicks: 25 };
   const log = { info: () => undefined, warn: () => undefined };
   return findCluster(config, {
     log,

@@ -7,8 +7,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { assert } from "../../src/base/assert.ts";
+import { at } from "../../src/base/at.ts";
 import { type RunningNode, startNode } from "../../src/composition/start-node.ts";
 import { type Config, loadConfig } from "../../src/config/config.ts";
+import { freePorts } from "../cluster/ports.ts";
 
 const silent = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 const fail = (error: unknown) => {
@@ -24,9 +26,8 @@ function configOf(flags: Readonly<Record<string, unknown>>): Config {
 
 test("a start that is aborted ends, wherever it is, and gives ports and folder back", async () => {
   const dataDir = await mkdtemp(join(tmpdir(), "keyhold-start-"));
-  const free = await listening();
-  await new Promise((closed) => free.server.close(closed));
-  const config = configOf({ dataDir, peerPort: free.port, apiPort: 0, tickMs: 5, mapBytesMax: 512 * 1024 * 1024 });
+  const peerPort = at(await freePorts(1), 0);
+  const config = configOf({ dataDir, peerPort, apiPort: 0, tickMs: 5, mapBytesMax: 512 * 1024 * 1024 });
   try {
     for (let looks = 0; ; looks++) {
       assert(looks < 20, "a start does not look at its signal that often");
@@ -46,12 +47,12 @@ test("a start that is aborted ends, wherever it is, and gives ports and folder b
   }
 }, 60_000);
 
-/** A server on a port of its own. */
+/** A server on a port that the system gives to nobody else when it is closed. */
 async function listening(): Promise<{ readonly server: Server; readonly port: number }> {
   const server = createServer();
-  await new Promise<void>((ready) => void server.listen(0, "127.0.0.1", ready));
-  const address = server.address();
-  return { server, port: typeof address === "object" && address !== null ? address.port : 0 };
+  const port = at(await freePorts(1), 0);
+  await new Promise<void>((ready) => void server.listen(port, "127.0.0.1", ready));
+  return { server, port };
 }
 
 /** A signal that is aborted when it is looked at once more than `looks` times. */

@@ -22,6 +22,7 @@ import type { StorageEvent } from "../../src/storage/storage-event.ts";
 import type { LmdbStorageOptions } from "../../src/storage/storage-options.ts";
 import { noop } from "../contracts/entries.ts";
 import { written } from "../contracts/storage-contract.ts";
+import { waitForOwnerGreeting } from "./owner-greeting.ts";
 import { optionsFor } from "./storage-options.ts";
 import { temporaryFolder } from "./temporary-folder.ts";
 
@@ -60,6 +61,7 @@ test("a directory of another node is refused, with its name", async () => {
 });
 
 test("a directory in use is refused, and free again after close", async () => {
+  waitForOwnerGreeting();
   const directory = temporaryFolder();
   const first = await LmdbStorage.open(optionsFor(directory));
   expect(await refusal(optionsFor(directory))).toMatchObject({

@@ -62,7 +62,7 @@ describe("an iteration", () => {
 });
 
 describe("a snapshot that is open", () => {
-  test("is given up when it makes the file grow too far, and the file stays", { timeout: 30_000 }, async () => {
+  test("is given up when it makes the file grow too far, and the file stays", async () => {
     const events: StorageEvent[] = [];
     const options = { ...optionsFor(temporaryFolder()), onEvent: (event: StorageEvent) => events.push(event) };
     await using storage = await LmdbStorage.open(options);

@@ -12,6 +12,7 @@ import { toLogIndex } from "../../src/raft/types.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { logWrite } from "../contracts/entries.ts";
 import { oneScript } from "../one-script.ts";
+import { waitForOwnerGreeting } from "./owner-greeting.ts";
 import { optionsFor } from "./storage-options.ts";
 import { temporaryFolder } from "./temporary-folder.ts";
 
@@ -55,6 +56,7 @@ test("kill -9 loses no acknowledged write, and the next owner takes over at once
 }, 60_000);
 
 test("a second process is refused while the first lives, and told who has the directory", async () => {
+  waitForOwnerGreeting();
   const directory = temporaryFolder();
   const { child } = await startWriter(directory, 1);
   await expect(LmdbStorage.open(optionsFor(directory))).rejects.toMatchObject({
@@ -68,6 +70,18 @@ test("a second process is refused while the first lives, and told who has the di
 /** In CI a test that cannot run has failed. */
 const mayGoWithout = spawnSync("strace", ["-V"]).status !== 0 && process.env["CI"] !== "true";
 
+/** The lines of a trace. An `openat` that another thread interrupted is told in two: the first one is given its result. */
+function linesOf(trace: string): string[] {
+  const lines = readFileSync(trace, "utf8").split("\n");
+  return lines.map((line, at) => {
+    const [, thread, begun] = /^(\d+ +)(openat\(.*) <unfinished \.\.\.>$/.exec(line) ?? [];
+    if (thread === undefined) return line;
+    const resumed = `${thread}<... openat resumed>`;
+    const end = lines.slice(at).find((later) => later.startsWith(resumed)) ?? resumed;
+    return `${thread}${begun}${end.slice(resumed.length)}`;
+  });
+}
+
 test.skipIf(mayGoWithout)(
   "every acknowledgement comes after the log was written through, and then the tables were synced and their meta page written through",
   () => {
@@ -76,7 +90,7 @@ test.skipIf(mayGoWithout)(
     const calls = "trace=fdatasync,pwrite64,openat,write";
     const strace = ["-f", "-s", "16", "-e", calls, "-o", trace, process.execPath, ...nodeArguments, join(directory, "data"), "5"];
     expect(spawnSync("strace", strace, { timeout: 60_000 }).error).toBe(undefined);
-    const lines = readFileSync(trace, "utf8").split("\n");
+    const lines = linesOf(trace);
     const opened = (line: string, name: string, flags: string) =>
       new RegExp(`/${name}", ${flags}.* = (\\d+)$`).exec(line)?.[1] as string | undefined;
     const openedMeta = (line: string) => opened(line, "data\\.mdb", "O_WRONLY\\|O_DSYNC");
@@ -124,7 +138,7 @@ test.skipIf(mayGoWithout)(
     const writesUntil = (end: string) => {
       const strace = ["-f", "-s", "64", "-e", "trace=pwrite64,openat,write", "-o", trace, process.execPath, ...nodeArguments];
       expect(spawnSync("strace", [...strace, join(directory, "data"), "3"], { timeout: 60_000 }).error).toBe(undefined);
-      const lines = readFileSync(trace, "utf8").split("\n");
+      const lines = linesOf(trace);
       const opened = lines.findLastIndex((line) => /\/00000001\.log", O_RDWR\|O_DSYNC/.test(line));
       const log = / = (\d+)$/.exec(lines[opened] ?? "")?.[1];
       const told = lines.findIndex((line) => line.includes(end));

@@ -5,6 +5,7 @@ import { afterEach, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../src/raft/types.ts";
 import type { Admission, Claim, Situation } from "../../src/transport/claim.ts";
 import { connect, openRecorded, type Recorded, testClaim, until } from "./http-harness.ts";
+import { manualBeats } from "./manual-beats.ts";
 import { rawHeaders, rawRequest, rawStream } from "./raw-peer.ts";
 
 const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];
@@ -73,8 +74,9 @@ test("an answerer that is not admitted is sent nothing", async () => {
 
 test("a node counts as alive in another run while that run's stream is heard, and no longer", async () => {
   const situations: Situation[] = [];
+  const { peerTimeoutMs, pass } = manualBeats();
   const keeper = await open("n1", {
-    peerTimeoutMs: 200,
+    peerTimeoutMs,
     admit: (_claim, situation) => {
       situations.push(situation);
       return admitted;
@@ -91,6 +93,7 @@ test("a node counts as alive in another run while that run's stream is heard, an
   await call("n2-1");
   await call("another-run");
   // A silent stream is cut after the peer timeout.
+  pass(1.5);
   await until(() => stream.ended);
   await call("another-run");
   expect(situations.map(({ alive }) => alive)).toEqual([false, false, true, false]);

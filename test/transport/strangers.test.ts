@@ -10,7 +10,8 @@ import { connect, numbered, openRecorded, type Recorded, until } from "./http-ha
 const opened: Recorded[] = [];
 const sockets: Socket[] = [];
 async function open(id: string): Promise<Recorded> {
-  const recorded = await openRecorded(id);
+  // No stranger is to be cut off for a request of which a part is held back.
+  const recorded = await openRecorded(id, { peerTimeoutMs: 60_000 });
   opened.push(recorded);
   return recorded;
 }
@@ -79,6 +80,7 @@ test("a stranger that reads no answers is asked for no more requests", async () 
       while (!deaf.destroyed && deaf.write(`GET /raft/v1/challenge HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n`.repeat(1_000)));
     };
     deaf.on("drain", flood).on("connect", flood);
+    await until(() => seen.total > 0);
     let before = -1;
     while (seen.total !== before) {
       before = seen.total;

@@ -7,22 +7,17 @@ import { connect as connectTcp } from "node:net";
 import { createInterface } from "node:readline";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, describe, expect, test } from "vitest";
+import { at } from "../../src/base/at.ts";
 import { type Message, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { streamPath } from "../../src/transport/handshake.ts";
 import { encodeMessage } from "../../src/transport/wire.ts";
+import { freePorts } from "../cluster/ports.ts";
 import { oneScript } from "../one-script.ts";
 import { awakeMsOf } from "../stopwatch.ts";
 import { awakeMsUntil, connect, numbered, openRecorded, type Recorded, until } from "./http-harness.ts";
-import {
-  type Closable,
-  deafServer,
-  freezableLink,
-  muteServer,
-  provenHeaders,
-  rawAnswer,
-  rawHeaders,
-  rawStream,
-} from "./raw-peer.ts";
+import { manualBeats } from "./manual-beats.ts";
+import { type Closable, deafServer, freezableLink, provenHeaders, rawAnswer, rawHeaders, rawStream } from "./raw-peer.ts";
+import { startStranger } from "./stranger.ts";
 
 const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];
 const opened: Recorded[] = [];
@@ -184,24 +179,30 @@ describe("when the other side misbehaves", () => {
   }
 
   test("a server that accepts and says nothing is given up within 1.5 peer timeouts", async () => {
-    const server = await use(muteServer());
-    const a = await open("n1", { peerTimeoutMs: 200 });
+    const { peerTimeoutMs, pass } = manualBeats();
+    const server = await use(startStranger("", ""));
+    const a = await open("n1", { peerTimeoutMs });
     a.transport.setPeers(new Map([[n2, { peerUrl: server.url, apiUrl: "" }]]));
-    const isGivenUp = () => a.transport.stats().get(n2)?.lastError === "peer did not accept the stream in time";
-    expect(await awakeMsUntil(isGivenUp)).toBeLessThan(400);
+    await until(() => server.calls() > 0);
+    pass(1.5);
+    expect(a.transport.stats().get(n2)?.lastError).toBe("peer did not accept the stream in time");
   });
 
   test("a peer that stops reading is given up within two peer timeouts, and reported", async () => {
+    const { peerTimeoutMs, pass } = manualBeats();
     const server = await use(deafServer(rawAnswer("n2")));
-    const a = await open("n1", { peerTimeoutMs: 200 });
+    const a = await open("n1", { peerTimeoutMs });
     await connect(a, "n2", server.url);
-    expect(await awakeMsUntil(() => a.unreachable.length > 0)).toBeLessThan(400);
+    pass(2);
     expect(a.events).toContainEqual({ kind: "outgoingClosed", peer: "n2", reason: "peer stopped answering" });
+    await until(() => a.unreachable.length > 0);
   });
 
   test("a caller that goes silent is cut off and reported", async () => {
-    const b = await open("n2", { peerTimeoutMs: 200 });
+    const { peerTimeoutMs, pass } = manualBeats();
+    const b = await open("n2", { peerTimeoutMs });
     const stream = await rawStream(b.address.peerUrl, rawHeaders("n1", "n2"));
+    pass(1.5);
     await until(() => stream.ended && b.unreachable.length > 0);
     expect(b.events).toContainEqual({ kind: "incomingClosed", peer: "n1", reason: "peer went silent" });
     expect(b.unreachable).toEqual([n1]);
@@ -210,11 +211,12 @@ describe("when the other side misbehaves", () => {
   test("idle streams between healthy nodes stay up for many peer timeouts", async () => {
     const [a, b] = [await open("n1", { peerTimeoutMs: 60 }), await open("n2", { peerTimeoutMs: 60 })];
     await connect(a, "n2", b.address.peerUrl);
-    const bytesAtStart = a.transport.stats().get(n2)?.sentBytes;
+    // With so short a timeout it may take more than one attempt to open the stream.
+    const { reconnects, sentBytes } = a.transport.stats().get(n2) ?? expect.unreachable();
     b.transport.setPeers(new Map([[n1, a.address]]));
     // Each ping is 8 bytes: 20 of them are 5 peer timeouts.
     await until(() => (b.transport.stats().get(n1)?.receivedBytes ?? 0) >= 160);
-    expect(a.transport.stats().get(n2)).toMatchObject({ connected: true, reconnects: 0, sentBytes: bytesAtStart });
+    expect(a.transport.stats().get(n2)).toMatchObject({ connected: true, reconnects, sentBytes });
     expect(a.unreachable).toEqual([]);
   });
 
@@ -312,13 +314,13 @@ describe("when the other side goes and comes", () => {
   });
 
   test("a peer that comes back is reached at once when it calls, not when the backoff ends", async () => {
-    const [a, b] = [await open("n1", { peerTimeoutMs: 60_000, random: () => 0.999 }), await open("n2")];
+    const listen = { host: "127.0.0.1", port: at(await freePorts(1), 0) };
+    const [a, b] = [await open("n1", { peerTimeoutMs: 60_000, random: () => 0.999 }), await open("n2", { listen })];
     await connect(a, "n2", b.address.peerUrl);
-    const { port } = b.transport.address;
     await b.transport.close();
     // Backoff doubles: after six failures the next attempt is more than a second away.
     await until(() => (a.transport.stats().get(n2)?.reconnects ?? 0) >= 6);
-    const again = await open("n2", { listen: { host: "127.0.0.1", port } });
+    const again = await open("n2", { listen });
     await connect(again, "n1", a.address.peerUrl);
     expect(await awakeMsUntil(() => a.transport.stats().get(n2)?.connected === true)).toBeLessThan(300);
   });
