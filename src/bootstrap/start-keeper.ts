@@ -10,7 +10,7 @@ import type { FolderRecords } from "./folder-records.ts";
 import { type KnownStart, outdatedDetail, StartRegister, supersedes } from "./starts.ts";
 import { type MembersNow, UncountedRuns } from "./uncounted-runs.ts";
 
-/** Peer timeouts for which a newer start may call while an older one is alive; a broken connection is noticed after one and a quarter. */
+/** Peer timeouts for which an older start must be heard beside a newer one, until that is a copy; what a dead one still sends takes less. */
 const patienceTimeouts = 8;
 
 /** This node, its view of the membership, and whom to call. */
@@ -21,8 +21,6 @@ export type StartKeeperOptions = {
   /** The data folders of the first members, by id. */
   readonly first: Readonly<Record<string, string>>;
   readonly records: Pick<FolderRecords, "readPeerStarts" | "writePeerStarts">;
-  /** On a clock that does not fall. */
-  readonly nowMs: () => number;
   readonly peerTimeoutMs: number;
   /** The instance that the replicated state has for a node; undefined when it has none. */
   readonly instanceOf: (id: NodeId) => string | undefined;
@@ -60,9 +58,9 @@ export function createStartKeeper(options: StartKeeperOptions): StartKeeper {
     if (vouches !== null) uncounted.vouch(nodeId, start);
   };
   const now = (): MembersNow => ({ ...options, members: options.members() });
-  const admit: Admit = (claim, { alive }) => {
+  const admit: Admit = (claim, situation) => {
     const { nodeId } = claim;
-    const verdict = register.judge(claim, { alive, instanceId: options.instanceOf(nodeId), nowMs: options.nowMs() });
+    const verdict = register.judge(claim, { ...situation, instanceId: options.instanceOf(nodeId) });
     if (verdict.kind === "refused") {
       // Only a node that remembers an earlier run knows which of two living runs is the copy.
       if (verdict.code === "start_duplicate" && !uncounted.isConclusive(claim, now())) return { ...verdict, forGood: false };

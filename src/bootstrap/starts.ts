@@ -40,12 +40,12 @@ export type StartClaim = KnownStart & { readonly nodeId: NodeId };
 
 /** What the judging node knows besides the claim. */
 export type StartSituation = {
-  /** Whether that node has an open stream here from another run than the claim's, which was active within the peer timeout. */
+  /** Whether that node has an open stream here from another run than the claim's, which is not known to be dead. */
   readonly alive: boolean;
   /** The instance that the replicated state has for that id; undefined when it has none. */
   readonly instanceId: string | undefined;
-  /** Milliseconds on a clock that never falls. */
-  readonly nowMs: number;
+  /** Milliseconds in which that stream was heard. They stand still while it is silent, and begin anew with another stream. */
+  readonly heardMs: number;
 };
 
 /** Codes of refusals, as the refused caller and the log see them. */
@@ -64,13 +64,13 @@ const contestantsMax = 64;
 /** What one node remembers of the others. */
 export class StartRegister {
   #known: ReadonlyMap<NodeId, KnownStart>;
-  /** By run: since when a newer start calls while the older one is alive. */
+  /** By run: `heardMs` of the older start when the newer one first called beside it. */
   readonly #contested = new Map<NodeId, Map<string, number>>();
   readonly #patienceMs: number;
 
   /**
-   * `known` is what was remembered before this start. A newer start that calls while an older one is alive is refused for good after
-   * `patienceMs`: several times what a broken connection needs to be noticed, so that this never happens to a restarted node.
+   * `known` is what was remembered before this start. A newer start that calls while an older one is alive is refused for good once
+   * the older one was heard for another `patienceMs`. That never happens to a restarted node, whose earlier run is heard no more.
    */
   constructor(known: ReadonlyMap<NodeId, KnownStart>, options: { readonly patienceMs: number }) {
     this.#known = new Map(known);
@@ -112,7 +112,7 @@ export class StartRegister {
     this.#known = new Map(this.#known).set(nodeId, known);
   }
 
-  #unlessContested({ nodeId, ...claimed }: StartClaim, { alive, nowMs }: StartSituation): StartVerdict {
+  #unlessContested({ nodeId, ...claimed }: StartClaim, { alive, heardMs }: StartSituation): StartVerdict {
     const { runId } = claimed;
     if (!alive) {
       this.#contested.delete(nodeId);
@@ -120,10 +120,10 @@ export class StartRegister {
     }
     const contested = this.#contested.get(nodeId) ?? new Map<string, number>();
     this.#contested.set(nodeId, contested);
-    const sinceMs = contested.get(runId) ?? nowMs;
+    const sinceMs = Math.min(contested.get(runId) ?? heardMs, heardMs);
     // Several copies may call in turn. One that comes after more than anybody starts by accident waits until another has gone.
     if (contested.size < contestantsMax) contested.set(runId, sinceMs);
-    if (nowMs - sinceMs >= this.#patienceMs) {
+    if (heardMs - sinceMs >= this.#patienceMs) {
       return refusal("start_duplicate", `${nodeId} lives in another process, so the data folder of this one is a copy`);
     }
     const detail = `${nodeId} was heard a moment ago in an earlier start of its data folder`;

@@ -289,7 +289,6 @@ async function openTransport(
       self: established,
       first: established.first,
       records: recordsIn(config.dataDir),
-      nowMs: realTime.clock.monotonicMs,
       peerTimeoutMs,
       instanceOf: (id) => service.instanceOf(id),
       isMember: (id) => service.isMember(id),

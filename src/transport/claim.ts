@@ -25,8 +25,10 @@ export type Claim = SelfClaim & { readonly nodeId: NodeId };
 
 /** What the transport knows besides the claim. */
 export type Situation = {
-  /** A stream of that node under another run is open here, and was heard within the last peer timeout. */
+  /** A stream of that node under another run is open here, and was heard within the longer of both peer timeouts. */
   readonly alive: boolean;
+  /** Milliseconds in which that stream was heard, since it opened. They stand still while it is silent. */
+  readonly heardMs: number;
 };
 
 /** How many of which members must let a run in by the log of one node, and how much of that log is committed (DECISIONS 142). */

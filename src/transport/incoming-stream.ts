@@ -44,6 +44,7 @@ export class IncomingStream {
   #receivedFrames = 0;
   #receivedBytes = 0;
   #silentBeats = 0;
+  #heardBeats = 0;
   #answered = false;
   #closed = false;
 
@@ -69,9 +70,14 @@ export class IncomingStream {
     return this.#options.runId;
   }
 
-  /** Whether anything came within this node's own peer timeout, however slow the sender: a restart is taken for a copy after some of those. */
+  /** Whether anything came within the longer of both peer timeouts: a slow sender that lives is silent for many beats of this node. */
   get isHeard(): boolean {
-    return !this.#closed && this.#silentBeats <= beatsPerTimeout;
+    return !this.#closed && this.#silentBeats <= beatsPerTimeout * this.#options.slowness;
+  }
+
+  /** Beats in which anything came. A sender that has died adds none, however slow it was and however long this node pauses. */
+  get heardBeats(): number {
+    return this.#heardBeats;
   }
 
   get receivedFrames(): number {
@@ -85,6 +91,7 @@ export class IncomingStream {
   /** To be called once a beat; ends a stream whose caller went silent. */
   beat(): void {
     this.#answered = false;
+    if (this.#silentBeats === 0) this.#heardBeats += 1;
     this.#silentBeats += 1;
     if (this.#silentBeats > silentBeatsMax * this.#options.slowness) this.#end("peer went silent");
   }

@@ -14,7 +14,7 @@ import { callerNodeOf } from "../tls/verified-callers.ts";
 import { guardRefusal } from "./caller-guard.ts";
 import { snapshotPath } from "./chunk.ts";
 import { ChunkRoute, type OnSnapshotChunk } from "./chunk-route.ts";
-import { type Admit, type Claim, type Welcome, welcomeHeaders } from "./claim.ts";
+import { type Admit, type Claim, type Situation, type Welcome, welcomeHeaders } from "./claim.ts";
 import { type GenesisAnswer, genesisPath } from "./genesis.ts";
 import {
   answerHeaders,
@@ -31,7 +31,7 @@ import {
 import { IncomingStream, type OnMessage } from "./incoming-stream.ts";
 import { challengePath } from "./peer-call.ts";
 import { Challenges, challengeHeaders, type PeerAccess, proveAnswer, provenCaller } from "./proof.ts";
-import { pulseHeaders, slownessIn } from "./pulse.ts";
+import { beatMs, pulseHeaders, slownessIn } from "./pulse.ts";
 import type { StartsReport } from "./starts-frame.ts";
 import { admitByCertificate } from "./tls-callers.ts";
 
@@ -179,10 +179,11 @@ export class PeerServer {
     }
   }
 
-  /** Whether that node has a stream here from another run than the claim's, which is not silent. */
-  isAliveElsewhere({ nodeId, runId }: Claim): boolean {
+  /** What is heard here of that node in another run than the claim's. */
+  situationOf({ nodeId, runId }: Claim): Situation {
     const stream = this.#streams.get(nodeId);
-    return stream !== undefined && stream.runId !== runId && stream.isHeard;
+    if (stream === undefined || stream.runId === runId) return { alive: false, heardMs: 0 };
+    return { alive: stream.isHeard, heardMs: stream.heardBeats * beatMs(this.#options.peerTimeoutMs) };
   }
 
   /** Connections of callers that have proven nothing yet, and how many were closed to make room for others. */
@@ -275,7 +276,7 @@ export class PeerServer {
       const allowed = [...methods.keys()].join(", ");
       return err({ status: 405, code: "method_not_allowed", detail: `allowed: ${allowed}` });
     }
-    const admission = this.#options.admit(claim, { alive: this.isAliveElsewhere(claim) });
+    const admission = this.#options.admit(claim, this.situationOf(claim));
     if (admission.kind === "refused") return err(refusalOf(admission));
     return ok({ claim, handle, welcome: admission });
   }

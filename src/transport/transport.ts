@@ -270,7 +270,7 @@ export class HttpTransport implements AsyncDisposable {
   }
 
   #admit(claim: Claim): Admission {
-    const admission = (this.#options.admit ?? admitAll)(claim, { alive: this.#server.isAliveElsewhere(claim) });
+    const admission = (this.#options.admit ?? admitAll)(claim, this.#server.situationOf(claim));
     this.#starts.sendNews();
     return admission;
   }

@@ -101,7 +101,7 @@ class World {
   }
 
   #call(claim: StartClaim, peer: Peer): void {
-    const verdict = peer.register.judge(claim, { alive: false, instanceId: "folder", nowMs: 0 });
+    const verdict = peer.register.judge(claim, { alive: false, instanceId: "folder", heardMs: 0 });
     if (verdict.kind === "refused") return;
     if (!peer.uncounted.admitRun(claim, this.#now)) return;
     peer.keep(claim);

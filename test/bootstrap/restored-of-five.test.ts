@@ -70,7 +70,7 @@ class World {
 
   #call(run: Run, peer: Peer, which: number): void {
     const { claim } = run;
-    const verdict = peer.register.judge(claim, { alive: false, instanceId: "folder", nowMs: 0 });
+    const verdict = peer.register.judge(claim, { alive: false, instanceId: "folder", heardMs: 0 });
     if (verdict.kind === "refused") return;
     if (verdict.remember !== null) peer.register.remember(n5, verdict.remember);
     peer.stream = claim.runId;

@@ -26,7 +26,6 @@ function optionsIn(directory: string, told: string[] = []): StartKeeperOptions {
     self: said(n1, 5),
     first: { n1: "folder-n1", n2: "folder-n2", n3: "folder-n3" },
     records: recordsIn(directory),
-    nowMs: () => performance.now(),
     peerTimeoutMs: 100,
     instanceOf: (id) => `folder-${id}`,
     isMember: (id) => id !== n4,
@@ -44,7 +43,7 @@ test("a run that calls before its node is a member counts once it is one, and so
   const keeper = createStartKeeper({ ...optionsIn(temporaryFolder()), instanceOf: () => undefined, isMember, members });
   const folder = new LineOfRuns(n4);
   const callOf = (claim: StartClaim) => {
-    const admission = keeper.admit(claim, { alive: false });
+    const admission = keeper.admit(claim, { alive: false, heardMs: 0 });
     if (admission.kind === "admitted" && admission.counts) folder.met();
     return admission;
   };
@@ -66,7 +65,7 @@ test("a run that another member reported before it counted here counts once its 
   const isMember = (id: NodeId) => id !== n4 || isAdded;
   const keeper = createStartKeeper({ ...optionsIn(temporaryFolder()), instanceOf: () => undefined, isMember });
   const claim = new LineOfRuns(n4).start();
-  expect(keeper.admit(claim, { alive: false })).toEqual({ kind: "admitted", counts: false });
+  expect(keeper.admit(claim, { alive: false, heardMs: 0 })).toEqual({ kind: "admitted", counts: false });
   isAdded = true;
   keeper.starts.receive(n2, [claim]);
   expect(keeper.starts.counts(n4)).toBe(true);
@@ -78,7 +77,10 @@ test("a copy made before the first message of its folder does not count where no
   const copy = { ...folder.copy().start(), instanceId: "folder-n3" };
   expect([copy.start, copy.ancestors]).toEqual([1, [first.runId]]);
   const admit = (claim: StartClaim, instance: string | undefined, self = said(n1, 5)) =>
-    createStartKeeper({ ...optionsIn(temporaryFolder()), self, instanceOf: () => instance }).admit(claim, { alive: false });
+    createStartKeeper({ ...optionsIn(temporaryFolder()), self, instanceOf: () => instance }).admit(claim, {
+      alive: false,
+      heardMs: 0,
+    });
   expect(admit(first, "folder-n3")).toEqual({ kind: "admitted", counts: true });
   expect(admit(copy, "folder-n3")).toEqual({ kind: "admitted", counts: false });
   // Of a node that never was a voter it may be a run that was started again before it could speak.
@@ -91,10 +93,15 @@ describe("what a member says of the starts of others", () => {
   test("is kept, also over a restart, and an earlier start is refused for good from then on", () => {
     const directory = temporaryFolder();
     expect(keeperIn(directory).starts.receive(n2, [said(n3, 7)])).toEqual([said(n3, 7)]);
-    expect(keeperIn(directory).admit(said(n3, 6), { alive: false })).toMatchObject({ forGood: true, code: "start_outdated" });
-    expect(keeperIn(directory).admit(said(n3, 7, "another"), { alive: false })).toMatchObject({ code: "start_duplicate" });
-    expect(keeperIn(directory).admit(said(n3, 7), { alive: false })).toEqual({ kind: "admitted", counts: true });
-    expect(keeperIn(directory).admit(said(n3, 8), { alive: false })).toEqual({ kind: "admitted", counts: true });
+    expect(keeperIn(directory).admit(said(n3, 6), { alive: false, heardMs: 0 })).toMatchObject({
+      forGood: true,
+      code: "start_outdated",
+    });
+    expect(keeperIn(directory).admit(said(n3, 7, "another"), { alive: false, heardMs: 0 })).toMatchObject({
+      code: "start_duplicate",
+    });
+    expect(keeperIn(directory).admit(said(n3, 7), { alive: false, heardMs: 0 })).toEqual({ kind: "admitted", counts: true });
+    expect(keeperIn(directory).admit(said(n3, 8), { alive: false, heardMs: 0 })).toEqual({ kind: "admitted", counts: true });
   });
 
   test("is no news when it is known, older, or of a folder that the id does not have", () => {
@@ -108,35 +115,38 @@ describe("what a member says of the starts of others", () => {
 
   test("tells a member that remembers no run of a node whether it counts", () => {
     const keeper = keeperIn(temporaryFolder());
-    expect(keeper.admit(said(n3, 7), { alive: false })).toEqual({ kind: "admitted", counts: false });
+    expect(keeper.admit(said(n3, 7), { alive: false, heardMs: 0 })).toEqual({ kind: "admitted", counts: false });
     expect(keeper.starts.known().size).toBe(0);
     // The node itself comes after the copy, is named by another member, and the copy is refused from then on.
     keeper.starts.receive(n2, [said(n3, 9)]);
-    expect(keeper.admit(said(n3, 9), { alive: false })).toEqual({ kind: "admitted", counts: true });
-    expect(keeper.admit(said(n3, 7), { alive: false })).toMatchObject({ forGood: true, code: "start_outdated" });
+    expect(keeper.admit(said(n3, 9), { alive: false, heardMs: 0 })).toEqual({ kind: "admitted", counts: true });
+    expect(keeper.admit(said(n3, 7), { alive: false, heardMs: 0 })).toMatchObject({ forGood: true, code: "start_outdated" });
   });
 
   test("that it knows none makes the run that was let in count, and be told", () => {
     const directory = temporaryFolder();
     const keeper = keeperIn(directory);
-    keeper.admit(said(n3, 7), { alive: false });
+    keeper.admit(said(n3, 7), { alive: false, heardMs: 0 });
     keeper.starts.receive(n4, []);
     keeper.starts.receive(n3, []);
     expect(keeper.starts.known().size).toBe(0);
     keeper.starts.receive(n2, []);
     expect(keeper.starts.known().get(n3)?.runId).toBe("run7");
-    expect(keeperIn(directory).admit(said(n3, 8), { alive: false })).toEqual({ kind: "admitted", counts: true });
+    expect(keeperIn(directory).admit(said(n3, 8), { alive: false, heardMs: 0 })).toEqual({ kind: "admitted", counts: true });
   });
 
   test("is missing at first, and a first run counts all the same, as clusters begin with them", () => {
-    expect(keeperIn(temporaryFolder()).admit(said(n3, 1), { alive: false })).toEqual({ kind: "admitted", counts: true });
+    expect(keeperIn(temporaryFolder()).admit(said(n3, 1), { alive: false, heardMs: 0 })).toEqual({
+      kind: "admitted",
+      counts: true,
+    });
   });
 
   test("decides which of two living runs is the copy: a node that remembers neither ends none of them", () => {
     const keeper = createStartKeeper({ ...optionsIn(temporaryFolder()), peerTimeoutMs: 0 });
-    expect(keeper.admit(said(n3, 9), { alive: true })).toMatchObject({ forGood: false, code: "start_duplicate" });
+    expect(keeper.admit(said(n3, 9), { alive: true, heardMs: 0 })).toMatchObject({ forGood: false, code: "start_duplicate" });
     keeper.starts.receive(n2, [said(n3, 8)]);
-    expect(keeper.admit(said(n3, 9), { alive: true })).toMatchObject({ forGood: true, code: "start_duplicate" });
+    expect(keeper.admit(said(n3, 9), { alive: true, heardMs: 0 })).toMatchObject({ forGood: true, code: "start_duplicate" });
   });
 
   test("is not heard from strangers, nor about them", () => {
@@ -159,7 +169,10 @@ describe("what a member says of the starts of others", () => {
 
 test("a first member that takes part late counts for another one that was restarted, though the third is lost", () => {
   const judged = (start: number) =>
-    createStartKeeper({ ...optionsIn(temporaryFolder()), self: said(n1, start) }).admit(said(n2, 3), { alive: false });
+    createStartKeeper({ ...optionsIn(temporaryFolder()), self: said(n1, start) }).admit(said(n2, 3), {
+      alive: false,
+      heardMs: 0,
+    });
   expect(judged(1)).toEqual({ kind: "admitted", counts: true });
   // One that took part before and remembers nobody has forgotten whom it let in.
   expect(judged(2)).toEqual({ kind: "admitted", counts: false });
@@ -171,9 +184,9 @@ test.each([
 ])("a first member that %s, after any number of restarts, for a folder that says it never spoke", (_, start, counts) => {
   const options = optionsIn(temporaryFolder());
   const run = (restarts: number) => createStartKeeper({ ...options, self: said(n1, start + restarts) });
-  run(0).admit(said(n3, 1), { alive: false });
-  run(1).admit(said(n3, 2), { alive: false });
+  run(0).admit(said(n3, 1), { alive: false, heardMs: 0 });
+  run(1).admit(said(n3, 2), { alive: false, heardMs: 0 });
   const keeper = run(2);
   expect([...keeper.starts.known().keys()]).toEqual([n3]);
-  expect(keeper.admit({ ...said(n2, 2), start: 1 }, { alive: false })).toEqual({ kind: "admitted", counts });
+  expect(keeper.admit({ ...said(n2, 2), start: 1 }, { alive: false, heardMs: 0 })).toEqual({ kind: "admitted", counts });
 });

@@ -11,7 +11,7 @@ import { folderRunsMax, withRun } from "../../src/storage/folder-runs.ts";
 import { LineOfRuns } from "./line-of-runs.ts";
 
 const n2 = toNodeId("n2");
-const calm: StartSituation = { alive: false, instanceId: "folder", nowMs: 0 };
+const calm: StartSituation = { alive: false, instanceId: "folder", heardMs: 0 };
 
 function registerOf({ nodeId, ...known }: StartClaim): StartRegister {
   return new StartRegister(new Map([[nodeId, known]]), { patienceMs: 1000 });
@@ -108,7 +108,7 @@ describe("a run", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));
     const [r, s] = [folder.start(), folder.start()];
-    const judged = (nowMs: number, claim: StartClaim, alive = true) => told(register, claim, { ...calm, alive, nowMs });
+    const judged = (heardMs: number, claim: StartClaim, alive = true) => told(register, claim, { ...calm, alive, heardMs });
     expect(judged(100, r)).toBe("start_contested for now");
     expect(judged(1099, r)).toBe("start_contested for now");
     expect(judged(1100, r)).toBe("start_duplicate for good");
@@ -117,12 +117,20 @@ describe("a run", () => {
     expect(judged(1200, s, false)).toMatch("remembered");
   });
 
+  test("is judged by the present stream of the earlier one, when that has called anew", () => {
+    const folder = new LineOfRuns(n2);
+    const register = registerOf(folder.startAndMeet(1));
+    const copy = folder.start();
+    const verdicts = [9000, 0, 999, 1000].map((heardMs) => told(register, copy, { ...calm, alive: true, heardMs }));
+    expect(verdicts).toEqual([...Array(3).fill("start_contested for now"), "start_duplicate for good"]);
+  });
+
   test("is refused for good also when several others call in between", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));
     const claims = [folder.start(), folder.start(), folder.start()];
-    const judged = (nowMs: number) => claims.map((claim) => told(register, claim, { ...calm, alive: true, nowMs }));
-    for (const nowMs of [0, 400, 800]) expect(judged(nowMs)).toEqual(claims.map(() => "start_contested for now"));
+    const judged = (heardMs: number) => claims.map((claim) => told(register, claim, { ...calm, alive: true, heardMs }));
+    for (const heardMs of [0, 400, 800]) expect(judged(heardMs)).toEqual(claims.map(() => "start_contested for now"));
     expect(judged(1000)).toEqual(claims.map(() => "start_duplicate for good"));
   });
 });
@@ -165,7 +173,7 @@ test("no peer hears two runs of one folder at a time, nor one that does not desc
   fc.assert(
     fc.property(fc.array(step(kinds), { maxLength: 80 }), (schedule) => {
       const world = new CopyWorld();
-      for (const [nowMs, played] of schedule.entries()) world.play(played, nowMs);
+      for (const [heardMs, played] of schedule.entries()) world.play(played, heardMs);
     }),
     { numRuns: 2000 },
   );
@@ -195,7 +203,7 @@ class CopyWorld {
   }));
   readonly #peers: Peer[] = [0, 1].map(() => ({ register: freshRegister(new Map()), heard: null, last: null }));
 
-  play({ kind, copy: which, peer: whom }: Step, nowMs: number): void {
+  play({ kind, copy: which, peer: whom }: Step, heardMs: number): void {
     const [copy, peer] = [at(this.#copies, which), at(this.#peers, whom)];
     if (kind === "start" || kind === "stop") {
       for (const other of this.#peers) if (other.heard === copy.run?.runId) other.heard = null;
@@ -210,12 +218,13 @@ class CopyWorld {
       // What it remembers it has on disk; its streams end.
       peer.register = freshRegister(peer.register.known);
       peer.heard = null;
-    } else if (copy.run !== null && this.#lets(copy.run, { peer, past: copy.past, nowMs }) && kind === "call") copy.folder.met();
+    } else if (copy.run !== null && this.#lets(copy.run, { peer, past: copy.past, heardMs }) && kind === "call")
+      copy.folder.met();
   }
 
-  #lets(claim: StartClaim, { peer, past, nowMs }: { peer: Peer; past: readonly string[]; nowMs: number }): boolean {
+  #lets(claim: StartClaim, { peer, past, heardMs }: { peer: Peer; past: readonly string[]; heardMs: number }): boolean {
     const alive = peer.heard !== null && peer.heard !== claim.runId;
-    const verdict = peer.register.judge(claim, { alive, instanceId: "folder", nowMs });
+    const verdict = peer.register.judge(claim, { alive, instanceId: "folder", heardMs });
     if (verdict.kind === "refused") {
       if (verdict.forGood) this.refusedForGood += 1;
       return false;

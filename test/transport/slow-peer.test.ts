@@ -1,31 +1,60 @@
 /**
- * This file tests what a node makes of a peer whose timeout is far longer than its own, when that peer's machine dies and it starts again.
+ * This file tests what a node knows of a peer whose timeout is ten times its own, when another run of that peer calls: a copy of its folder,
+ * or its next start after its machine has died.
  */
 import { expect, onTestFinished, test } from "vitest";
-import { admitAll } from "../../src/transport/claim.ts";
-import { awakeMsUntil, connect, openRecorded, testClaim } from "./http-harness.ts";
-import { freezableLink } from "./raw-peer.ts";
+import { toNodeId } from "../../src/raft/types.ts";
+import { admitAll, type Situation } from "../../src/transport/claim.ts";
+import { pingFrame } from "../../src/transport/frame.ts";
+import { beatMs, pulseHeaders } from "../../src/transport/pulse.ts";
+import { openRecorded, until } from "./http-harness.ts";
+import { manualBeats } from "./manual-beats.ts";
+import { rawHeaders, rawRequest, rawStream } from "./raw-peer.ts";
 
-test("its silent run stops counting as alive after the node's own timeout, by which a restart is told from a copy", async () => {
-  let isLetIn = false;
-  const judge = await openRecorded("n2", {
-    peerTimeoutMs: 100,
+async function besideSlowPeer() {
+  const { peerTimeoutMs, pass } = manualBeats();
+  let latest: Situation | undefined;
+  const { transport, address } = await openRecorded("n1", {
+    peerTimeoutMs,
     admit: (claim, situation) => {
-      if (situation.alive) return { kind: "refused", forGood: false, code: "start_contested", detail: "" };
-      isLetIn ||= claim.runId === "n1-2";
+      latest = situation;
       return admitAll(claim, situation);
     },
   });
-  const dead = await openRecorded("n1", { peerTimeoutMs: 10_000 });
-  const restarted = await openRecorded("n1", { peerTimeoutMs: 100, self: { ...testClaim("n1"), runId: "n1-2" } });
-  const link = await freezableLink(judge.address.peerUrl);
-  onTestFinished(async () => {
-    link.close();
-    await Promise.all([judge, dead, restarted].map(({ transport }) => transport.close()));
-  });
-  await connect(dead, "n2", link.url);
-  link.freeze();
-  const connected = connect(restarted, "n2", judge.address.peerUrl);
-  expect(await awakeMsUntil(() => isLetIn)).toBeLessThan(3_000);
-  await connected;
+  onTestFinished(() => transport.close());
+  transport.setPeers(new Map([[toNodeId("n2"), { peerUrl: "http://127.0.0.1:1", apiUrl: "" }]]));
+  const headers = rawHeaders("n2", "n1");
+  const stream = await rawStream(address.peerUrl, { ...headers, ...pulseHeaders(10 * peerTimeoutMs) });
+  const receivedBytes = () => transport.stats().get(toNodeId("n2"))?.receivedBytes;
+  const ping = async () => {
+    const before = receivedBytes();
+    stream.write(pingFrame);
+    await until(() => receivedBytes() !== before);
+  };
+  const situation = async () => {
+    await rawRequest(address.peerUrl, {
+      method: "POST",
+      path: "/raft/v1/snapshot",
+      headers: { ...headers, "keyhold-run": "next" },
+    });
+    return { alive: latest?.alive, heardBeats: (latest?.heardMs ?? 0) / beatMs(peerTimeoutMs) };
+  };
+  return { pass, ping, situation };
+}
+
+test("it is alive between its pings, so that no copy is let in there; and each of them counts against the copy", async () => {
+  const { pass, ping, situation } = await besideSlowPeer();
+  for (const heardBeats of [1, 2, 3]) {
+    pass(5);
+    expect(await situation()).toEqual({ alive: true, heardBeats });
+    await ping();
+  }
+});
+
+test("once it has died nothing more counts against its next start, which is let in after the longer timeout", async () => {
+  const { pass, situation } = await besideSlowPeer();
+  pass(10);
+  expect(await situation()).toEqual({ alive: true, heardBeats: 1 });
+  pass(0.25);
+  expect(await situation()).toEqual({ alive: false, heardBeats: 1 });
 });

@@ -104,7 +104,21 @@ export const folderMutants: readonly Mutant[] = [
   {
     name: "copy-never-told",
     why: "a second copy must be told to stop, not only be left alone",
-    edits: [edit("src/bootstrap/starts", "if (nowMs - sinceMs >= this.#patienceMs) {", "if (nowMs < 0) {")],
+    edits: [edit("src/bootstrap/starts", "if (heardMs - sinceMs >= this.#patienceMs) {", "if (heardMs < 0) {")],
+  },
+  {
+    name: "slow-peer-dead-between-pings",
+    why: "a copy that calls between two pings of a slow node is let in beside it, and forgets what that one acknowledged",
+    edits: [edit("src/transport/incoming-stream", "<= beatsPerTimeout * this.#options.slowness;", "<= beatsPerTimeout;")],
+    suite: fixed("transport/slow-peer"),
+  },
+  {
+    name: "silence-counts-against-a-restart",
+    why: "a slow node whose machine died is taken for a copy of itself, and refused for good",
+    edits: [
+      edit("src/transport/incoming-stream", "if (this.#silentBeats === 0) this.#heardBeats += 1;", "this.#heardBeats += 1;"),
+    ],
+    suite: fixed("transport/slow-peer"),
   },
   {
     name: "contestant-remembered",

@@ -27,7 +27,8 @@ export type Spoken = {
   readonly speaker: PeerLinks;
 };
 
-type LinksWorld = Pick<StartKeeperOptions, "first" | "records" | "nowMs" | "peerTimeoutMs" | "onOutdated"> & {
+type LinksWorld = Pick<StartKeeperOptions, "first" | "records" | "peerTimeoutMs" | "onOutdated"> & {
+  readonly nowMs: () => number;
   readonly service: () => KeyholdNode;
   /** Another process of that id is connected and heard. */
   readonly isAliveElsewhere: (run: SimRun) => boolean;
@@ -98,7 +99,9 @@ export class PeerLinks {
   /** Whether this process lets `run` in. */
   judge(run: SimRun): Admission {
     const { index: _index, ...claim } = run;
-    return this.#exchange.answer(this.#keeper.admit(claim, { alive: this.#world.isAliveElsewhere(run) }));
+    // Here a run is heard for as long as it is linked.
+    const situation = { alive: this.#world.isAliveElsewhere(run), heardMs: this.#world.nowMs() };
+    return this.#exchange.answer(this.#keeper.admit(claim, situation));
   }
 
   /** From now on that run is heard, and no other one of its node. */
