@@ -73,9 +73,9 @@ async function startOnFreePort(dataDir: string, { log }: TestClusterOptions): Pr
     });
   };
   for (let tries = 1; ; tries++) {
-    // Alone it waits for nobody: an election is as short as it can be, and no file is larger than a test needs.
+    // Alone it elects itself at once, whatever its timeout; but it steps down when its disk takes longer than that. No file is larger than a test needs.
     const flags = {
-      ...{ dataDir, apiPort: 0, peerPort: await freePort(), tickMs: 10, electionTicks: 5, heartbeatTicks: 1 },
+      ...{ dataDir, apiPort: 0, peerPort: await freePort(), tickMs: 10, electionTicks: 200, heartbeatTicks: 1 },
       ...{ mapBytesMax: 512 * mebibyte, logSegmentBytes: mebibyte, shutdownGraceMs: 500 },
     };
     const config = loadConfig({ flags, env: {}, configFile: undefined, readText: () => "" });
