@@ -31,7 +31,7 @@ function patchBetween(before: unknown, after: unknown): readonly Schemas["ValueC
         compare(`${path}/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`, own(old, name), own(value, name));
     } else if (old === undefined) changes.push({ op: "add", path, value });
     else if (value === undefined) changes.push({ op: "remove", path, before: old });
-    else if (exactJson.stringify(old) !== exactJson.stringify(value)) changes.push({ op: "replace", path, before: old, value });
+    else if (!isSame(old, value)) changes.push({ op: "replace", path, before: old, value });
   };
   compare("", before, after);
   return changes.length > changesMax ? [{ op: "replace", path: "", before, value: after }] : changes;
@@ -42,10 +42,11 @@ function patchBetween(before: unknown, after: unknown): readonly Schemas["ValueC
  * place, so that the work is in proportion to the patch and not to the value. Returns the new value; undefined when it is the old one.
  */
 export function mergePatch(target: unknown, patch: unknown): unknown {
-  if (!isObject(patch)) return exactJson.stringify(target) === exactJson.stringify(patch) ? undefined : patch;
+  if (!isObject(patch)) return isSame(target, patch) ? undefined : patch;
   const merged: Record<string, unknown> = isObject(target) ? target : {};
   let isChanged = merged !== target;
-  for (const [name, inner] of Object.entries(patch)) {
+  for (const name of Object.keys(patch)) {
+    const inner = patch[name];
     const present = own(merged, name);
     const value = inner === null ? undefined : mergePatch(present, inner);
     // Not by assignment, which has another meaning for the name `__proto__`.
@@ -55,6 +56,13 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
     isChanged = true;
   }
   return isChanged ? merged : undefined;
+}
+
+/** Whether two values are written alike. Most are not written to find out: a patch may have a hundred thousand. */
+function isSame(one: unknown, other: unknown): boolean {
+  if (typeof one !== "object" || typeof other !== "object") return one === other;
+  if (one instanceof ExactNumber && other instanceof ExactNumber) return one.text === other.text;
+  return exactJson.stringify(one) === exactJson.stringify(other);
 }
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {

@@ -38,7 +38,7 @@ export function pageLimitOf(query: { readonly limit?: number }): number {
 /** Says how many ms are left of the time for a request, which begins now; at least 1. */
 export function timeLeft(timeoutMs: number, { ports: { clock } }: ApiContext): () => number {
   const endsAtMs = clock.monotonicMs() + timeoutMs;
-  return () => Math.max(1, endsAtMs - clock.monotonicMs());
+  return () => Math.max(1, Math.round(endsAtMs - clock.monotonicMs()));
 }
 
 /** A request of a caller, that may take `timeoutMs` from now on. */

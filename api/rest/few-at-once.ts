@@ -6,7 +6,6 @@ import { err, type Result } from "../../src/base/result.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
 import type { ApiPorts } from "../ports.ts";
 
-const atOnceMax = 2;
 /** A transaction with a longer list takes turns with others: apply reads the value of each key, which may have a MiB. */
 export const narrowKeysMax = 8;
 
@@ -19,7 +18,7 @@ export type FewAtOnce = <Value>(
 ) => Promise<Result<Value, Problem>>;
 
 /** The turns of one kind of request, in the order of arrival. */
-export function fewAtOnce({ clock, timers }: Ports): FewAtOnce {
+export function fewAtOnce({ clock, timers }: Ports, atOnceMax = 2): FewAtOnce {
   const waiting = new Set<(isCalled: boolean) => void>();
   let running = 0;
   const isCalledWithin = (ms: number) =>

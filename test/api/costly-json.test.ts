@@ -37,7 +37,8 @@ test("of references and patches that come together, one large value is parsed in
   expect([parsedIn.length, new Set(parsedIn).size]).toEqual([12, 12]);
 });
 
-test("a large put of JSON takes a turn, by either face; a small one does not, nor one of bytes", async () => {
+/** Another API, and how many turns it has ended. */
+async function startCounting(): Promise<{ readonly counting: TestApi; readonly turnsEnded: () => number }> {
   let turns = 0;
   const soon = (task: () => void) => {
     turns += 1;
@@ -45,10 +46,15 @@ test("a large put of JSON takes a turn, by either face; a small one does not, no
   };
   const counting = await startEtcdApi({ turns: { soon } });
   onTestFinished(() => counting.stop());
+  return { counting, turnsEnded: () => turns };
+}
+
+test("a large put of JSON takes a turn, by either face; a small one does not, nor one of bytes", async () => {
+  const { counting, turnsEnded } = await startCounting();
   const turnsOf = async (call: () => Promise<{ readonly status: number }>) => {
-    const before = turns;
+    const before = turnsEnded();
     expect((await call()).status).toBeLessThan(300);
-    return turns - before;
+    return turnsEnded() - before;
   };
   const putAs = (type: string, length: number) => () =>
     send(counting, "PUT", "/v1/config/k", { body: `"${"x".repeat(length)}"`, headers: { "content-type": type } });
@@ -58,6 +64,38 @@ test("a large put of JSON takes a turn, by either face; a small one does not, no
     large: await turnsOf(putAs("application/json", 70_000)),
     etcd: await turnsOf(() => callEtcd(counting, "/kv/put", { key: "<k>", value: `<${"x".repeat(70_000)}>` })),
   }).toEqual({ small: 0, bytes: 0, large: 1, etcd: 1 });
+});
+
+test("a large patch parses the value, parses itself and writes the result, each in a turn of its own", async () => {
+  const { counting, turnsEnded } = await startCounting();
+  const large = "x".repeat(40_000);
+  await send(counting, "PUT", "/v1/config/k", { body: { a: large } });
+  const { parse, stringify } = exactJson;
+  const doneIn: number[] = [];
+  const noted = (text: string) => {
+    if (text.length > 40_000) doneIn.push(turnsEnded());
+    return text;
+  };
+  using _parses = vi.spyOn(exactJson, "parse").mockImplementation((text) => parse(noted(text)));
+  using _writes = vi.spyOn(exactJson, "stringify").mockImplementation((value) => noted(stringify(value)));
+  expect((await send(counting, "PATCH", "/v1/config/k", { body: { b: large } })).status).toBe(200);
+  expect([doneIn.length, new Set(doneIn).size]).toEqual([3, 3]);
+});
+
+test("a patch behind another one of its key is answered within its own time, and nothing of it is written", async () => {
+  await put("queued", {});
+  const { execute } = api.service;
+  let goOn: (() => void) | undefined;
+  using held = vi.spyOn(api.service, "execute").mockImplementationOnce(async (command, options) => {
+    await new Promise<void>((resolve) => (goOn = resolve));
+    return execute(command, options);
+  });
+  const first = patch("queued", '{"first":1}');
+  await expect.poll(() => goOn).toBeDefined();
+  const second = await send(api, "PATCH", "/v1/config/queued", { body: { second: 1 }, headers: { "keyhold-timeout-ms": "100" } });
+  goOn?.();
+  expect(second.body).toMatchObject({ code: "overloaded", limit: "heavyRequestsMax", max: 1 });
+  expect([await outcomeOf(first), held.mock.calls.length]).toEqual([200, 1]);
 });
 
 test("a patch waits as bytes, and is parsed anew when it is merged", async () => {

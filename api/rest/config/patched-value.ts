@@ -1,0 +1,65 @@
+/**
+ * This file makes the value that a patch leads to. A short patch may make the node parse and write a MiB, and a long one does so several
+ * times, so the work takes turns with batches (DECISIONS 150, 151).
+ */
+import { exactJson } from "../../../src/base/exact-json.ts";
+import { err, ok, type Result } from "../../../src/base/result.ts";
+import type { ConfigRecord } from "../../../src/node/service.ts";
+import { mergePatch } from "../../contract/json-patches.ts";
+import { parseJson } from "../../contract/json-text.ts";
+import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
+import { valueKindOf } from "../../contract/wire-format.ts";
+import { type BulkTurns, plainBytesMax } from "../bulk-turns.ts";
+import type { FewAtOnce } from "../few-at-once.ts";
+import type { BodySize } from "../request-body.ts";
+
+/** The turns that one request takes, and the milliseconds that it has left. */
+export type Pace = { readonly bulkTurns: BulkTurns; readonly largeMerges: FewAtOnce; readonly leftMs: () => number };
+
+/** The new value as bytes, null when it is the old one; or why there is none. `patch` is JSON, and `size` bounds the result. */
+export async function mergedInto(
+  { value, contentType }: ConfigRecord,
+  { patch, size }: { readonly patch: Buffer; readonly size: BodySize },
+  pace: Pace,
+): Promise<Result<Uint8Array | null, Problem>> {
+  if (valueKindOf(contentType) !== "json")
+    return err(invalidRequest(`The value is ${contentType}, and only JSON can be patched.`, "path/key"));
+  const bytes = value.byteLength + patch.length;
+  const takeTurn = () => pace.bulkTurns({ bytes, timeoutMs: pace.leftMs() });
+  const isLarge = bytes > plainBytesMax;
+  const merge = async (): Promise<Result<Buffer | null, Problem>> => {
+    const steps = mergeSteps(value, patch);
+    for (let turn = await takeTurn(); ; turn = isLarge ? await takeTurn() : turn) {
+      if (!turn.ok) return turn;
+      const step = steps.next();
+      if (step.done) return ok(step.value);
+    }
+  };
+  // What is parsed is kept from turn to turn, and takes twenty times its bytes.
+  const merged = await (isLarge ? pace.largeMerges(pace.leftMs(), merge) : merge());
+  if (!merged.ok || merged.value === null) return merged;
+  if (merged.value.length > size.bytesMax) return err(tooLarge(size));
+  const checked = await checkInTurn(merged.value, pace);
+  if (checked.ok) return merged;
+  if (checked.error.code !== "invalid_request") return checked;
+  return err(invalidRequest(`A put of the patched value would be refused: ${checked.error.detail}`, "body"));
+}
+
+/** Whether `bytes` are JSON that a put could write. Keeps nothing of what it parses, for many patches may wait. */
+export async function checkInTurn(bytes: Buffer, { bulkTurns, leftMs }: Pace): Promise<Result<null, Problem>> {
+  const turn = await bulkTurns({ bytes: bytes.length, timeoutMs: leftMs() });
+  const parsed = turn.ok ? parseJson(bytes) : turn;
+  return parsed.ok ? ok(null) : parsed;
+}
+
+/** Yields between steps, each of which may take as long as to check a put of these bytes. */
+function* mergeSteps(value: Uint8Array, patch: Buffer): Generator<void, Buffer | null> {
+  const before = exactJson.parse(Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString());
+  yield;
+  const changes = exactJson.parse(patch.toString());
+  yield;
+  const merged = mergePatch(before, changes);
+  if (merged === undefined) return null;
+  yield;
+  return Buffer.from(exactJson.stringify(merged));
+}
