@@ -46,7 +46,13 @@ export abstract class NaiveLocks extends NaiveStore {
 
   /** Who has the lock. Holds whose leases are due end before anything else happens to it. */
   protected settle(name: string): readonly Hold[] {
-    for (const holder of this.holdersOf(name)) if (this.lease(holder.leaseId) === undefined) this.endHold(holder, "leaseEnded");
+    const due = this.holdersOf(name).filter((holder) => this.lease(holder.leaseId) === undefined);
+    for (const [i, holder] of due.entries()) {
+      const lease = this.leases.find((one) => one.id === holder.leaseId);
+      // Only the first takes with it what else is on its lease (DECISIONS 128).
+      if (i > 0 && lease?.ownedByLock === name) this.endLease(lease, lease.ending ?? "expired", "leaseEnded", 0);
+      else this.endHold(holder, "leaseEnded");
+    }
     for (const delay of this.delays) if (delay.name === name && this.isDue(delay)) this.endDelay(delay);
     return this.holdersOf(name);
   }
@@ -98,6 +104,7 @@ export abstract class NaiveLocks extends NaiveStore {
     lease: Lease,
     reason: "expired" | LeaseEnding,
     ownReason: EndReason,
+    holdingsMax = this.portions.holdingsPerEnding,
   ): { readonly revision: Revision; readonly ended: number } {
     const freed: (Hold | Wait)[] = [];
     const leave = (wait: Wait, why: WaitEnd) => {
@@ -124,7 +131,7 @@ export abstract class NaiveLocks extends NaiveStore {
       const wait = this.waits.find((one) => one.name === name && one.leaseId === lease.id);
       if (wait !== undefined) endings.push(() => leave(wait, "leaseEnded"));
     }
-    const portion = endings.slice(0, this.portions.holdingsPerEnding);
+    const portion = endings.slice(0, holdingsMax);
     for (const one of portion) one();
     if (portion.length === endings.length) {
       this.leases = this.leases.filter((one) => one !== lease);
