@@ -72,7 +72,7 @@ const pathsOf = (asked: readonly Asked[]) => asked.map(({ path }) => path);
 const keysOf = ({ operations }: Asked) => operations.map(({ key }) => key);
 
 test("calls that begin together travel together, and one that is alone goes alone", async () => {
-  const { client, asked } = scripted(each(written));
+  const { client, asked } = scripted(each(written), { environment: { clock: new ManualClock() } });
   await client.config.put("first", 1);
   const results = await Promise.all(["a", "b", "c"].map((key) => client.config.put(key, { key }, { expect: "absent" })));
   expect(results.map((result) => result.ok && result.value.key)).toEqual(["a", "b", "c"]);
@@ -87,7 +87,7 @@ test("calls that begin together travel together, and one that is alone goes alon
     requestSince: "s1.7",
   });
   expect(b?.["idempotencyKey"]).not.toBe(a?.["idempotencyKey"]);
-  expect(Number(asked[1]?.headers.get("keyhold-timeout-ms"))).toBeGreaterThan(2_000);
+  expect(asked[1]?.headers.get("keyhold-timeout-ms")).toBe("3000");
 });
 
 test("acquires that begin together travel together, also when they would wait", async () => {

@@ -36,10 +36,11 @@ test("one leads at a time, and observers are told of each", async () => {
   expect(led).toEqual(["ada", "bob"]);
   expect(fences[1]).toBeGreaterThan(fences[0] ?? Number.NaN);
   expect(await connect().elections.leader("e/one")).toEqual({ ok: true, value: null });
-  await expect.poll(() => seen.at(-1), soon).toBe("nobody");
+  // The observer may lag, and there is also nobody before the first and between the two.
+  const leaders = () => seen.filter((name) => name !== "nobody").toSorted();
+  await expect.poll(() => [leaders(), seen.at(-1)], soon).toEqual([["ada", "bob"], "nobody"]);
   observing.abort();
   await observer;
-  expect(seen.filter((name) => name !== "nobody").toSorted()).toEqual(["ada", "bob"]);
 });
 
 test("a leader whose lock is broken stands for election again", async () => {

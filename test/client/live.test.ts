@@ -273,7 +273,7 @@ describe("the cache", () => {
     const { node } = await startNode({ bytes: 1 });
     const statuses: LiveStatus[] = [];
     const file = cacheFile(path);
-    const live = clientOf([node]).config.live("app/", {
+    const live = clientOf([node], { clock: new ManualClock() }).config.live("app/", {
       cache: { ...file, write: () => Promise.reject(new Error("disk full")) },
     });
     live.onStatus((status) => statuses.push(status));

@@ -11,7 +11,7 @@ import { WriteGates } from "../../src/node/write-gates.ts";
 import { startRealNode } from "../api/real-node.ts";
 
 const max = 10;
-const timeoutMs = 600;
+const timeoutMs = 50;
 let real: Awaited<ReturnType<typeof startRealNode>>;
 beforeAll(async () => {
   // Two of the three are not there.

@@ -3,7 +3,7 @@
  */
 import { Redis } from "ioredis";
 import RedisMock from "ioredis-mock";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { type ConfigEntry, createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import type { RedisScripts } from "../../openapi/redis/fenced-redis.ts";
 import { type BridgeCounts, type BridgeOptions, runBridge } from "../../src/cli/redis/bridge.ts";
@@ -15,6 +15,11 @@ import { hasRedisServer, startRedisServer } from "./redis-server.ts";
 
 let cluster: TestCluster;
 let client: KeyholdClient;
+/** Each test has one of its own, in the store and in Redis. */
+let folder = 0;
+beforeEach(() => {
+  folder += 1;
+});
 beforeAll(async () => {
   cluster = await createTestCluster();
   client = createClient({ endpoints: cluster.endpoints });
@@ -53,7 +58,6 @@ function entryOf(key: string, value: unknown): ConfigEntry {
 
 function exercise(open: () => Promise<Opened>): void {
   let opened: Opened;
-  let folder = 0;
   const running: { readonly stop: AbortController; readonly ended: Promise<unknown> }[] = [];
   beforeAll(async () => {
     opened = await open();
@@ -84,7 +88,6 @@ function exercise(open: () => Promise<Opened>): void {
     new Mirror(redis, { name: "bridge", storeId: "s", fence }, { prefix: "", into: `m${folder}:` });
 
   test("mirrors what is there, every change, and what is deleted", async () => {
-    folder = Date.now();
     await client.config.put(`${folder}/json`, { size: 20 });
     await client.config.put(`${folder}/text`, "dark", { contentType: "text/plain" });
     await client.config.put("elsewhere", 1);
@@ -110,7 +113,6 @@ function exercise(open: () => Promise<Opened>): void {
   });
 
   test("goes on where it was, and fills a Redis that was emptied", async () => {
-    folder = Date.now();
     await client.config.put(`${folder}/a`, 1);
     await client.config.put(`${folder}/gone`, 1);
     const first = start();
@@ -128,7 +130,6 @@ function exercise(open: () => Promise<Opened>): void {
   });
 
   test("is made anew for another prefix", async () => {
-    folder = Date.now();
     await client.config.put(`${folder}/in/a`, 1);
     await client.config.put(`${folder}/out/b`, 1);
     const first = start({ prefix: `${folder}/in/` });
@@ -144,7 +145,6 @@ function exercise(open: () => Promise<Opened>): void {
   });
 
   test("leaves out a key whose place it needs itself", async () => {
-    folder = Date.now();
     await client.config.put("__fence", 1);
     await client.config.put("__next-door", 2);
     const { counts } = start({ prefix: "__" });
@@ -160,7 +160,6 @@ function exercise(open: () => Promise<Opened>): void {
   });
 
   test("a second bridge waits, and takes the place of the first", async () => {
-    folder = Date.now();
     const first = start();
     await until("the first is at work", 10_000, () => (first.counts.isActive ? true : undefined));
     const second = start();
@@ -173,7 +172,6 @@ function exercise(open: () => Promise<Opened>): void {
   });
 
   test("nothing that a paused bridge writes late is taken, and no change is taken twice", async () => {
-    folder = Date.now();
     const proof = { name: "bridge", storeId: "s" };
     const place = { prefix: "", into: `m${folder}:` };
     const [early, late] = [7, 8].map((fence) => new Mirror(opened.redis, { ...proof, fence }, place));
@@ -198,7 +196,6 @@ function exercise(open: () => Promise<Opened>): void {
   });
 
   test("a copy that was broken off leaves nothing behind that the store no longer has", async () => {
-    folder = Date.now();
     const entries = Array.from({ length: 300 }, (_, at) => entryOf(`${folder}/${at}`, at));
     let writes = 0;
     const dying: RedisScripts = {
@@ -215,7 +212,6 @@ function exercise(open: () => Promise<Opened>): void {
   });
 
   test("notices that Redis went back to an older state, and writes what is missing", async () => {
-    folder = Date.now();
     const mirror = mirrorUnder(1);
     await mirror.claim({ adoptStore: false });
     await mirror.replace(5, [entryOf(`${folder}/a`, 5)]);
@@ -230,7 +226,6 @@ function exercise(open: () => Promise<Opened>): void {
   });
 
   test("strings of a Redis are read as config", async () => {
-    folder = Date.now();
     await opened.redis.mset({ [`i${folder}:a`]: '{"b":1}', [`i${folder}:c`]: "text" });
     await opened.redis.hset(`i${folder}:hash`, "a", 1);
     const read = await readRedis(opened.redis, { match: `i${folder}:*`, strip: `i${folder}:` });
