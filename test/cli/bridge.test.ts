@@ -53,11 +53,11 @@ test.skipIf(!hasRedisServer)(
     await put(1);
     first.child.kill("SIGKILL");
     await put(2);
-    expect(second.stderr).toContain("Mirroring");
+    await expect.poll(() => second.stderr).toContain("Mirroring");
     const third = await start("waits", "--metrics-port", String(metricsPort));
     second.child.kill("SIGSTOP");
     await put(3);
-    expect(third.stderr).toContain("Mirroring");
+    await expect.poll(() => third.stderr).toContain("Mirroring");
     second.child.kill("SIGCONT");
     await until("the paused one has noticed", 30_000, () => (second.stderr.includes("lock was lost") ? true : undefined));
     await put(4);

@@ -42,7 +42,8 @@ function keyhold(args: readonly string[], env: Readonly<Record<string, string>> 
 function start(args: readonly string[]) {
   const child = spawn(process.execPath, [keyholdMain, ...args], { cwd: folder, stdio: ["ignore", "pipe", "pipe"] });
   started.push(child);
-  const run = { child, output: "" };
+  // Its exit can be heard of before its last words.
+  const run = { child, output: "", closed: once(child, "close") };
   for (const stream of [child.stdout, child.stderr]) {
     stream.on("data", (chunk: Buffer) => {
       run.output += chunk.toString();
@@ -51,8 +52,9 @@ function start(args: readonly string[]) {
   return run;
 }
 
-async function exitCodeOf(child: ChildProcess): Promise<number | null> {
-  if (child.exitCode === null && child.signalCode === null) await once(child, "exit");
+/** Settles when it has ended and everything it printed is here. */
+async function exitCodeOf({ child, closed }: ReturnType<typeof start>): Promise<number | null> {
+  await closed;
   return child.exitCode;
 }
 
@@ -132,7 +134,7 @@ describe("server", () => {
   });
 
   async function ended(run: ReturnType<typeof start>) {
-    await exitCodeOf(run.child);
+    await exitCodeOf(run);
     return run;
   }
 });
@@ -146,7 +148,7 @@ describe("dev", () => {
     await until("the cluster is ready", 30_000, () => (first.output.includes("Keyhold is ready: 3 nodes") ? true : undefined));
     expect((await call(url, { method: "PUT", path: "/v1/config/kept", json: "yes" }))?.status).toBe(201);
     first.child.kill("SIGINT");
-    expect(await exitCodeOf(first.child)).toBe(0);
+    expect(await exitCodeOf(first)).toBe(0);
     expect(first.output).toContain("All nodes have stopped.");
     expect(await call(url, { path: "/livez" })).toBe(undefined);
     const secretFile = join(folder, "data", "peer-secret");
@@ -159,7 +161,7 @@ describe("dev", () => {
     expect((await call(url, { path: "/v1/config/kept" }))?.body["value"]).toBe("yes");
     expect(readFileSync(secretFile, "utf8")).toBe(secret);
     second.child.kill("SIGINT");
-    await exitCodeOf(second.child);
+    await exitCodeOf(second);
 
     const elsewhere = keyhold(["dev", "--data-dir", join(folder, "data"), "--base-port", String(basePort + 200)]);
     expect([elsewhere.status, elsewhere.stdout]).toEqual([2, ""]);
@@ -176,7 +178,7 @@ describe("dev", () => {
     const squatter = createServer();
     await new Promise<void>((resolve) => squatter.listen({ host: "127.0.0.1", port: basePort + 102 }, resolve));
     const run = start(["dev", "--base-port", String(basePort), "--data-dir", data]);
-    expect(await exitCodeOf(run.child)).toBe(1);
+    expect(await exitCodeOf(run)).toBe(1);
     squatter.close();
     expect(existsSync(data)).toBe(false);
     expect(run.output).toContain(`port ${basePort + 102} is taken by process ${process.pid}`);

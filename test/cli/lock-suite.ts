@@ -16,10 +16,6 @@ export function lockSuite(placeOf: () => Place): void {
   const keyhold = (...args: readonly string[]) => run(args, placeOf());
   const start = (...args: readonly string[]) => new Running(args, placeOf());
   const read = (name: string) => readFileSync(join(placeOf().cwd, name), "utf8");
-  const held = (name: string) =>
-    until(`${name} is held`, 60_000, async () =>
-      (await keyhold("lock", "show", name, "-o", "raw")).stdout === "" ? undefined : true,
-    );
   const hasPid = (name: string) =>
     until(`${name} is written`, 60_000, () => {
       try {
@@ -54,6 +50,7 @@ export function lockSuite(placeOf: () => Place): void {
         expect.stringMatching(/held by \S+ process \d+ under fence \d+, for another/),
       ]);
       expect((await keyhold("lock", "ls", "jobs/b", "-o", "raw")).stdout).toBe("jobs/b\n");
+      expect((await keyhold("lock", "show", "jobs/b", "-o", "raw")).stdout).not.toBe("");
       const second = start("lock", "run", "jobs/b", "--wait", "1m", "--", "echo", "my turn");
       await until("it is said for whom is waited", 60_000, () =>
         /^Waiting for jobs\/b: held by \S+ process \d+ under fence \d+\.$/m.test(second.stderr) ? true : undefined,
@@ -64,8 +61,9 @@ export function lockSuite(placeOf: () => Place): void {
     });
 
     test("goes on when somebody asks for the lock, which is said", async () => {
-      const running = start("lock", "run", "jobs/asked", "--ttl", "1500ms", "--", "sleep", "30");
-      await held("jobs/asked");
+      const script = "echo $$ > asked.pid; exec sleep 30";
+      const running = start("lock", "run", "jobs/asked", "--ttl", "1500ms", "--", "sh", "-c", script);
+      await hasPid("asked.pid");
       const asked = await keyhold("lock", "ask", "jobs/asked", "--by", "ann", "--reason", "a release");
       expect(asked.stdout).toContain("told at its next renewal");
       await until(
@@ -117,7 +115,8 @@ export function lockSuite(placeOf: () => Place): void {
       const stubborn = "trap 'echo told' TERM; while :; do echo a >> turns; sleep 0.02; done";
       const flags = ["--ttl", "3s", "--endpoints", link.url];
       const cut = start("lock", "run", "jobs/d", ...flags, "--", "sh", "-c", stubborn);
-      await held("jobs/d");
+      // The cluster knows of the hold before the command does, and the program sets its trap later still.
+      await until("the program works", 60_000, () => read("turns") !== "" || undefined);
       const next = start("lock", "run", "jobs/d", "--wait", "1m", "--", "sh", "-c", "echo b >> turns; sleep 0.5");
       link.cut();
       const { status, stdout } = await cut.ended();

@@ -27,6 +27,8 @@ let cluster: Running | undefined;
 class Running {
   output = "";
   errors = "";
+  /** Whether it has ended and everything it printed is here: its exit can be heard of before its last words. */
+  isClosed = false;
   readonly child: ChildProcess;
 
   constructor(command: string, args: readonly string[]) {
@@ -39,6 +41,9 @@ class Running {
     });
     this.child.stderr?.on("data", (chunk: Buffer) => {
       this.errors += chunk.toString();
+    });
+    this.child.once("close", () => {
+      this.isClosed = true;
     });
   }
 
@@ -112,7 +117,7 @@ class PageRun {
     if (program === undefined) throw new Error(`${place}: ${name} does not run`);
     const pattern = new RegExp(`^${outputPattern(text)}\\n`);
     const found = await until(`${place}: ${name} prints this`, outputMsMax, () =>
-      program.hasEnded ? (pattern.exec(program.output)?.[0] ?? "") : pattern.exec(program.output)?.[0],
+      program.isClosed ? (pattern.exec(program.output)?.[0] ?? "") : pattern.exec(program.output)?.[0],
     ).catch(() => "");
     if (found === "") throw new Error(`${place}: ${name} printed ${program.output}${program.errors}`);
     program.output = program.output.slice(found.length);

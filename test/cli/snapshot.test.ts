@@ -112,8 +112,8 @@ test("a new cluster goes on from the moment of the snapshot, with higher revisio
   expect(saved).toMatchObject({ status: 0 });
   const [survivor, ...lost] = old.nodes;
   await Promise.all(lost.map((node) => node.kill()));
-  const last = ["save", "last", "--timeout", "1s", "--endpoints", survivor?.apiUrl ?? ""];
-  expect(await snapshot(...last)).toMatchObject({ status: 5 });
+  const last = ["save", "last", "--endpoints", survivor?.apiUrl ?? ""];
+  expect(await snapshot(...last, "--timeout", "1s")).toMatchObject({ status: 5 });
   expect(await snapshot(...last, "--stale")).toMatchObject({
     status: 0,
     stderr: expect.stringMatching(/^last: revision \d+, 5 keys/),

@@ -310,10 +310,14 @@ describe("the cluster", () => {
   });
 
   test("completes the words of a shell: verbs, flags, choices and keys", async () => {
-    await outputOf("put", "words/one", "1");
+    const revision = (await outputOf("put", "words/one", "1", "-o", "raw")).trim();
     const words = async (...args: readonly string[]) => (await outputOf("completion", "words", "--", ...args)).trim().split("\n");
-    const found = [words("stat"), words("put", "k", "--if-r"), words("get", "-o", "js"), words("lock", "r"), words("get", "wo")];
-    expect(await Promise.all(found)).toEqual([["status"], ["--if-revision"], ["json", "jsonl"], ["run"], ["words/"]]);
+    const found = [words("stat"), words("put", "k", "--if-r"), words("get", "-o", "js"), words("lock", "r")];
+    expect(await Promise.all(found)).toEqual([["status"], ["--if-revision"], ["json", "jsonl"], ["run"]]);
+    // Keys are what any one node has, and it is waited for only briefly: so all must have this one, and nothing else starts meanwhile.
+    for (const url of (env["KEYHOLD_ENDPOINTS"] ?? "").split(","))
+      await (await fetch(`${url}/v1/config/words/one?consistency=stale&minRevision=${revision}`)).text();
+    expect(await words("get", "wo")).toEqual(["words/"]);
   });
 });
 

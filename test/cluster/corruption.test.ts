@@ -29,14 +29,13 @@ const folderOf = (node: TestNode) => {
   return join(node.dataDir, String(state));
 };
 
-/** Changes bytes in place: a node that runs has the file in its memory. */
+/** Changes bytes in place: a node that runs has the file in its memory, and what it writes meanwhile must stay. */
 function change(file: string, placesIn: (bytes: Buffer) => readonly number[]): void {
   const bytes = readFileSync(file);
   const places = placesIn(bytes);
   expect(places.length).toBeGreaterThan(0);
-  for (const place of places) bytes.writeUInt8(bytes.readUInt8(place) ^ 0x01, place);
   const fd = openSync(file, "r+");
-  writeSync(fd, bytes);
+  for (const place of places) writeSync(fd, Buffer.of(bytes.readUInt8(place) ^ 0x01), 0, 1, place);
   closeSync(fd);
 }
 
@@ -121,7 +120,7 @@ for (const { how, environment } of [
 }
 
 test("a follower that is damaged while it is down is served by the leader that still counts on it", async () => {
-  await using cluster = await TestCluster.start();
+  await using cluster = await TestCluster.start({ steady: true });
   const revision = await fill(new RotatingCaller(cluster.urls, 0));
   const leader = await cluster.leader();
   const damaged = at(

@@ -20,7 +20,7 @@ function clientOf(cluster: TestCluster, except?: TestNode): KeyholdClient & Disp
   return { ...client, [Symbol.dispose]: client.close };
 }
 
-/** `n1 voter`, ... by the word of any node. */
+/** `n1 voter`, ... by the word of any node, which may not have heard of the last change yet. */
 async function membersOf(client: KeyholdClient): Promise<readonly string[]> {
   const status = await client.cluster.status();
   if (!status.ok) throw new Error(status.error.detail);
@@ -72,15 +72,20 @@ test("a cluster grows from three to five: a learner votes only when it has caugh
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_LOG_ENTRIES_MAX: "100" } });
   using client = clientOf(cluster);
   const seen: string[] = [];
+  let isSynced = false;
   const watch = client.watch({ targets: [{ kind: "member" }], from: "now" });
   const watching = (async () => {
     for await (const item of watch) {
+      if (item.kind === "synced") isSynced = true;
       if (item.kind !== "events") continue;
       for (const event of item.events) if ("id" in event) seen.push(`${event.kind} ${event.id}`);
       if (seen.length >= 4) return;
     }
   })();
+  await until("the watch is live", endMsMax, () => isSynced || undefined);
   await cluster.leaveBehind(300, (index) => ({ key: `before/${index}`, json: `before/${index}` }));
+  // Asked now: later a newcomer may lead.
+  const leader = await cluster.leader();
 
   // Added first, started then.
   const fourth = await cluster.newcomer("n4");
@@ -107,10 +112,9 @@ test("a cluster grows from three to five: a learner votes only when it has caugh
   expect((await client.cluster.addLearner(fifth.member)).ok).toBe(true);
   await fifth.node.untilReady();
   await promote(client, "n5");
-  expect(await membersOf(client)).toEqual(["n1 voter", "n2 voter", "n3 voter", "n4 voter", "n5 voter"]);
+  await expect.poll(() => membersOf(client)).toEqual(["n1 voter", "n2 voter", "n3 voter", "n4 voter", "n5 voter"]);
 
   // The newcomers count: two of the first three may go.
-  const leader = await cluster.leader();
   const others = cluster.nodes.filter((node) => node !== leader);
   await Promise.all(others.map((node) => node.kill()));
   const reply = await new RotatingCaller([fourth.node.apiUrl, fifth.node.apiUrl], 0).repeat({ path: "/v1/config/before/249" });
@@ -120,7 +124,7 @@ test("a cluster grows from three to five: a learner votes only when it has caugh
 });
 
 test("a dead voter is replaced, and when it comes back it is told, stops by itself and disturbs nobody", async () => {
-  await using cluster = await TestCluster.start();
+  await using cluster = await TestCluster.start({ steady: true });
   const dead = await cluster.follower();
   using client = clientOf(cluster, dead);
   await dead.kill();
@@ -133,9 +137,7 @@ test("a dead voter is replaced, and when it comes back it is told, stops by itse
     expect(["not_caught_up", "instance_unknown"]).toContain(replaced.error.code);
     return undefined;
   });
-  const members = await membersOf(client);
-  expect(members).toHaveLength(3);
-  expect(members).toContain("n4 voter");
+  await expect.poll(() => membersOf(client)).toEqual(["n2 voter", "n3 voter", "n4 voter"]);
 
   const before = await client.cluster.status();
   dead.start();

@@ -45,7 +45,8 @@ test("with the disks of most members there is another admin, with that of one th
     ok: true,
     value: { items: [{ action: "identityRecovered", target: "ann", about: ["n1", "n2"] }] },
   });
-  for (const { dataDir } of [n1, n2]) expect(existsSync(join(dataDir, "RECOVERY"))).toBe(false);
+  // A node says so first, and removes the file then.
+  for (const { dataDir } of [n1, n2]) await expect.poll(() => existsSync(join(dataDir, "RECOVERY"))).toBe(false);
   client.close();
 });
 

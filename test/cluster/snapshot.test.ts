@@ -5,9 +5,11 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { at } from "../../src/base/at.ts";
+import { PeerGate } from "./peer-gate.ts";
 import { call, RotatingCaller } from "./rest.ts";
 import { TestCluster } from "./test-cluster.ts";
-import type { TestNode } from "./test-node.ts";
+import { keyholdMain, type TestNode } from "./test-node.ts";
 import { until } from "./until.ts";
 
 const MIB = 1024 * 1024;
@@ -17,7 +19,7 @@ const valueChars = MIB / 2;
 const environment = { KEYHOLD_LOG_ENTRIES_MAX: "100" };
 const catchUpMsMax = 40_000;
 
-/** 32 MiB in large values: a transfer takes long enough to be caught in its middle. */
+/** 32 MiB in large values: a transfer has many chunks, between which it can be held. */
 async function fill(caller: RotatingCaller): Promise<void> {
   const write = async (index: number) => {
     const json = randomBytes(valueChars / 2).toString("hex");
@@ -40,15 +42,21 @@ function incomingBytes(dataDir: string): number {
   if (!existsSync(dataDir)) return 0;
   const folder = readdirSync(dataDir).find((name) => name.endsWith(".new"));
   const file = folder === undefined ? undefined : join(dataDir, folder, "data.mdb");
-  return file !== undefined && existsSync(file) ? statSync(file).size : 0;
+  return file === undefined ? 0 : (statSync(file, { throwIfNoEntry: false })?.size ?? 0);
 }
 
 const publishedStates = (dataDir: string) => readdirSync(dataDir).filter((name) => /^state-\d{8}$/.test(name));
 
-/** Starts `node` and settles when so much of a state has come in; what an earlier life left there does not count. */
-async function startUntilIncoming(node: TestNode, bytes: number): Promise<void> {
+const gateOf = (cluster: TestCluster, node: TestNode) => PeerGate.open(at(cluster.peerUrls, cluster.nodes.indexOf(node)));
+
+/**
+ * Starts `node` and settles when so much of a state has come in; what an earlier life left there does not count. The gate holds the rest back.
+ */
+async function startUntilIncoming(node: TestNode, gate: PeerGate, bytes: number): Promise<void> {
   const before = countOf(node, began);
-  node.start();
+  // With room for the chunk that is under way, and for one that was meant for an earlier life.
+  gate.holdAfter(bytes + 6 * MIB);
+  node.start(keyholdMain, gate.environment);
   await until(`${node.id} has received ${bytes} bytes of a state`, catchUpMsMax, () =>
     countOf(node, began) > before && incomingBytes(node.dataDir) >= bytes ? true : undefined,
   );
@@ -82,7 +90,8 @@ test("kill -9 of a receiver in the middle of a snapshot leaves the old state, an
   for (const bytes of [1, 4 * MIB, 16 * MIB]) {
     const before = publishedStates(receiver.dataDir);
     const takenBefore = countOf(receiver, taken);
-    await startUntilIncoming(receiver, bytes);
+    await using gate = await gateOf(cluster, receiver);
+    await startUntilIncoming(receiver, gate, bytes);
     await receiver.kill();
     expect(countOf(receiver, taken)).toBe(takenBefore);
     expect(publishedStates(receiver.dataDir)).toEqual(before);
@@ -116,11 +125,13 @@ test("kill -9 of the sender in the middle of a snapshot: the next leader sends i
   const receiver = await cluster.follower();
   await receiver.kill();
   const revision = await leaveBehind(cluster);
-  const sender = await cluster.leader();
 
-  await startUntilIncoming(receiver, 4 * MIB);
+  await using gate = await gateOf(cluster, receiver);
+  await startUntilIncoming(receiver, gate, 4 * MIB);
+  const sender = await cluster.leader();
   await sender.kill();
   expect(countOf(receiver, taken)).toBe(0);
+  gate.release();
 
   const next = await cluster.leader(sender);
   expect(next.id).not.toBe(receiver.id);
@@ -144,12 +155,15 @@ test("writes go on while a snapshot is on its way, and the receiver ends with al
   const caller = new RotatingCaller(urlsBut(cluster, receiver), 0);
   await leaveBehind(cluster);
 
-  await startUntilIncoming(receiver, 1);
+  await using gate = await gateOf(cluster, receiver);
+  await startUntilIncoming(receiver, gate, 1);
   let revision = 0;
   let writes = 0;
   while (countOf(receiver, taken) === 0 || writes < 400) {
     revision = (await caller.repeat({ method: "PUT", path: `/v1/config/meanwhile/${writes % 50}`, json: writes })).revision;
     writes += 1;
+    // So one write at least is acknowledged while the snapshot is on its way.
+    gate.release();
   }
   const leader = await cluster.leader();
   expect(await holdings(receiver, revision)).toEqual(await holdings(leader, revision));

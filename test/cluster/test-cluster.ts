@@ -5,8 +5,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createClient } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/at.ts";
 import { refuseSecretsIn } from "../logged-secrets.ts";
+import { lab } from "../tls/lab.ts";
 import { freePorts } from "./ports.ts";
 import { RotatingCaller } from "./rest.ts";
 import { TestNode } from "./test-node.ts";
@@ -19,6 +21,11 @@ export type ClusterOptions = {
   readonly nodes?: number;
   /** Whether clients and nodes use TLS: with certificates instead of the secret; default no. */
   readonly tls?: boolean;
+  /**
+   * For tests that need one leader in one term; default no. All nodes but the first bear seconds of silence, and one of those leads. The first keeps
+   * the usual timeouts, so that the cluster begins as soon as any; it is the `follower`.
+   */
+  readonly steady?: boolean;
   /** Settings on top of the defaults, for every node. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Default: a temporary folder. */
@@ -34,6 +41,8 @@ export type Newcomer = {
 };
 
 const leaderMsMax = 10_000;
+/** Three seconds. */
+const steadyElectionTicks = 150;
 /** Known to all nodes of all test clusters, unless a test says otherwise. */
 export const testPeerSecret = "known-to-all-nodes-of-the-test-clusters";
 
@@ -59,6 +68,7 @@ export class TestCluster {
     const cluster = new TestCluster(nodes, peerUrls, options.keepData === true ? undefined : folder);
     try {
       await cluster.startAll();
+      if (options.steady === true) await cluster.#relieveFirst();
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       throw error;
@@ -152,6 +162,17 @@ export class TestCluster {
     if (this.#folder !== undefined) rmSync(this.#folder, { recursive: true, force: true });
     for (const log of logs) refuseSecretsIn(log);
   }
+
+  /** Settles when all nodes know that the second one leads. */
+  async #relieveFirst(): Promise<void> {
+    const { id, apiUrl } = at(this.nodes, 1);
+    const client = createClient({ endpoints: this.urls, ...(apiUrl.startsWith("https:") ? { ca: lab.cert } : {}) });
+    await until(`${id} leads`, leaderMsMax, async () => {
+      await client.cluster.transfer({ to: id });
+      const statuses = await Promise.all(this.nodes.map(statusOf));
+      return statuses.every((status) => status["leaderId"] === id) || undefined;
+    }).finally(client.close);
+  }
 }
 
 /** By what a node shows the others that it belongs. */
@@ -174,7 +195,7 @@ async function planNodes(
   const local = `${isTls ? "https" : "http"}://127.0.0.1`;
   const members = addresses.map((a) => `${a.id}=${local}:${a.peerPort}|${local}:${a.apiPort}`).join(",");
   const nodes = addresses.map(
-    ({ id, apiPort, peerPort }) =>
+    ({ id, apiPort, peerPort }, index) =>
       new TestNode({
         id,
         apiUrl: `${local}:${apiPort}`,
@@ -187,6 +208,7 @@ async function planNodes(
           KEYHOLD_INITIAL_CLUSTER: members,
           ...trustOf({ isTls, id, dataDir: join(folder, id) }),
           KEYHOLD_LOG_LEVEL: "info",
+          ...(options.steady === true && index > 0 ? { KEYHOLD_ELECTION_TICKS: String(steadyElectionTicks) } : {}),
           ...options.environment,
         },
       }),

@@ -37,6 +37,8 @@ export class TestNode {
   readonly apiUrl: string;
   readonly #plan: NodePlan;
   #child: ChildProcess | undefined;
+  /** Whether the process is gone and all that it printed was read: its exit can be heard of before its last words. */
+  #isClosed = true;
   #outputBefore = 0;
 
   constructor(plan: NodePlan) {
@@ -50,8 +52,9 @@ export class TestNode {
     return new TestNode({ ...this.#plan, ...rest, environment: { ...this.#plan.environment, ...environment } });
   }
 
+  /** Once it is false, `output` is whole. */
   get isRunning(): boolean {
-    return this.#child !== undefined && this.#child.exitCode === null && this.#child.signalCode === null;
+    return !this.#isClosed;
   }
 
   get dataDir(): string {
@@ -80,17 +83,21 @@ export class TestNode {
     return this.output.slice(this.#outputBefore);
   }
 
-  /** Starts the process, of the build that `main` belongs to; it serves only after `untilReady`. */
-  start(main: string = keyholdMain): void {
+  /** Starts the process, of the build that `main` belongs to, with `environment` for this life only; it serves only after `untilReady`. */
+  start(main: string = keyholdMain, environment: NodePlan["environment"] = {}): void {
     if (this.isRunning) throw new Error(`${this.id} runs already`);
     this.#outputBefore = this.output.length;
     const child = spawn(process.execPath, [main, "server"], {
-      env: { ...foreignEnvironment(), ...this.#plan.environment },
+      env: { ...foreignEnvironment(), ...this.#plan.environment, ...environment },
       stdio: ["ignore", "pipe", "pipe", "ipc"],
     });
     for (const stream of [child.stdout, child.stderr])
       stream?.on("data", (chunk: Buffer) => appendFileSync(this.#outputPath, chunk));
     this.#child = child;
+    this.#isClosed = false;
+    child.once("close", () => {
+      this.#isClosed = true;
+    });
   }
 
   /** Settles once the node says that it has a leader and serves; throws with its last words when it ends before. */
@@ -132,7 +139,7 @@ export class TestNode {
   async #end(signal: "SIGKILL" | "SIGTERM"): Promise<number | null> {
     const child = this.#child;
     if (child === undefined || !this.isRunning) return child?.exitCode ?? null;
-    const ended = once(child, "exit", { signal: AbortSignal.timeout(stopMsMax) });
+    const ended = once(child, "close", { signal: AbortSignal.timeout(stopMsMax) });
     child.kill(signal);
     if (signal === "SIGKILL") child.kill("SIGCONT");
     await ended;

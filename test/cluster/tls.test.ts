@@ -29,7 +29,7 @@ test("nodes with certificates need no secret, forward to the leader, and let a n
 });
 
 test("a node with a wrong certificate gets nowhere, the others say why, and the right one needs no restart", async () => {
-  await using cluster = await TestCluster.start({ tls: true });
+  await using cluster = await TestCluster.start({ tls: true, steady: true });
   const victim = await cluster.follower();
   const tls = join(dirname(victim.dataDir), "tls");
   await victim.stop();
@@ -62,7 +62,7 @@ test("a node with a wrong certificate gets nowhere, the others say why, and the 
 });
 
 test("certificates are replaced under load: no write fails, and the term stays", async () => {
-  await using cluster = await TestCluster.start({ tls: true, environment: { KEYHOLD_ELECTION_TICKS: "150" } });
+  await using cluster = await TestCluster.start({ tls: true, steady: true });
   const tls = join(dirname(at(cluster.nodes, 0).dataDir), "tls");
   const client = createClient({ endpoints: cluster.urls, ca: lab.cert });
   const { term } = await statusAt(await cluster.leader());

@@ -11,7 +11,7 @@ import { type GuardedApi, sendAs, startGuardedApi } from "../api/guarded-api.ts"
 import { call } from "../cluster/rest.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { projectRoot, type TestNode } from "../cluster/test-node.ts";
-import { findings, hasBrowser, openPage, startBrowser } from "./browser.ts";
+import { awakeMsUntil, findings, hasBrowser, openPage, startBrowser } from "./browser.ts";
 
 const views = ["cluster", "config/app/pool", "locks", "leases", "live", "access"] as const;
 
@@ -25,7 +25,7 @@ test("everything that the page loads is below 80 kB when it is packed", () => {
 describe.skipIf(!hasBrowser)("the page", () => {
   let cluster: TestCluster;
   let browser: Browser;
-  /** The page is of a node that does not lead, so that it survives the leader. */
+  /** The page is of a node that does not lead at first. */
   let node: TestNode;
 
   const put = async (key: string, json: unknown) => {
@@ -33,7 +33,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     const written = await call(node.apiUrl, { method: "PUT", path: `/v1/config/${key}`, json, timeoutMs: 10_000 });
     expect(written?.status, key).toBeLessThan(300);
   };
-  const see = (page: Page, text: string | RegExp, timeout = 10_000) => page.getByText(text).first().waitFor({ timeout });
+  const see = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor({ timeout: 10_000 });
 
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([TestCluster.start(), startBrowser()]);
@@ -47,11 +47,11 @@ describe.skipIf(!hasBrowser)("the page", () => {
 
   test("shows what somebody else writes within a second", async () => {
     const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/pool`);
-    await see(page, "20");
+    await page.getByTestId("value").getByText("20").waitFor();
     await put("app/pool", { size: 21, idle: 5 });
-    await see(page, "21", 1_000);
+    expect(await awakeMsUntil(page, "value", "21")).toBeLessThan(1_000);
     await put("app/new", true);
-    await page.getByTestId("key-app/new").waitFor({ timeout: 1_000 });
+    expect(await awakeMsUntil(page, "key-app/new", "new")).toBeLessThan(1_000);
     expect(objections).toEqual([]);
     await page.context().close();
   });
@@ -154,10 +154,14 @@ describe.skipIf(!hasBrowser)("the page", () => {
     const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#locks`);
     const remaining = page.getByTestId("lock-job").getByTestId("remaining");
     await remaining.waitFor();
-    const held = await call(node.apiUrl, { path: "/v1/locks/job" });
-    const shownMs = 1_000 * Number.parseFloat(await remaining.innerText());
-    const [holder] = (held?.body["holders"] ?? []) as readonly { readonly remainingMs: number }[];
-    expect(Math.abs(shownMs - (holder?.remainingMs ?? 0))).toBeLessThan(1_500);
+    const leftMs = async () => {
+      const held = await call(node.apiUrl, { path: "/v1/locks/job" });
+      return ((held?.body["holders"] ?? []) as readonly { readonly remainingMs: number }[])[0]?.remainingMs ?? Number.NaN;
+    };
+    // The cluster is asked before and after, so that the time between the looks does not count.
+    const [beforeMs, shown, afterMs] = [await leftMs(), await remaining.innerText(), await leftMs()];
+    expect(1_000 * Number.parseFloat(shown)).toBeLessThan(beforeMs + 1_500);
+    expect(1_000 * Number.parseFloat(shown)).toBeGreaterThan(afterMs - 1_500);
     await page.getByRole("button", { name: "Break job" }).click();
     const certain = page.getByRole("button", { name: "Break it" });
     expect(await certain.isDisabled()).toBe(true);
@@ -279,9 +283,11 @@ describe.skipIf(!hasBrowser)("the page", () => {
   });
 
   test("shows that the leader was killed, and says who leads now", async () => {
-    const { page, objections } = await openPage(browser, `${node.apiUrl}/ui`);
-    await see(page, "All 3 voters answer");
+    // The node of the page must survive, and `node` may have been elected since the first test.
     const leader = await cluster.leader();
+    const survivor = cluster.nodes.find((other) => other !== leader);
+    const { page, objections } = await openPage(browser, `${survivor?.apiUrl}/ui`);
+    await see(page, "All 3 voters answer");
     await leader.kill();
     await see(page, "One more failure loses the quorum");
     expect(await page.getByTestId(`node-${leader.id}`).innerText()).toContain("nothing is heard from");
