@@ -20,7 +20,7 @@ import type { Network } from "../node/ports.ts";
 import { realTime } from "../node/real-time.ts";
 import { thisNode } from "../node/service.ts";
 import { type SnapshotChannel, SnapshotTransfer } from "../node/snapshots/snapshot-transfer.ts";
-import { SchemaThread } from "../schemas/schema-thread.ts";
+import { SchemaProcess } from "../schemas/schema-process.ts";
 import { LmdbStorage } from "../storage/lmdb-storage.ts";
 import { accessOf } from "../transport/proof.ts";
 import { HttpTransport } from "../transport/transport.ts";
@@ -189,7 +189,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     onReceived: (received) => service.snapshotReceived(received),
     onEvent: ({ kind, ...fields }) => logger.info({ ...fields, transfer: kind }, "transfer of a snapshot"),
   });
-  const [schemas, loop] = [new SchemaThread(), withLoopDelay(realTime)];
+  const [schemas, loop] = [new SchemaProcess(), withLoopDelay(realTime)];
   const service: KeyholdNode = new KeyholdNode(
     nodeOptions(config, established),
     { ...realTime, timers: loop.timers, disk: storage, network, snapshots, schemas },

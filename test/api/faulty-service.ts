@@ -64,9 +64,9 @@ export class FaultyService implements KeyholdService {
     this.#shown = status;
   }
 
-  /** From here on writes, and reads that wait for no revision, have the usual time however little their requests have; until the result is disposed of. */
-  giveTime(): Disposable {
-    this.#given = { timeoutMs: testLimits.requestTimeoutMs };
+  /** From here on writes, and reads that wait for no revision, have this time, by default the usual one, however little their requests have; until the result is disposed of. */
+  giveTime(timeoutMs = testLimits.requestTimeoutMs): Disposable {
+    this.#given = { timeoutMs };
     return {
       [Symbol.dispose]: () => {
         this.#given = {};

@@ -9,7 +9,7 @@ import { at } from "../../src/base/at.ts";
 import { KeyholdNode } from "../../src/node/node.ts";
 import { realTime } from "../../src/node/real-time.ts";
 import { type Membership, type NodeId, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { SchemaThread } from "../../src/schemas/schema-thread.ts";
+import { SchemaProcess } from "../../src/schemas/schema-process.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 
 /** A production node on a folder of its own; `stop` also removes the folder. */
@@ -69,7 +69,7 @@ export async function startRealNode(
   }
   const network = { send: () => undefined, setPeers: () => undefined };
   const snapshots = { send: () => undefined, settle: () => undefined, progress: () => ({ sending: [], receiving: null }) };
-  const schemas = new SchemaThread();
+  const schemas = new SchemaProcess();
   const node = new KeyholdNode(
     { ...sizes, driver: { ...driverOptions(id), ...limits } },
     { ...realTime, disk, network, snapshots, schemas },

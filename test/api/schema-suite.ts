@@ -72,6 +72,8 @@ export function describeSchemas(api: () => TestApi): void {
           headers: { "idempotency-key": `patterns-${key}` },
           body: { name: body },
         });
+      // The check is ended after a second of a processor, which may take many on a busy machine.
+      using _ = api().service.giveTime(50_000);
       await put("_schemas/patterns/", { properties: { name: { pattern: "^(a+)+$" } } });
       expect((await write("slow", `${"a".repeat(60)}!`)).status).toBe(422);
       const late = await write("other", "a");

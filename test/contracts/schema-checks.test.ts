@@ -1,14 +1,13 @@
 /**
- * This file holds both ways to check values to the same answers: the thread of a node, and what tests have in its place. What only the thread can do is
+ * This file holds both ways to check values to the same answers: the checker of a node, and what tests have in its place. What only the checker can do is
  * that it ends whatever would not end.
  */
-import { afterAll, describe, expect, test } from "vitest";
-import { SchemaThread } from "../../src/schemas/schema-thread.ts";
-import { processorMsOf } from "../stopwatch.ts";
+import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { SchemaProcess } from "../../src/schemas/schema-process.ts";
 import { memorySchemaChecks } from "./memory-schema-checks.ts";
 
-const thread = new SchemaThread();
-afterAll(() => thread.close());
+const checker = new SchemaProcess();
+afterAll(() => checker.close());
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const pool = {
@@ -19,7 +18,7 @@ const pool = {
 };
 
 describe.each([
-  ["the thread", thread],
+  ["the checker", checker],
   ["the checks of tests", memorySchemaChecks()],
 ])("%s", (_, checks) => {
   const cases = [
@@ -65,8 +64,8 @@ describe.each([
   });
 });
 
-test("the thread says which property nobody knows, and which values are allowed", async () => {
-  const answer = await thread.check(JSON.stringify(pool), ['{"size":1,"siez":2}', '{"size":1,"mode":"slow"}', "{"].map(bytes));
+test("the checker says which property nobody knows, and which values are allowed", async () => {
+  const answer = await checker.check(JSON.stringify(pool), ['{"size":1,"siez":2}', '{"size":1,"mode":"slow"}', "{"].map(bytes));
   expect(answer).toEqual({
     ok: true,
     value: [
@@ -83,30 +82,41 @@ const doubling = Object.fromEntries(
     i === 0 ? { type: "string" } : { anyOf: [{ $ref: `#/$defs/s${i - 1}` }, { $ref: `#/$defs/s${i - 1}` }] },
   ]),
 );
+/** The name is in the code of each of the alternatives, nine characters for each of its own. */
+const longCode = { properties: { ["€".repeat(20_000)]: { properties: { a: { anyOf: Array(700).fill(false) } } } } };
 const endless = [
   ["a pattern that tries everything", { pattern: "^(a+)+$" }, JSON.stringify(`${"a".repeat(60)}!`)],
   ["schemas that double with each step", { $defs: doubling, $ref: "#/$defs/s59" }, "1"],
+  ["a schema whose code is one piece of more memory than there is", longCode, "1"],
 ] as const;
 
 test.each(endless)(
-  "the thread ends %s, lets that schema rest, and goes on with others",
+  "the checker ends %s, lets that schema rest, and goes on with others",
   { timeout: 60_000 },
   async (_, schema, value) => {
     const text = JSON.stringify(schema);
-    expect(await thread.check(text, [bytes(value)])).toMatchObject({ ok: false, error: { kind: "unusable" } });
+    expect(await checker.check(text, [bytes(value)])).toMatchObject({ ok: false, error: { kind: "unusable" } });
     // Nothing is wrong with this value, and nothing is said against it.
-    const next = thread.check(text, [bytes("2")]);
-    // Another check would have taken a second of a processor.
-    expect(await processorMsOf(() => next)).toBeLessThan(1_000);
-    expect(await next).toEqual({ ok: false, error: { kind: "putOff", retryMs: expect.any(Number) } });
-    expect(await thread.check('{"type":"number"}', [bytes("1")])).toEqual({ ok: true, value: [null] });
+    expect(await checker.check(text, [bytes("2")])).toEqual({
+      ok: false,
+      error: { kind: "putOff", retryMs: expect.any(Number) },
+    });
+    expect(await checker.check('{"type":"number"}', [bytes("1")])).toEqual({ ok: true, value: [null] });
   },
 );
 
-test("the thread has room for others, however many texts were no schemas", { timeout: 120_000 }, async () => {
+test("the checker ends a check also while the event loop of the node is never idle", async () => {
+  // Busy without a processor, as where both share one, or the loop waits for a disk.
+  const holding = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50));
+  onTestFinished(() => clearInterval(holding));
+  const answer = await checker.check('{"pattern":"^(b+)+$"}', [bytes(`"${"b".repeat(60)}!"`)]);
+  expect(answer).toMatchObject({ ok: false, error: { kind: "unusable" } });
+});
+
+test("the checker has room for others, however many texts were no schemas", { timeout: 120_000 }, async () => {
   const text = "x".repeat(1024 * 1024);
   for (let i = 0; i < 300; i++)
-    expect(await thread.check(JSON.stringify({ [`tpye${i}`]: text }), [])).toMatchObject({
+    expect(await checker.check(JSON.stringify({ [`tpye${i}`]: text }), [])).toMatchObject({
       ok: false,
       error: { kind: "unusable", why: expect.stringContaining("unknown keyword") },
     });
@@ -114,12 +124,12 @@ test("the thread has room for others, however many texts were no schemas", { tim
 
 test("a schema that refers to itself refuses what is written, and ends nothing", async () => {
   const endless = { $defs: { a: { $ref: "#/$defs/b" }, b: { $ref: "#/$defs/a" } }, $ref: "#/$defs/a" };
-  expect((await thread.check(JSON.stringify(endless), [bytes("1")])).ok).toBe(false);
-  expect(await thread.check('{"type":"number"}', [bytes("1")])).toEqual({ ok: true, value: [null] });
+  expect((await checker.check(JSON.stringify(endless), [bytes("1")])).ok).toBe(false);
+  expect(await checker.check('{"type":"number"}', [bytes("1")])).toEqual({ ok: true, value: [null] });
 });
 
-test("a closed thread ends the check under way, begins no other, and says nothing against their values", async () => {
-  const closed = new SchemaThread();
+test("a closed checker ends the check under way, begins no other, and says nothing against their values", async () => {
+  const closed = new SchemaProcess();
   const [schema, values] = ['{"type":"number"}', [bytes("1")]];
   expect((await closed.check(schema, values)).ok).toBe(true);
   const underWay = closed.check('{"pattern":"^(a+)+$"}', [bytes(`"${"a".repeat(60)}!"`)]);

@@ -29,7 +29,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
   let node: TestNode;
 
   const put = async (key: string, json: unknown) => {
-    // The first schema starts a thread, which takes seconds on a busy machine.
+    // The first schema starts a process, which takes seconds on a busy machine.
     const written = await call(node.apiUrl, { method: "PUT", path: `/v1/config/${key}`, json, timeoutMs: 10_000 });
     expect(written?.status, key).toBeLessThan(300);
   };

@@ -189,7 +189,7 @@ export const rooms: readonly Room[] = [
     room: "src/schemas",
     world: "free",
     imports: ["src/base"],
-    packages: ["node:events", "node:module", "node:worker_threads"],
+    packages: ["node:child_process", "node:module"],
   },
   {
     room: "src/config",

@@ -1,0 +1,49 @@
+/**
+ * This file tests the checker as a process: what it holds of the node, and when it ends.
+ */
+import { type ChildProcess, spawnSync } from "node:child_process";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { expect, onTestFinished, test } from "vitest";
+import { SchemaProcess } from "../../src/schemas/schema-process.ts";
+import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
+import { optionsFor } from "../storage/storage-options.ts";
+import { temporaryFolder } from "../storage/temporary-folder.ts";
+
+const endless = ['{"pattern":"^(a+)+$"}', [Buffer.from(`"${"a".repeat(60)}!"`)]] as const;
+
+async function started(): Promise<{ readonly checks: SchemaProcess; readonly child: ChildProcess }> {
+  const checks = new SchemaProcess();
+  onTestFinished(() => checks.close());
+  let child: ChildProcess | undefined;
+  const note = (message: unknown) => {
+    child = (message as { readonly process: ChildProcess }).process;
+  };
+  subscribe("child_process", note);
+  const answer = await checks.check("{}", []).finally(() => unsubscribe("child_process", note));
+  expect(answer.ok).toBe(true);
+  return { checks, child: child ?? expect.unreachable() };
+}
+
+test.runIf(process.platform === "linux")("it holds no file of the data folder", async () => {
+  const directory = temporaryFolder();
+  await using _storage = await LmdbStorage.open(optionsFor(directory));
+  const { child } = await started();
+  const held = spawnSync("ls", ["-l", `/proc/${child.pid}/fd`], { encoding: "utf8" }).stdout;
+  expect(held).toContain("/dev/null");
+  expect(held).not.toContain(directory);
+});
+
+test("it ends when the node is gone", async () => {
+  const { child } = await started();
+  child.disconnect();
+  await expect.poll(() => child.exitCode).toBe(0);
+});
+
+test("when somebody else ends it, nothing is said against the values, and another one takes its place", async () => {
+  const { checks, child } = await started();
+  const underWay = checks.check(...endless);
+  await Promise.resolve();
+  child.kill("SIGINT");
+  expect(await underWay).toMatchObject({ ok: false, error: { kind: "putOff" } });
+  expect((await checks.check("{}", [])).ok).toBe(true);
+});
