@@ -40,7 +40,7 @@ export type StartClaim = KnownStart & { readonly nodeId: NodeId };
 
 /** What the judging node knows besides the claim. */
 export type StartSituation = {
-  /** Whether that node has an open stream here from another run than the claim's, which is not known to be dead. */
+  /** Whether that node has an open stream here from another run than the claim's. */
   readonly alive: boolean;
   /** The instance that the replicated state has for that id; undefined when it has none. */
   readonly instanceId: string | undefined;
@@ -70,7 +70,7 @@ export class StartRegister {
 
   /**
    * `known` is what was remembered before this start. A newer start that calls while an older one is alive is refused for good once
-   * the older one was heard for another `patienceMs`. That never happens to a restarted node, whose earlier run is heard no more.
+   * the older one was heard for another `patienceMs`. The earlier run of a restarted node is heard no more.
    */
   constructor(known: ReadonlyMap<NodeId, KnownStart>, options: { readonly patienceMs: number }) {
     this.#known = new Map(known);
@@ -121,8 +121,10 @@ export class StartRegister {
     const contested = this.#contested.get(nodeId) ?? new Map<string, number>();
     this.#contested.set(nodeId, contested);
     const sinceMs = Math.min(contested.get(runId) ?? heardMs, heardMs);
-    // Several copies may call in turn. One that comes after more than anybody starts by accident waits until another has gone.
-    if (contested.size < contestantsMax) contested.set(runId, sinceMs);
+    // Several copies may call in turn. Those that have not called for longest have ended, and make room.
+    contested.delete(runId);
+    contested.set(runId, sinceMs);
+    for (const ended of [...contested.keys()].slice(0, -contestantsMax)) contested.delete(ended);
     if (heardMs - sinceMs >= this.#patienceMs) {
       return refusal("start_duplicate", `${nodeId} lives in another process, so the data folder of this one is a copy`);
     }

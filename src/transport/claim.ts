@@ -25,7 +25,7 @@ export type Claim = SelfClaim & { readonly nodeId: NodeId };
 
 /** What the transport knows besides the claim. */
 export type Situation = {
-  /** A stream of that node under another run is open here, and was heard within the longer of both peer timeouts. */
+  /** A stream of that node under another run is open here. A silent one is ended by the longer of both peer timeouts. */
   readonly alive: boolean;
   /** Milliseconds in which that stream was heard, since it opened. They stand still while it is silent. */
   readonly heardMs: number;

@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { MalformedBytes } from "../codec/byte-cursor.ts";
 import type { Message, NodeId } from "../raft/types.ts";
 import { createFrameReader, readFrames } from "./frame.ts";
-import { beatsPerTimeout, silentBeatsMax } from "./pulse.ts";
+import { silentBeatsMax } from "./pulse.ts";
 import { type StartsReport, startsIn } from "./starts-frame.ts";
 import { decodeMessage } from "./wire.ts";
 
@@ -70,12 +70,10 @@ export class IncomingStream {
     return this.#options.runId;
   }
 
-  /** Whether anything came within the longer of both peer timeouts: a slow sender that lives is silent for many beats of this node. */
-  get isHeard(): boolean {
-    return !this.#closed && this.#silentBeats <= beatsPerTimeout * this.#options.slowness;
-  }
-
-  /** Beats in which anything came. A sender that has died adds none, however slow it was and however long this node pauses. */
+  /**
+   * Beats in which anything came, and which ended between two frames. A sender that has died adds none, however slow it was and however long
+   * this node pauses; and hardly any while a slow line delivers what it had sent.
+   */
   get heardBeats(): number {
     return this.#heardBeats;
   }
@@ -91,7 +89,7 @@ export class IncomingStream {
   /** To be called once a beat; ends a stream whose caller went silent. */
   beat(): void {
     this.#answered = false;
-    if (this.#silentBeats === 0) this.#heardBeats += 1;
+    if (this.#silentBeats === 0 && this.#frames.byteLength === 0) this.#heardBeats += 1;
     this.#silentBeats += 1;
     if (this.#silentBeats > silentBeatsMax * this.#options.slowness) this.#end("peer went silent");
   }

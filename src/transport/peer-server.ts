@@ -183,7 +183,7 @@ export class PeerServer {
   situationOf({ nodeId, runId }: Claim): Situation {
     const stream = this.#streams.get(nodeId);
     if (stream === undefined || stream.runId === runId) return { alive: false, heardMs: 0 };
-    return { alive: stream.isHeard, heardMs: stream.heardBeats * beatMs(this.#options.peerTimeoutMs) };
+    return { alive: true, heardMs: stream.heardBeats * beatMs(this.#options.peerTimeoutMs) };
   }
 
   /** Connections of callers that have proven nothing yet, and how many were closed to make room for others. */

@@ -125,6 +125,17 @@ describe("a run", () => {
     expect(verdicts).toEqual([...Array(3).fill("start_contested for now"), "start_duplicate for good"]);
   });
 
+  test("is refused for good however many starts of its folder have ended before they were", () => {
+    const folder = new LineOfRuns(n2);
+    const known = folder.startAndMeet(1);
+    const register = registerOf(known);
+    const next = folder.start();
+    const judged = (run: number, heardMs: number) =>
+      told(register, { ...next, runId: `copy${run}` }, { ...calm, alive: true, heardMs });
+    for (let run = 0; run <= 100; run++) expect(judged(run, run)).toBe("start_contested for now");
+    expect(judged(100, 1100)).toBe("start_duplicate for good");
+  });
+
   test("is refused for good also when several others call in between", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));

@@ -26,9 +26,9 @@ async function besideSlowPeer() {
   const headers = rawHeaders("n2", "n1");
   const stream = await rawStream(address.peerUrl, { ...headers, ...pulseHeaders(10 * peerTimeoutMs) });
   const receivedBytes = () => transport.stats().get(toNodeId("n2"))?.receivedBytes;
-  const ping = async () => {
+  const send = async (bytes: Uint8Array) => {
     const before = receivedBytes();
-    stream.write(pingFrame);
+    stream.write(bytes);
     await until(() => receivedBytes() !== before);
   };
   const situation = async () => {
@@ -39,22 +39,32 @@ async function besideSlowPeer() {
     });
     return { alive: latest?.alive, heardBeats: (latest?.heardMs ?? 0) / beatMs(peerTimeoutMs) };
   };
-  return { pass, ping, situation };
+  return { pass, send, situation };
 }
 
 test("it is alive between its pings, so that no copy is let in there; and each of them counts against the copy", async () => {
-  const { pass, ping, situation } = await besideSlowPeer();
+  const { pass, send, situation } = await besideSlowPeer();
   for (const heardBeats of [1, 2, 3]) {
     pass(5);
     expect(await situation()).toEqual({ alive: true, heardBeats });
-    await ping();
+    await send(pingFrame);
   }
 });
 
 test("once it has died nothing more counts against its next start, which is let in after the longer timeout", async () => {
   const { pass, situation } = await besideSlowPeer();
-  pass(10);
+  pass(12.5);
   expect(await situation()).toEqual({ alive: true, heardBeats: 1 });
   pass(0.25);
-  expect(await situation()).toEqual({ alive: false, heardBeats: 1 });
+  expect(await situation()).toEqual({ alive: false, heardBeats: 0 });
+});
+
+test("nor does a frame that trickles in, which may have been on its way when the sender died", async () => {
+  const { pass, send, situation } = await besideSlowPeer();
+  pass(0.25);
+  for (const byte of pingFrame.subarray(0, -1)) {
+    await send(Buffer.of(byte));
+    pass(0.25);
+  }
+  expect(await situation()).toEqual({ alive: true, heardBeats: 1 });
 });

@@ -109,15 +109,13 @@ export const folderMutants: readonly Mutant[] = [
   {
     name: "slow-peer-dead-between-pings",
     why: "a copy that calls between two pings of a slow node is let in beside it, and forgets what that one acknowledged",
-    edits: [edit("src/transport/incoming-stream", "<= beatsPerTimeout * this.#options.slowness;", "<= beatsPerTimeout;")],
+    edits: [edit("src/transport/incoming-stream", "silentBeatsMax * this.#options.slowness", "silentBeatsMax")],
     suite: fixed("transport/slow-peer"),
   },
   {
     name: "silence-counts-against-a-restart",
     why: "a slow node whose machine died is taken for a copy of itself, and refused for good",
-    edits: [
-      edit("src/transport/incoming-stream", "if (this.#silentBeats === 0) this.#heardBeats += 1;", "this.#heardBeats += 1;"),
-    ],
+    edits: [edit("src/transport/incoming-stream", "this.#silentBeats === 0 && ", "")],
     suite: fixed("transport/slow-peer"),
   },
   {
