@@ -27,6 +27,7 @@ import { BodyBudget } from "./rest/body-budget.ts";
 import { createBulkTurns } from "./rest/bulk-turns.ts";
 import { fewAtOnce } from "./rest/few-at-once.ts";
 import { createResponder } from "./rest/respond.ts";
+import { Resumptions } from "./resumptions.ts";
 import { Slices } from "./slices.ts";
 import { TargetSets } from "./target-sets.ts";
 
@@ -78,7 +79,8 @@ const meterMs = 1_000;
 /** The API of one node, without a port. It has timers until `close`. */
 export function assembleApi(options: AssemblyOptions): Assembly {
   const { service, ports, document, metrics, logger, limits } = options;
-  const slices = new Slices({ sliceMs: limits.watch.sliceMs, nowMs: ports.clock.monotonicMs, soon: ports.turns.soon });
+  const slicing = { sliceMs: limits.watch.sliceMs, nowMs: ports.clock.monotonicMs, soon: ports.turns.soon };
+  const slices = new Slices(slicing);
   const answers = new Answers(limits.answers, logger, { timers: ports.timers, slices });
   const { principals } = limits;
   const budgets = new PrincipalBudgets(principals, ports.clock.monotonicMs);
@@ -93,6 +95,7 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     responder: createResponder({ service, ports, metrics, logger, answers, closing: () => closing }),
     answers,
     slices,
+    resumptions: new Resumptions(slicing),
     bodies: new BodyBudget(limits.bodies, ports.clock.monotonicMs),
     targetSets: new TargetSets(limits.watch.targetCharactersMax),
     wideTransactions: fewAtOnce(ports),

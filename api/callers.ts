@@ -21,7 +21,7 @@ const forwardedPrincipal = "keyhold-forwarded-principal";
 export function callerOf(
   credentials: string | undefined,
   request: Pick<IncomingMessage, "headers" | "socket"> | null,
-  { auth, service, jwts }: Pick<ApiContext, "auth" | "service" | "jwts">,
+  { auth, service, jwts, resumptions }: Pick<ApiContext, "auth" | "service" | "jwts" | "resumptions">,
   timeoutMs: number,
 ): Result<Caller, Problem> | Promise<Result<Caller, Problem>> {
   if (auth === "off") return ok(anyone);
@@ -33,7 +33,7 @@ export function callerOf(
   const identified =
     verified?.then((jwt) => (jwt.ok ? service.identify(jwt.value, { timeoutMs }) : jwt)) ??
     service.identify(proof, { timeoutMs });
-  return identified.then((found) => (found.ok ? found : err(serviceProblem(found.error, 0))));
+  return resumptions.after(identified).then((found) => (found.ok ? found : err(serviceProblem(found.error, 0))));
 }
 
 /** The headers by which another node recognizes the caller of `request`. */

@@ -19,6 +19,7 @@ import type { BodyBudget, BodyLimits } from "./rest/body-budget.ts";
 import type { BulkTurns } from "./rest/bulk-turns.ts";
 import type { FewAtOnce } from "./rest/few-at-once.ts";
 import type { Responder } from "./rest/respond.ts";
+import type { Resumptions } from "./resumptions.ts";
 import type { Slices } from "./slices.ts";
 import type { TargetSets } from "./target-sets.ts";
 import type { InboundLimits } from "./watch/inbound-gate.ts";
@@ -188,6 +189,7 @@ export type ApiContext = {
   readonly answers: Answers;
   /** Gives clients that are sent much their turns: sockets with watches, and answers that are made while they are sent. */
   readonly slices: Slices;
+  readonly resumptions: Resumptions;
   readonly bodies: BodyBudget;
   readonly bulkTurns: BulkTurns;
   /** The turns of transactions on many keys, of `/v1` and `/v3` together. */

@@ -85,9 +85,12 @@ export function createMetrics(service: Pick<KeyholdService, "status">): Metrics 
     });
   };
   for (const { name, help, value } of statusGauges) addGauge({ name, help, value: () => value(service.status()) });
+  // A text takes a millisecond or more, so those who ask together share one.
+  let rendering: Promise<string> | undefined;
+  const textOf = () => (rendering ??= registry.metrics().finally(() => (rendering = undefined)));
   return {
     addGauge,
-    render: async () => ({ contentType: registry.contentType, text: await registry.metrics() }),
+    render: async () => ({ contentType: registry.contentType, text: await textOf() }),
     observeRequest: ({ method, route, status, seconds }) => requests.observe({ method, route, status }, seconds),
   };
 }

@@ -85,12 +85,12 @@ export async function observe(request: Read<typeof electionRequest>, call: Call)
 type Followed = { readonly watch: Watch; readonly bell: Bell; readonly signal: AbortSignal; readonly call: Call };
 
 async function* follow(name: string, { watch, bell, signal, call }: Followed): Messages {
-  const { ports, limits } = call.context;
+  const { ports, limits, resumptions } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
   signal.addEventListener("abort", bell.ring, { once: true });
   let announced: LockHold | undefined;
   try {
-    while (!signal.aborted) {
+    for (; !signal.aborted; await resumptions.turn()) {
       const holder = await holderOf(name, call);
       if (!holder.ok) return holder.error;
       if (holder.value !== null && (holder.value.fence !== announced?.fence || holder.value.owner !== announced.owner)) {

@@ -78,12 +78,12 @@ type Followed = Pick<Selection, "includes"> & {
 
 async function* follow(watch: Watch, followed: Followed): Messages {
   const { asked, bell, signal, call } = followed;
-  const { limits, ports } = call.context;
+  const { limits, ports, resumptions } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
   signal.addEventListener("abort", bell.ring, { once: true });
   try {
     yield created(asked, call);
-    while (!signal.aborted) {
+    for (await resumptions.turn(); !signal.aborted; await resumptions.turn()) {
       const found = watch.next({ batchesMax, bytesMax });
       if (!found.ok) {
         yield cancelled(asked, found.error, call);

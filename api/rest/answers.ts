@@ -156,7 +156,7 @@ export class Answers {
       else if (part.value !== "") {
         // One value may be many times a usual part.
         const excess = this.#count(response, Math.max(0, byteLength(part.value) - partBytes));
-        response.write(part.value, (error) => {
+        writeNow(response, part.value, (error) => {
           excess.release();
           sent(error);
         });
@@ -184,7 +184,7 @@ export class Answers {
       else if (part === "") stream.whenReady(() => this.#slices.add(worker));
       else {
         const unsent = this.#count(response, part.byteLength);
-        response.write(part, (error) => {
+        writeNow(response, part, (error) => {
           unsent.release();
           if (!error) this.#slices.add(worker);
         });
@@ -241,6 +241,13 @@ export class Answers {
     );
     for (const { response } of slow) cutOff(response.req.socket);
   }
+}
+
+/** Node.js would gather what is written and call the kernel afterwards, when the slice has looked at its clock. */
+function writeNow(response: ServerResponse, part: Body, sent: (error?: Error | null) => void): void {
+  response.cork();
+  response.write(part, sent);
+  response.uncork();
 }
 
 /** After a mere close the kernel keeps megabytes for each client that reads nothing, and has too little left for peers. */

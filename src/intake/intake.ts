@@ -247,11 +247,13 @@ export class Intake<Answer extends ServerResponse> {
     queue.delete(connection);
     this.#hasTime();
     const leftAfter = connection.heldBytes - bodyBytesPerVisit;
+    // By a clock of its own: the visit that each turn owes a large request would else be a single slice.
+    const endMs = performance.now() + this.#limits.turnMsMax;
     while (connection.heldBytes > 0 && this.#isReady(connection)) {
       const isBody = connection.latest?.complete === false;
       const wantsMore = this.#passSlice(connection);
       if (connection.released) continue;
-      if (!wantsMore || !isBody || connection.heldBytes <= leftAfter || !this.#hasTime()) break;
+      if (!wantsMore || !isBody || connection.heldBytes <= leftAfter || performance.now() >= endMs) break;
     }
     if (connection.heldBytes === 0 && connection.ended) {
       connection.ended = false;

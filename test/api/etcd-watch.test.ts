@@ -2,7 +2,7 @@
  * This file tests watches under `/v3`. The messages are those of etcd 3.4, but that a watch that is too late is told with which revision it can go on.
  */
 import { request } from "node:http";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { toRevision } from "../../src/node/service.ts";
 import { callEtcd, encoded, listenEtcd, startEtcdApi } from "./etcd-calls.ts";
 import { startGuardedApi } from "./guarded-api.ts";
@@ -105,4 +105,33 @@ test("with identity a watch shows what its caller may read", async () => {
   await guarded.on.stop();
   expect(refused).toMatchObject({ status: 403, body: { code: 7 } });
   expect(seen).toMatchObject({ result: { events: [{ kv: { key: encoded("<w/mine>") } }] } });
+});
+
+test("a watch that reads through history without finding anything lets the event loop turn in between", async () => {
+  const own = await startEtcdApi({ watch: { batchesPerPacketMax: 1 } });
+  onTestFinished(() => own.stop());
+  for (let i = 0; i < 5; i += 1) await callEtcd(own, "/kv/put", { key: "<w/a>" });
+  await callEtcd(own, "/kv/deleterange", { key: "<w/a>" });
+  let [turn, counting] = [0, setImmediate(count)];
+  function count() {
+    [turn, counting] = [turn + 1, setImmediate(count)];
+  }
+  onTestFinished(() => clearImmediate(counting));
+  const readIn: number[] = [];
+  const openWatch = own.service.openWatch.bind(own.service);
+  own.service.openWatch = (options) => {
+    const opened = openWatch(options);
+    if (!opened.ok) return opened;
+    const next = opened.value.next.bind(opened.value);
+    opened.value.next = (bounds) => {
+      readIn.push(turn);
+      return next(bounds);
+    };
+    return opened;
+  };
+  const messages = listenEtcd(own, "/watch", { create_request: { ...watchPrefix, start_revision: 1, filters: ["NOPUT"] } });
+  await messages.next();
+  expect((await messages.next()).value).toMatchObject({ result: { events: [{ type: "DELETE" }] } });
+  await messages.return(undefined);
+  expect(new Set(readIn.slice(0, 6)).size).toBe(6);
 });

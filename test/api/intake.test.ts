@@ -156,6 +156,33 @@ describe("of bodies whose last bytes come together", () => {
   }
 });
 
+test("a large body gets a whole visit in a turn that small requests have used up", async () => {
+  const sockets: Socket[] = [];
+  let [received, receivedBeforeLast] = [0, 0];
+  const { port, seen } = await sliced((answer, request) => {
+    sockets.push(request.socket);
+    if (request.method === "PUT") request.on("data", (chunk: Buffer) => (received += chunk.length));
+    else if (request.url === "/") answer();
+    else receivedBeforeLast = received;
+  });
+  const open = (text: string) =>
+    connect(port, "127.0.0.1")
+      .on("error", () => undefined)
+      .write(text);
+  open("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000\r\n\r\n");
+  await expect.poll(() => seen.total).toBe(1);
+  // One turn's worth as they arrive, one for the drain, and one more.
+  const small = 2 * limits.turnRequestsMax + 1;
+  for (let i = 0; i < small; i += 1) open("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+  await expect.poll(() => seen.total).toBe(1 + small);
+  const [large, ...others] = sockets.splice(0);
+  await new Promise(setImmediate);
+  large?.push(Buffer.alloc(64 * 1024));
+  for (const socket of others) socket.push(Buffer.from("GET /again HTTP/1.1\r\nHost: a\r\n\r\n"));
+  await expect.poll(() => seen.total).toBe(1 + 2 * small);
+  expect(receivedBeforeLast).toBe(64 * 1024);
+});
+
 test("when too much is held, a client that pipelines past an open request is cut, and not one that sends a body", async () => {
   const open: (() => void)[] = [];
   const { intake, port } = await sliced((answer, received) => {
