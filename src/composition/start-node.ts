@@ -189,7 +189,8 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     onReceived: (received) => service.snapshotReceived(received),
     onEvent: ({ kind, ...fields }) => logger.info({ ...fields, transfer: kind }, "transfer of a snapshot"),
   });
-  const [schemas, loop] = [new SchemaProcess(), withLoopDelay(realTime)];
+  const schemas = new SchemaProcess((why) => logger.warn({ why }, "the process that checks schemas has failed"));
+  const loop = withLoopDelay(realTime);
   const service: KeyholdNode = new KeyholdNode(
     nodeOptions(config, established),
     { ...realTime, timers: loop.timers, disk: storage, network, snapshots, schemas },

@@ -3,10 +3,8 @@
  * file of its own would have to be found from each. It answers each message, in order.
  */
 
-/** Characters of schemas that are compiled, or tried, before ajv begins anew: it never lets go of any, and takes some twenty times as much. */
-const triedMax = 4 * 1024 * 1024;
-/** What each takes at least, in characters. */
-const triedMin = 4_096;
+/** Bytes that may stay from earlier checks: the rest of the memory is for the next one. ajv never lets go of a schema that it has tried. */
+const keptBytesMax = 64 * 1024 * 1024;
 /** Characters of a path, or of what is wrong: the names in a value may be long. */
 const textMax = 200;
 
@@ -32,12 +30,13 @@ for (;;) {
 `;
 
 /**
- * Takes the paths of ajv and its formats as arguments. Says `"ready"`, then one answer for each `{ schema, values }`, and ends with its channel to
+ * Needs `--expose-gc`, and the paths of ajv and its formats as arguments. Says `"ready"`, then one answer for each `{ schema, values }`, and ends with its channel to
  * the node.
  */
 export const checkerProgram = `
 "use strict";
-const { closeSync, existsSync, fstatSync, readdirSync } = require("node:fs");
+const { closeSync, existsSync, fstatSync, readdirSync, writeFileSync } = require("node:fs");
+const { getHeapStatistics } = require("node:v8");
 const { Worker } = require("node:worker_threads");
 // LMDB lets programs inherit its file. Held here, that of a replaced state would keep its room on the disk.
 for (const fd of existsSync("/dev/fd") ? readdirSync("/dev/fd") : []) {
@@ -47,13 +46,18 @@ for (const fd of existsSync("/dev/fd") ? readdirSync("/dev/fd") : []) {
     // The descriptor by which the list was read is in it, and closed by now.
   }
 }
+try {
+  // Who sends a schema can make this process abort, and its memory has the values of others.
+  writeFileSync("/proc/self/coredump_filter", "0");
+} catch {
+  // Only Linux has it.
+}
 const steps = new Int32Array(new SharedArrayBuffer(4));
 const watchdog = new Worker(${JSON.stringify(watchdogProgram)}, { eval: true, workerData: steps });
 const { Ajv2020 } = require(process.argv[1]);
 const addFormats = require(process.argv[2]);
 process.title = "keyhold schemas";
 let ajv;
-let tried;
 const kept = new Map();
 renew();
 
@@ -61,15 +65,14 @@ function renew() {
   // A keyword that nobody knows is a typing error. Schemas with the same $id must not meet.
   ajv = new Ajv2020({ strict: false, strictSchema: true, addUsedSchema: false, logger: false });
   addFormats(ajv);
-  tried = 0;
+  // With it a check would give a promise, which says nothing of the value.
+  ajv.removeKeyword("$async");
   kept.clear();
 }
 
 function validatorOf(text) {
   const known = kept.get(text);
   if (known !== undefined) return known;
-  if (tried >= ${triedMax}) renew();
-  tried += ${triedMin} + text.length;
   const validate = ajv.compile(JSON.parse(text));
   kept.set(text, validate);
   return validate;
@@ -82,7 +85,7 @@ function faultOf(validate, bytes) {
   } catch {
     return { path: "", message: "is no JSON" };
   }
-  if (validate(value)) return null;
+  if (validate(value) === true) return null;
   const { instancePath, message, params } = validate.errors[0];
   const extra = params.additionalProperty ?? params.unevaluatedProperty;
   const allowed = params.allowedValues === undefined ? "" : ": " + JSON.stringify(params.allowedValues).slice(1, -1);
@@ -100,12 +103,22 @@ function answerTo({ schema, values }) {
   }
 }
 
+function makeRoom() {
+  const isFull = () => getHeapStatistics().used_heap_size > ${keptBytesMax};
+  if (isFull()) gc();
+  if (isFull()) {
+    renew();
+    gc();
+  }
+}
+
 function step() {
   Atomics.add(steps, 0, 1);
   Atomics.notify(steps, 0);
 }
 
 process.on("message", (asked) => {
+  makeRoom();
   step();
   const answer = answerTo(asked);
   step();

@@ -34,11 +34,17 @@ const { resolve } = createRequire(import.meta.url);
 
 /** The checker; it is started by the first check, and again by the one after it has ended. */
 export class SchemaProcess {
+  readonly #onFailed: (why: string) => void;
   #checker: ChildProcess | undefined;
   #isClosed = false;
   #last: Promise<unknown> = Promise.resolve();
   /** Schemas of which a check had to be ended, and until when they rest. */
   readonly #resting = new Map<string, number>();
+
+  /** `onFailed` is told why a checker did not start, or ended by no fault of a check. */
+  constructor(onFailed: (why: string) => void = () => undefined) {
+    this.#onFailed = onFailed;
+  }
 
   /** One check after the other, but for those that `isWanted` says no to when their turn comes. Never rejects. */
   check(schema: string, values: readonly Uint8Array[], isWanted = () => true): Promise<SchemaAnswer> {
@@ -68,19 +74,25 @@ export class SchemaProcess {
       asked = this.#checker ?? (await this.#start());
       asked.send({ schema, values });
       return await answerOf<SchemaAnswer>(asked);
-    } catch {
+    } catch (error) {
       this.#end();
       const nowMs = performance.now();
       for (const [rested, untilMs] of this.#resting) if (untilMs <= nowMs) this.#resting.delete(rested);
       this.#resting.set(schema, nowMs + restMs);
-      // It is not the fault of these values when the checker did not even start, or somebody else ended it.
-      return ownSignals.has(asked?.signalCode ?? null) ? tooMuch : putOff(restMs);
+      if (ownSignals.has(asked?.signalCode ?? null)) return tooMuch;
+      // It did not even start, or somebody else ended it: that is not the fault of these values.
+      if (!this.#isClosed) this.#onFailed(error instanceof Error ? error.message : String(error));
+      return putOff(restMs);
     }
   }
 
   async #start(): Promise<ChildProcess> {
-    const flags = [`--max-old-space-size=${memoryMiBMax}`, "--input-type=commonjs", "--eval", checkerProgram];
+    // V8's cache would keep the code of schemas that are let go of.
+    const memory = [`--max-old-space-size=${memoryMiBMax}`, "--expose-gc", "--no-compilation-cache"];
+    const flags = [...memory, "--input-type=commonjs", "--eval", checkerProgram];
     const checker = spawn(process.execPath, [...flags, resolve("ajv/dist/2020.js"), resolve("ajv-formats")], {
+      // That of the node may have been deleted.
+      cwd: "/",
       stdio: ["ignore", "ignore", "ignore", "ipc"],
       serialization: "advanced",
       // None of the node's secrets and options; some builds of Node.js find their libraries by this one.
@@ -104,17 +116,18 @@ function answerOf<Answer>(checker: ChildProcess): Promise<Answer> {
   return new Promise((settle, reject) => {
     const stop = () => {
       clearTimeout(timer);
-      checker.off("message", onMessage).off("exit", onEnd).off("error", onEnd);
+      checker.off("message", onMessage).off("exit", onExit).off("error", onError);
     };
     const onMessage = (answer: Answer) => {
       stop();
       settle(answer);
     };
-    const onEnd = () => {
+    const onError = (error: Error) => {
       stop();
-      reject(new Error("the checker gave no answer"));
+      reject(error);
     };
-    const timer = setTimeout(onEnd, silenceMsMax);
-    checker.on("message", onMessage).on("exit", onEnd).on("error", onEnd);
+    const onExit = () => onError(new Error(`it ended with ${checker.signalCode ?? checker.exitCode}`));
+    const timer = setTimeout(() => onError(new Error(`it said nothing for ${silenceMsMax} ms`)), silenceMsMax);
+    checker.on("message", onMessage).on("exit", onExit).on("error", onError);
   });
 }

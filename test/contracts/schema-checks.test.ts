@@ -83,11 +83,13 @@ const doubling = Object.fromEntries(
   ]),
 );
 /** The name is in the code of each of the alternatives, nine characters for each of its own. */
-const longCode = { properties: { ["€".repeat(20_000)]: { properties: { a: { anyOf: Array(700).fill(false) } } } } };
+const longCode = (alternatives: number) => ({
+  properties: { ["€".repeat(20_000)]: { properties: { a: { anyOf: Array(alternatives).fill(false) } } } },
+});
 const endless = [
   ["a pattern that tries everything", { pattern: "^(a+)+$" }, JSON.stringify(`${"a".repeat(60)}!`)],
   ["schemas that double with each step", { $defs: doubling, $ref: "#/$defs/s59" }, "1"],
-  ["a schema whose code is one piece of more memory than there is", longCode, "1"],
+  ["a schema whose code is one piece of more memory than there is", longCode(700), "1"],
 ] as const;
 
 test.each(endless)(
@@ -120,6 +122,20 @@ test("the checker has room for others, however many texts were no schemas", { ti
       ok: false,
       error: { kind: "unusable", why: expect.stringContaining("unknown keyword") },
     });
+});
+
+test("schemas that were compiled before leave room for the next check, however short their texts were", async () => {
+  for (let i = 0; i < 24; i++)
+    expect(await checker.check(JSON.stringify({ title: `${i}`, ...longCode(40) }), [bytes("1")])).toEqual({
+      ok: true,
+      value: [null],
+    });
+});
+
+test("a schema cannot ask for a check that answers later", async () => {
+  const later = { $async: true, type: "object" };
+  for (const schema of [later, { $defs: { later }, $ref: "#/$defs/later" }])
+    expect(await checker.check(JSON.stringify(schema), [bytes("1")])).toMatchObject({ ok: false, error: { kind: "unusable" } });
 });
 
 test("a schema that refers to itself refuses what is written, and ends nothing", async () => {

@@ -3,6 +3,7 @@
  */
 import { type ChildProcess, spawnSync } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { SchemaProcess } from "../../src/schemas/schema-process.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
@@ -11,8 +12,9 @@ import { temporaryFolder } from "../storage/temporary-folder.ts";
 
 const endless = ['{"pattern":"^(a+)+$"}', [Buffer.from(`"${"a".repeat(60)}!"`)]] as const;
 
-async function started(): Promise<{ readonly checks: SchemaProcess; readonly child: ChildProcess }> {
-  const checks = new SchemaProcess();
+async function started() {
+  const failures: string[] = [];
+  const checks = new SchemaProcess((why) => failures.push(why));
   onTestFinished(() => checks.close());
   let child: ChildProcess | undefined;
   const note = (message: unknown) => {
@@ -21,16 +23,17 @@ async function started(): Promise<{ readonly checks: SchemaProcess; readonly chi
   subscribe("child_process", note);
   const answer = await checks.check("{}", []).finally(() => unsubscribe("child_process", note));
   expect(answer.ok).toBe(true);
-  return { checks, child: child ?? expect.unreachable() };
+  return { checks, failures, child: child ?? expect.unreachable() };
 }
 
-test.runIf(process.platform === "linux")("it holds no file of the data folder", async () => {
+test.runIf(process.platform === "linux")("it holds no file of the data folder, and would dump none of its memory", async () => {
   const directory = temporaryFolder();
   await using _storage = await LmdbStorage.open(optionsFor(directory));
   const { child } = await started();
   const held = spawnSync("ls", ["-l", `/proc/${child.pid}/fd`], { encoding: "utf8" }).stdout;
   expect(held).toContain("/dev/null");
   expect(held).not.toContain(directory);
+  expect(readFileSync(`/proc/${child.pid}/coredump_filter`, "utf8")).toBe("00000000\n");
 });
 
 test("it ends when the node is gone", async () => {
@@ -40,10 +43,11 @@ test("it ends when the node is gone", async () => {
 });
 
 test("when somebody else ends it, nothing is said against the values, and another one takes its place", async () => {
-  const { checks, child } = await started();
+  const { checks, failures, child } = await started();
   const underWay = checks.check(...endless);
   await Promise.resolve();
   child.kill("SIGINT");
   expect(await underWay).toMatchObject({ ok: false, error: { kind: "putOff" } });
+  expect(failures).toEqual(["it ended with SIGINT"]);
   expect((await checks.check("{}", [])).ok).toBe(true);
 });
