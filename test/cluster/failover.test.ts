@@ -5,6 +5,7 @@
 import { expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/at.ts";
+import { awakeMsOf } from "../stopwatch.ts";
 import { Contender, wrongHolds } from "./contenders.ts";
 import { Counter, numberIn } from "./counters.ts";
 import { RotatingCaller } from "./rest.ts";
@@ -94,16 +95,18 @@ test("a node that stops in order while it leads delays writes no longer than a f
 });
 
 test("a transfer moves the leadership where it was asked to, and writes wait for less than an election", async () => {
-  // Two seconds: a pause of the machine must not look like an election.
+  // Two seconds: a pause of the machine must not cause an election.
   await using cluster = await TestCluster.start({ environment: { KEYHOLD_ELECTION_TICKS: "100" } });
   const urls = cluster.urls;
   const client = createClient({ endpoints: urls });
   const stop = new AbortController();
   const ackedAtMs: number[] = [];
+  /** What each write took, without the pauses of the machine. */
+  const waitedMs: number[] = [];
   const writing = (async () => {
     const caller = new RotatingCaller([at(urls, 0)], 0);
     while (!stop.signal.aborted) {
-      await caller.repeat({ method: "PUT", path: "/v1/config/clock", json: ackedAtMs.length });
+      waitedMs.push(await awakeMsOf(() => caller.repeat({ method: "PUT", path: "/v1/config/clock", json: ackedAtMs.length })));
       ackedAtMs.push(performance.now());
     }
   })();
@@ -116,14 +119,13 @@ test("a transfer moves the leadership where it was asked to, and writes wait for
     expect(moved.ok ? moved.value.leaderId : moved.error).toBe(to.id);
     const toMs = performance.now();
     await until("writes went on", 10_000, () => (at(ackedAtMs, ackedAtMs.length - 1) > toMs ? true : undefined));
-    const gaps = ackedAtMs.map((endMs, index) => ({ endMs, startMs: ackedAtMs[index - 1] ?? endMs }));
+    const gaps = ackedAtMs.map((endMs, index) => ({ endMs, startMs: ackedAtMs[index - 1] ?? endMs, index }));
     const during = gaps.filter(({ startMs, endMs }) => endMs > fromMs && startMs < toMs);
-    gapsMs.push(Math.max(...during.map(({ startMs, endMs }) => endMs - startMs)));
+    gapsMs.push(Math.max(...during.map(({ index }) => at(waitedMs, index))));
   }
   stop.abort();
   await writing;
   client.close();
   expect(gapsMs).toHaveLength(5);
-  expect(gapsMs.toSorted((a, b) => a - b)[2]).toBeLessThan(300);
-  expect(Math.max(...gapsMs)).toBeLessThan(1_500);
+  expect(Math.max(...gapsMs)).toBeLessThan(300);
 });
