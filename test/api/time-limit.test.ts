@@ -112,3 +112,13 @@ test("the time that it takes to learn who calls is part of the time of the reque
   await send(api, "PUT", "/v1/config/k", { headers: { authorization: "Bearer new" }, body: "1" });
   expect(execute.mock.lastCall?.[1].timeoutMs).toBeLessThanOrEqual(4_900);
 });
+
+test("the time that is left is whole milliseconds, for refusals name it as their limit", async () => {
+  let nowMs = 0;
+  const api = await startApi({ monotonicMs: () => (nowMs += 0.001) });
+  onTestFinished(() => api.stop());
+  await send(api, "PUT", "/v1/config/k", { body: {} });
+  const execute = vi.spyOn(api.service, "execute");
+  await send(api, "PATCH", "/v1/config/k", { body: { a: 1 } });
+  expect(execute.mock.lastCall?.[1].timeoutMs).toSatisfy(Number.isInteger);
+});

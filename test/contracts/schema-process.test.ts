@@ -3,7 +3,7 @@
  */
 import { type ChildProcess, spawnSync } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import { readFileSync } from "node:fs";
+import { readFileSync, readlinkSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { SchemaProcess } from "../../src/schemas/schema-process.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
@@ -26,15 +26,19 @@ async function started() {
   return { checks, failures, child: child ?? expect.unreachable() };
 }
 
-test.runIf(process.platform === "linux")("it holds no file of the data folder, and would dump none of its memory", async () => {
-  const directory = temporaryFolder();
-  await using _storage = await LmdbStorage.open(optionsFor(directory));
-  const { child } = await started();
-  const held = spawnSync("ls", ["-l", `/proc/${child.pid}/fd`], { encoding: "utf8" }).stdout;
-  expect(held).toContain("/dev/null");
-  expect(held).not.toContain(directory);
-  expect(readFileSync(`/proc/${child.pid}/coredump_filter`, "utf8")).toBe("00000000\n");
-});
+test.runIf(process.platform === "linux")(
+  "it holds no file of the data folder nor the working directory, and would dump none of its memory",
+  async () => {
+    const directory = temporaryFolder();
+    await using _storage = await LmdbStorage.open(optionsFor(directory));
+    const { child } = await started();
+    const held = spawnSync("ls", ["-l", `/proc/${child.pid}/fd`], { encoding: "utf8" }).stdout;
+    expect(held).toContain("/dev/null");
+    expect(held).not.toContain(directory);
+    expect(readlinkSync(`/proc/${child.pid}/cwd`)).toBe("/");
+    expect(readFileSync(`/proc/${child.pid}/coredump_filter`, "utf8")).toBe("00000000\n");
+  },
+);
 
 test("it ends when the node is gone", async () => {
   const { child } = await started();
