@@ -180,7 +180,7 @@ paths:
         The body is the value, kept byte for byte with its content type, at most 1 MiB. A JSON type (`application/json`, `*+json`)
         must parse; `text/*` must be UTF-8; no `Content-Type` means `application/octet-stream`. Form types and content
         encodings are refused with 415: curl sends `application/x-www-form-urlencoded` unless it is told otherwise, which is hardly ever meant.
-        `If-Match` and `If-None-Match` together are refused.
+        `If-Match` and `If-None-Match` together are refused. JSON of more than 64 KiB takes turns with batches, and is refused as `overloaded` where one would be.
 
         A key that begins with `_schemas/` has a JSON Schema (2020-12) as its value: that of `_schemas/payments/` is for the values of all keys that begin with
         `payments/`. What breaks one is refused with `schema_violation`, by whatever way it is written; and so is a schema that values break
@@ -270,6 +270,7 @@ paths:
         A JSON merge patch (RFC 7396): members of objects take the place of those that are there, and null takes one away. It is merged with the newest
         version and written only over that one, again if somebody else wrote meanwhile. What says nothing new makes no
         version. An `Idempotency-Key` needs the ETag of a version in `If-Match`: that one is what a repeat is merged with, too. Numbers keep all of their digits. A key that is on a lease stays on it, whoever has that lease.
+        A node does the patches of one key one after the other; one that has waited for half its time is refused as `overloaded`, and nothing of it is written.
       parameters:
         - $ref: "#/components/parameters/IfMatch"
         - name: Keyhold-Comment
