@@ -95,7 +95,7 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     responder: createResponder({ service, ports, metrics, logger, answers, closing: () => closing }),
     answers,
     slices,
-    resumptions: new Resumptions(slicing),
+    resumptions: { callers: new Resumptions(slicing), streams: new Resumptions(slicing) },
     bodies: new BodyBudget(limits.bodies, ports.clock.monotonicMs),
     targetSets: new TargetSets(limits.watch.targetCharactersMax),
     wideTransactions: fewAtOnce(ports),

@@ -33,7 +33,7 @@ export function callerOf(
   const identified =
     verified?.then((jwt) => (jwt.ok ? service.identify(jwt.value, { timeoutMs }) : jwt)) ??
     service.identify(proof, { timeoutMs });
-  return resumptions.after(identified).then((found) => (found.ok ? found : err(serviceProblem(found.error, 0))));
+  return resumptions.callers.after(identified).then((found) => (found.ok ? found : err(serviceProblem(found.error, 0))));
 }
 
 /** The headers by which another node recognizes the caller of `request`. */

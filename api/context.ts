@@ -189,7 +189,8 @@ export type ApiContext = {
   readonly answers: Answers;
   /** Gives clients that are sent much their turns: sockets with watches, and answers that are made while they are sent. */
   readonly slices: Slices;
-  readonly resumptions: Resumptions;
+  /** Of requests that have waited to learn who calls, and of etcd's streams. Apart: a renewal must not wait for a round of all watches. */
+  readonly resumptions: { readonly callers: Resumptions; readonly streams: Resumptions };
   readonly bodies: BodyBudget;
   readonly bulkTurns: BulkTurns;
   /** The turns of transactions on many keys, of `/v1` and `/v3` together. */

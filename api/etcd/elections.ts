@@ -90,7 +90,7 @@ async function* follow(name: string, { watch, bell, signal, call }: Followed): M
   signal.addEventListener("abort", bell.ring, { once: true });
   let announced: LockHold | undefined;
   try {
-    for (; !signal.aborted; await resumptions.turn()) {
+    for (; !signal.aborted; await resumptions.streams.turn()) {
       const holder = await holderOf(name, call);
       if (!holder.ok) return holder.error;
       if (holder.value !== null && (holder.value.fence !== announced?.fence || holder.value.owner !== announced.owner)) {

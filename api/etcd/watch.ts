@@ -83,7 +83,7 @@ async function* follow(watch: Watch, followed: Followed): Messages {
   signal.addEventListener("abort", bell.ring, { once: true });
   try {
     yield created(asked, call);
-    for (await resumptions.turn(); !signal.aborted; await resumptions.turn()) {
+    for (await resumptions.streams.turn(); !signal.aborted; await resumptions.streams.turn()) {
       const found = watch.next({ batchesMax, bytesMax });
       if (!found.ok) {
         yield cancelled(asked, found.error, call);

@@ -11,6 +11,7 @@ import { Slices } from "../../api/slices.ts";
 import { ok } from "../../src/base/result.ts";
 import { realTime } from "../../src/node/real-time.ts";
 import { anyone } from "../../src/node/service.ts";
+import { encoded, startEtcdApi } from "./etcd-calls.ts";
 import { send, startApi } from "./harness.ts";
 import { testLimits } from "./limits.ts";
 
@@ -72,6 +73,26 @@ test("a request waits for a turn when it took long to learn who calls, and only 
     await send(api, "GET", "/v1/config/k", { headers: { authorization: "Bearer new" } });
     expect(turn).toHaveBeenCalledTimes(turns);
   }
+});
+
+test("nor does it wait behind etcd's watches", async () => {
+  let nowMs = 0;
+  const api = await startEtcdApi({ auth: "required", monotonicMs: () => nowMs });
+  onTestFinished(() => api.stop());
+  const headers = { authorization: "Bearer new" };
+  api.service.identify = async () => ok(anyone);
+  using turn = vi.spyOn(Resumptions.prototype, "turn");
+  const body = encoded('{"create_request":{"key":"<k>"}}');
+  const watching = await fetch(`${api.url}/v3/watch`, { method: "POST", headers, body });
+  await expect.poll(() => turn.mock.contexts.length).toBeGreaterThan(0);
+  api.service.identify = async () => {
+    await Promise.resolve();
+    nowMs += 100;
+    return ok(anyone);
+  };
+  await send(api, "GET", "/v1/config/k", { headers });
+  await watching.body?.cancel();
+  expect(new Set(turn.mock.contexts).size).toBe(2);
 });
 
 test("scrapes that come together share one text, and a later one has its own", async () => {
