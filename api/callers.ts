@@ -47,7 +47,7 @@ export function credentialsOf(
   return certified === undefined ? {} : { [forwardedPrincipal]: certified };
 }
 
-/** The principal that the certificate of the client names. Only a member, by its own certificate, can say it for somebody else (DECISIONS 129). */
+/** The principal that the certificate of the client names. Only a member, by its own certificate, can say it for somebody else. */
 function certifiedIn(
   { headers, socket }: Pick<IncomingMessage, "headers" | "socket">,
   service: ApiContext["service"],

@@ -64,7 +64,7 @@ export type ApiLimits = {
   readonly watch: WatchLimits;
 };
 
-/** The bounds of watches, for one socket and for all of a node (DECISIONS 32, 42). */
+/** The bounds of watches, for one socket and for all of a node. */
 export type WatchLimits = {
   readonly socketsMax: number;
   /** Open watches of all clients. */
@@ -142,7 +142,7 @@ export const defaultApiLimits: FixedApiLimits = {
     slowReaderContendedMs: 1_000,
   },
   // Sixty-four of the largest values at once; or small bodies of all ten thousand connections. A client that sends less
-  // than 16 KiB a second would not send a value of a MiB within `bodyTimeoutMs` either (DECISIONS 56).
+  // than 16 KiB a second would not send a value of a MiB within `bodyTimeoutMs` either.
   bodies: { unfinishedBytesMax: 64 * 1024 * 1024, smallBytesMax: 4 * 1024, stillMs: 1_000, flowBytesMin: 16 * 1024 },
   // Some ten milliseconds of work. A page may be short, so this does not affect clients with small values.
   pageBytesMax: 1024 * 1024,

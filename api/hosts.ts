@@ -1,5 +1,5 @@
 /**
- * This file decides under which names a request may address this node (DECISIONS 29). A browser that was led here under another name
+ * This file decides under which names a request may address this node. A browser that was led here under another name
  * (DNS rebinding) sends that name in `Host`, and the origin of its page in `Origin`: other names than this node's are refused.
  */
 import type { IncomingMessage } from "node:http";

@@ -1,6 +1,6 @@
 /**
- * This file refuses part of the load when a node is asked for more than it can serve, so that what it accepts is answered as fast as usual
- * (DECISIONS 113). A burst is queued and served; only a backlog that stands is overload.
+ * This file refuses part of the load when a node is asked for more than it can serve, so that what it accepts is answered as fast as usual.
+ * A burst is queued and served; only a backlog that stands is overload.
  */
 import { at } from "../src/base/at.ts";
 import { type Problem, serviceProblem } from "./contract/problem.ts";

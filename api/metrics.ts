@@ -63,7 +63,7 @@ function sentBytes(status: NodeStatus): number {
 /** The metrics of one node, in a registry of its own, because a process may run several nodes. */
 export function createMetrics(service: Pick<KeyholdService, "status">): Metrics {
   const registry = new Registry();
-  // The library's monitor of the event loop cannot be left out, only made rare; the node adds such gauges of its own (DECISIONS 121).
+  // The library's monitor of the event loop cannot be left out, only made rare; the node adds such gauges of its own.
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: hourMs });
   for (const { name } of registry.getMetricsAsArray())
     if (name.startsWith("nodejs_eventloop_lag_")) registry.removeSingleMetric(name);

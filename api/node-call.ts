@@ -1,6 +1,5 @@
 /**
- * This file calls the API of another node over HTTP: one request on a connection of its own, with bounds on time and answer (DECISIONS
- * 15, 55).
+ * This file calls the API of another node over HTTP: one request on a connection of its own, with bounds on time and answer.
  */
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest, Agent as TlsAgent } from "node:https";

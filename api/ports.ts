@@ -1,5 +1,5 @@
 /**
- * This file declares what the API needs from the world besides the service: time, turns, ids, and calls to other nodes (DECISIONS 39).
+ * This file declares what the API needs from the world besides the service: time, turns, ids, and calls to other nodes.
  * Production and the simulator each implement all of it, and the API cannot tell which one it runs on.
  */
 

@@ -1,6 +1,6 @@
 /**
  * This file is `slices.ts` for work that goes on after an `await`. Whatever one event wakes would otherwise run in one go, and no clock would be
- * looked at in between: a thousand requests with one new token, or a thousand watches of one value (DECISIONS 154).
+ * looked at in between: a thousand requests with one new token, or a thousand watches of one value.
  */
 import type { SlicesOptions } from "./slices.ts";
 

@@ -1,5 +1,5 @@
 /**
- * This file divides the work for many clients into slices (DECISIONS 32): each one is served a little in its turn, and after some
+ * This file divides the work for many clients into slices: each one is served a little in its turn, and after some
  * milliseconds the node first handles what else has arrived, peers and ticks first.
  */
 

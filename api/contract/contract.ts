@@ -1,6 +1,6 @@
 /**
  * This file turns the OpenAPI document into checks: `unknown` becomes a typed request here and nowhere else. All routes, hot and rare,
- * use the same compiled validators, so their answers agree (DECISIONS 13). Those of an operation are compiled with its first request, some
+ * use the same compiled validators, so their answers agree. Those of an operation are compiled with its first request, some
  * ms each: all of them would take a quarter of a second at each start of a node.
  */
 import type { IncomingMessage } from "node:http";

@@ -3,19 +3,19 @@
  */
 import type { Problem } from "./problem.ts";
 
-/** The request comes from a web page of another origin (DECISIONS 29). */
+/** The request comes from a web page of another origin. */
 export function originNotAllowed(origin: string): Problem {
   const detail = `Pages of ${printable(origin)} may not use this node; KEYHOLD_API_HOSTS names those that may, with their port.`;
   return { code: "origin_not_allowed", detail };
 }
 
-/** The request is for a host name that is not this node's (DECISIONS 29). */
+/** The request is for a host name that is not this node's. */
 export function misdirectedRequest(host: string): Problem {
   const detail = `${printable(host)} is not a name of this node; KEYHOLD_API_HOSTS lists its names besides its own addresses.`;
   return { code: "misdirected_request", detail };
 }
 
-/** The request is for `wanted`, and what it names means something else in the store of this node (DECISIONS 105). */
+/** The request is for `wanted`, and what it names means something else in the store of this node. */
 export function storeChanged(wanted: string, present: string): Problem {
   const detail = `Nothing was done. The request is for store ${printable(wanted)}, and this is ${present}: fences, leases and revisions of the other one mean nothing here.`;
   return { code: "store_changed", detail };

@@ -28,7 +28,7 @@ import { message, messageText, type Reader, readMessage } from "./proto-json.ts"
 import { range, rangeRequest } from "./range.ts";
 import { watch, watchRequest } from "./watch.ts";
 
-/** A call that can be made; `isLarge`: its answer may have megabytes, and waits until others have read theirs (DECISIONS 52). */
+/** A call that can be made; `isLarge`: its answer may have megabytes, and waits until others have read theirs. */
 export type GatewayCall = {
   readonly answer: (json: unknown, call: Call) => Promise<Result<Reply, Fault>>;
   readonly isLarge: boolean;

@@ -42,7 +42,7 @@ type Asked = {
   readonly signal: AbortSignal;
 };
 
-/** A client that has lost an answer asks again with its lease, which may hold the lock by then, or still wait for it (DECISIONS 124). */
+/** A client that has lost an answer asks again with its lease, which may hold the lock by then, or still wait for it. */
 async function takeUp(asked: Asked, call: Call): Promise<Result<Hold, ServiceError>> {
   const { name, leaseId } = asked;
   const first = await waitFor(asked, call);

@@ -1,6 +1,6 @@
 /**
  * This file translates between etcd's keys and values, which are any bytes, and those of this service: a key is a name, and a value keeps its
- * bytes and gets a type (DECISIONS 97).
+ * bytes and gets a type.
  */
 import { isUtf8 } from "node:buffer";
 import { ok, type Result } from "../../src/base/result.ts";

@@ -33,7 +33,7 @@ export async function transact(transaction: Transaction, call: Call): Promise<Re
   const fault = checkTransaction(transaction) ?? (await checkRights(transaction, call));
   if (fault !== undefined) return fault;
   const { comparisons, success, failure } = transaction;
-  // A put that keeps the value is a small request that copies up to a MiB (DECISIONS 120).
+  // A put that keeps the value is a small request that copies up to a MiB.
   const copies = [...success, ...failure].some((one) => one.kind === "put" && one.value === undefined);
   const isWide = copies || Math.max(comparisons.length, success.length, failure.length) > narrowKeysMax;
   const round = async () => ok(await tryOnce(transaction, call));

@@ -1,5 +1,5 @@
 /**
- * This file writes the bodies of REST answers, and bounds the memory of those that clients do not read (DECISIONS 52): a connection
+ * This file writes the bodies of REST answers, and bounds the memory of those that clients do not read: a connection
  * has one answer at a time, all of them together have a budget, and a client that reads nothing for too long is cut off. An answer that
  * finds no room is not kept: its route waits for its turn, and makes it again.
  */

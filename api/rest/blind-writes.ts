@@ -1,6 +1,6 @@
 /**
  * This file holds writes to `preconditionRequired` that a node makes conditional by itself, because it has read the key for them. Apply would
- * take that condition for one of the client (DECISIONS 125).
+ * take that condition for one of the client.
  */
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { isUnder, type ServiceError, thisNode } from "../../src/node/service.ts";

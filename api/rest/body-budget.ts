@@ -1,5 +1,5 @@
 /**
- * This file bounds the memory of request bodies that are not complete yet, over all connections (DECISIONS 56). The bytes that have arrived
+ * This file bounds the memory of request bodies that are not complete yet, over all connections. The bytes that have arrived
  * count, not the announced ones. Beyond the bound a slow body is ended, not the one that just arrived: the one that has been slow for
  * longest, or the oldest if none is slow. Small bodies are ended last.
  */

@@ -1,6 +1,6 @@
 /**
  * This file lets small requests that may cause much work take turns. A rollback of a hundred bytes may copy a MiB, and nothing that counts
- * requests or their bytes sees that; every renewal would wait behind all of them in the log (DECISIONS 120).
+ * requests or their bytes sees that; every renewal would wait behind all of them in the log.
  */
 import { err, type Result } from "../../src/base/result.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";

@@ -140,7 +140,7 @@ export function createResponder({ service, metrics, logger, answers, closing, po
   };
 }
 
-/** The answer to a GET names the revision at which it was read, so that a watch from the next one misses nothing (DECISIONS 147). */
+/** The answer to a GET names the revision at which it was read, so that a watch from the next one misses nothing. */
 function positionFor({ readRevision: revision, req: { method } }: AppResponse, now: Position): Position {
   const isRead = method === "GET" || method === "HEAD";
   return isRead && revision !== undefined && revision !== now.revision ? { ...now, revision } : now;

@@ -40,7 +40,7 @@ export type Handler<Id extends OperationId> = (exchange: Exchange<Id>) => Promis
 /** How the body and the answer of a route are treated. */
 export type RouteOptions = {
   /**
-   * When a read waits for room for its answer (DECISIONS 52): never, because it reports the node's condition; before it is made,
+   * When a read waits for room for its answer: never, because it reports the node's condition; before it is made,
    * because it is expensive and usually large; or once it is made and turns out to be large. Default: `onceMade`.
    */
   readonly waitsForRoom?: "never" | "beforeMade" | "onceMade";

@@ -1,5 +1,5 @@
 /**
- * This file bounds what was received from websockets and not handled yet, over all of them (DECISIONS 56): messages that wait for their
+ * This file bounds what was received from websockets and not handled yet, over all of them: messages that wait for their
  * turn, and the beginnings of incomplete ones. Beyond the bound the connection that holds most is cut off.
  */
 

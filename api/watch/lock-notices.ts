@@ -5,7 +5,7 @@
 import { unreachable } from "../../src/base/assert.ts";
 import { type Caller, type Change, type KeyholdService, mayKnow, thisNode, type Watch } from "../../src/node/service.ts";
 
-/** Receives the notices about a lease, as far as its caller may know their locks (DECISIONS 130). */
+/** Receives the notices about a lease, as far as its caller may know their locks. */
 export type NoticeSink = { readonly caller: Caller; send(event: string, json: string): void };
 
 /** The leases of all sockets of a node. */

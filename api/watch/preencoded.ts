@@ -1,5 +1,5 @@
 /**
- * This file lets a Socket.IO packet carry JSON that is already written (DECISIONS 42): no integer in it is rounded, and no key reordered.
+ * This file lets a Socket.IO packet carry JSON that is already written: no integer in it is rounded, and no key reordered.
  * Clients receive what Socket.IO's own encoder would have sent.
  */
 import type { Server } from "socket.io";

@@ -1,5 +1,5 @@
 /**
- * This file is what many sockets are sent alike (DECISIONS 42, 71): the text is written once, and the websocket frame around it is made
+ * This file is what many sockets are sent alike: the text is written once, and the websocket frame around it is made
  * once for all sockets that get the same bytes.
  */
 

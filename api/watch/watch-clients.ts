@@ -122,7 +122,7 @@ type Connected = {
   /** Ends the connection at once, and drops what the client has not read. `why` is logged. */
   cutOff(why: string): void;
   failed(error: unknown, event?: string): void;
-  /** Ends the connection once its credential has not counted for a while; its watches were told of that meanwhile (DECISIONS 130). */
+  /** Ends the connection once its credential has not counted for a while; its watches were told of that meanwhile. */
   endIfUnknown(nowMs: number): void;
 };
 

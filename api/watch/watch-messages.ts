@@ -1,5 +1,5 @@
 /**
- * This file writes what the watch gateway sends, as bytes (DECISIONS 42). The events of some revisions, or a page of a snapshot, for
+ * This file writes what the watch gateway sends, as bytes. The events of some revisions, or a page of a snapshot, for
  * one set of targets are written once and kept for a while: all sockets with these targets are sent the same buffer.
  */
 import { at } from "../../src/base/at.ts";
@@ -127,7 +127,7 @@ class BytesCache<Value> {
   }
 
   set(key: string, value: Value, bytes: Buffer | undefined): void {
-    // A small buffer keeps the whole pool that it was cut from: the first value of each pool counts for it (DECISIONS 137).
+    // A small buffer keeps the whole pool that it was cut from: the first value of each pool counts for it.
     const memory = bytes?.buffer;
     const added = memory === this.#memory ? 0 : (memory?.byteLength ?? 0);
     this.#memory = memory;

@@ -1,5 +1,5 @@
 /**
- * This file adds fields to a record where that happens for every request (DECISIONS 121).
+ * This file adds fields to a record where that happens for every request.
  */
 
 /**

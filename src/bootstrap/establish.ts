@@ -28,7 +28,7 @@ export type Established = {
   readonly runId: string;
   readonly ancestors: readonly string[];
   readonly forgotten: number;
-  /** For how many ms from now a promise of an earlier run to elect no other leader may last; 0 without one (DECISIONS 44). */
+  /** For how many ms from now a promise of an earlier run to elect no other leader may last; 0 without one. */
   readonly earlierPromiseMs: number;
   /** For how many ms this run may promise that, each time; already durable. 0 without read leases. */
   readonly leasePromiseMs: number;

@@ -1,5 +1,5 @@
 /**
- * This file decides when the first members of a cluster may begin (DECISIONS 20): pure, synchronous, without I/O, so that the simulator and
+ * This file decides when the first members of a cluster may begin: pure, synchronous, without I/O, so that the simulator and
  * a model checker can play it.
  *
  *     new      the folder has a random instance and nothing else
@@ -114,7 +114,7 @@ export function decide(formation: Formation): FormationOrder {
 }
 
 /**
- * The id of a cluster: a hash of its name and of the random instances of its first folders (DECISIONS 21). So it is the same on all of
+ * The id of a cluster: a hash of its name and of the random instances of its first folders. So it is the same on all of
  * them without a choice, and a cluster that is made again from other folders has another one.
  */
 export function clusterIdOf(clusterName: string, set: InstanceSet): string {

@@ -1,5 +1,5 @@
 /**
- * This file lets a node that is not a first member ask a member which cluster it joins (DECISIONS 16).
+ * This file lets a node that is not a first member ask a member which cluster it joins.
  */
 import type { Genesis } from "../transport/genesis.ts";
 import { NotAdmitted } from "./form.ts";

@@ -1,5 +1,5 @@
 /**
- * This file declares what forming and joining a cluster need from the world: the records of the folder, time, and other nodes (DECISIONS 77).
+ * This file declares what forming and joining a cluster need from the world: the records of the folder, time, and other nodes.
  * Production and the simulator each implement all of it.
  */
 import type { Result } from "../base/result.ts";

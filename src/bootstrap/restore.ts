@@ -1,5 +1,5 @@
 /**
- * This file makes the data folders of a new cluster that goes on from a saved store (DECISIONS 81). They look as if their members had formed a
+ * This file makes the data folders of a new cluster that goes on from a saved store. They look as if their members had formed a
  * cluster and received the store: so nothing about a start on them is special.
  */
 
@@ -30,7 +30,7 @@ export type RestorePlan = {
   readonly directory: string;
   readonly clusterName: string;
   readonly members: readonly Member[];
-  /** Now: revisions go on from here (DECISIONS 90). */
+  /** Now: revisions go on from here. */
   readonly wallTimeMs: number;
   readonly mapSizeBytes: number;
   readonly logSegmentBytes: number;

@@ -102,7 +102,7 @@ export function createStartKeeper(options: StartKeeperOptions): StartKeeper {
 
 /**
  * The starts of others in `PEERS`, and the run in which this node found them lost, if it ever did. That run stays in the file under the node's
- * own id: what is gathered again must not look like a whole memory after the next restart (DECISIONS 123).
+ * own id: what is gathered again must not look like a whole memory after the next restart.
  */
 function recall({ records, nodeId, self, onRefused }: StartKeeperOptions) {
   const { starts: found, damaged } = records.readPeerStarts();

@@ -1,5 +1,5 @@
 /**
- * This file distinguishes a node from copies of its folder (DECISIONS 22, 46, 54): each process on a data folder is a run with a random id,
+ * This file distinguishes a node from copies of its folder: each process on a data folder is a run with a random id,
  * and names the runs of the folder that it descends from. Peers remember the last run that they let in, so that an older copy (a restored
  * backup) and a second copy that runs at the same time are noticed: neither descends from it. Pure: the caller makes what is to be
  * remembered durable before it accepts the call of a newer run.

@@ -1,5 +1,5 @@
 /**
- * This file decides whether a node counts among those that have let in a run of another one (DECISIONS 54). A node that has just
+ * This file decides whether a node counts among those that have let in a run of another one. A node that has just
  * joined, or has lost `PEERS`, cannot distinguish a node from an older copy of its folder. It must not refuse the run, because it does
  * not know the leader that calls it either. So the run is let in, but does not count the newcomer among the nodes that let it in, and
  * the newcomer remembers nothing of it: otherwise an older copy that came first would cause the node itself to be refused. Pure.
@@ -33,7 +33,7 @@ type Remembered = {
   readonly vouched?: Iterable<NodeId>;
   /** This node was there when the cluster began, and has forgotten nothing since. */
   readonly remembersBeginning: boolean;
-  /** The folders of the first members, if this is one of them and takes part for the first time (DECISIONS 114). */
+  /** The folders of the first members, if this is one of them and takes part for the first time. */
   readonly formedWith?: Readonly<Record<string, string>>;
 };
 

@@ -1,5 +1,5 @@
 /**
- * This file turns commands into the bytes that are forwarded, replicated, logged and applied, and back (DECISIONS 69). They are written once,
+ * This file turns commands into the bytes that are forwarded, replicated, logged and applied, and back. They are written once,
  * where a request arrives; writing checks what it writes, and reading what it reads. There is one way to write a command, and no other is
  * read, so equal commands have equal bytes.
  *
@@ -15,7 +15,7 @@
  *
  * The fingerprint is of everything before it, the principal included: what is remembered under the id of a request is for whoever asked first.
  *
- * The bounds of the fields are part of what the log means: an entry that does not keep them is skipped (DECISIONS 27), so changing one takes a
+ * The bounds of the fields are part of what the log means: an entry that does not keep them is skipped, so changing one takes a
  * new cluster version, or replicas would differ.
  */
 
@@ -87,7 +87,7 @@ import { putOptionalFields, takeOptionalFields } from "./optional-fields.ts";
 import { putRolloutBody, takeRolloutBody } from "./rollout-fields.ts";
 
 /**
- * The number of the layout, first in the bytes (DECISIONS 45). To raise it takes a new cluster version as well, which stops
+ * The number of the layout, first in the bytes. To raise it takes a new cluster version as well, which stops
  * software that does not know it before it meets such a command (`machine/versions.ts`).
  */
 const commandLayout = 2;

@@ -23,7 +23,7 @@ import {
   textBetween,
 } from "./byte-cursor.ts";
 
-/** The data is no command. Before it is proposed that is the sender's fault; in the log such an entry is skipped (DECISIONS 27). */
+/** The data is no command. Before it is proposed that is the sender's fault; in the log such an entry is skipped. */
 export class MalformedCommand extends Error {
   override readonly name = "MalformedCommand";
   /** The path of the field, such as `body.lease.ttlMs`. */

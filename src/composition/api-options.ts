@@ -9,8 +9,7 @@ import type { NodeCertificates } from "./certificates.ts";
 import { assertLimitsFit } from "./limit-relations.ts";
 
 /**
- * The host names that the API answers to. For a wildcard host that is the address of each connection, never `0.0.0.0` itself
- * (DECISIONS 29).
+ * The host names that the API answers to. For a wildcard host that is the address of each connection, never `0.0.0.0` itself.
  */
 export function hostNamesOf({ apiHost, apiHosts, apiPort }: Config): readonly string[] {
   const named = apiHosts === "" ? [] : apiHosts.split(",").map((name) => name.trim());

@@ -1,6 +1,6 @@
 /**
  * This file measures how late the event loop is, by the ticks that a node has anyway. The monitor of Node.js has a timer of its own, which
- * woke an idle node twice as often as its ticks (DECISIONS 121).
+ * woke an idle node twice as often as its ticks.
  */
 import { createHistogram } from "node:perf_hooks";
 import type { Clock, Timers } from "../node/ports.ts";

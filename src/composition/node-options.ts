@@ -69,7 +69,7 @@ export function nodeOptions(config: Config, established: Established): NodeOptio
       pendingProposalsMax: config.pendingProposalsMax,
       pendingBytesMax: config.pendingBytesMax,
       pendingReadsMax: config.pendingReadsMax,
-      // Answers to an earlier run of this node must not match reads of this one (DECISIONS 9).
+      // Answers to an earlier run of this node must not match reads of this one.
       firstReadId: randomInt(2 ** 40),
       readTicksMax: Math.ceil(config.electionTicks / 3),
       logEntriesMax: config.logEntriesMax,

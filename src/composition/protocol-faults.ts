@@ -1,5 +1,5 @@
 /**
- * This file logs what the core refused (DECISIONS 23): messages, and a log that is not of the cluster's history, which ends the
+ * This file logs what the core refused: messages, and a log that is not of the cluster's history, which ends the
  * node.
  */
 import { unreachable } from "../base/assert.ts";

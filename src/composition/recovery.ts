@@ -1,5 +1,5 @@
 /**
- * This file is the way back when the tokens of all admins are lost (DECISIONS 109). `keyhold recover` writes into the folders of stopped nodes which token
+ * This file is the way back when the tokens of all admins are lost. `keyhold recover` writes into the folders of stopped nodes which token
  * is to be one of an admin; when they start, each brings that into the log, where it counts once most voters have. The token itself is in no log.
  */
 import { randomBytes } from "node:crypto";

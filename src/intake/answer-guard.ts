@@ -1,5 +1,5 @@
 /**
- * This file bounds the answer to a request of this node (DECISIONS 55). A program that listens on the address of a member that is down
+ * This file bounds the answer to a request of this node. A program that listens on the address of a member that is down
  * is a stranger: it may send interim answers (1xx) without end, which Node.js parses by the thousand in one go, or a body without end.
  * Nodes send no interim answer, so the first one ends the connection; bytes are counted before the parser, which gets them in slices.
  */

@@ -1,5 +1,5 @@
 /**
- * This file decides how much of what arrives is parsed before the rest of the process gets its turn (DECISIONS 28, 52). Node.js reads
+ * This file decides how much of what arrives is parsed before the rest of the process gets its turn. Node.js reads
  * 64 KiB from a socket at once and parses all of it in one go: some two thousand pipelined requests, and as much again from the next
  * socket, before a message of a peer or a timer is handled. Here bytes are held before the parser (HTTP and websockets alike) and
  * handed to it in slices that end where a request's head ends, a little of each connection in turn, a few milliseconds at a time. A

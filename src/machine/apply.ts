@@ -155,7 +155,7 @@ function runChecked(draft: Draft, command: Command, requestId: string | null): O
   return refusal === undefined ? run(draft, command.body, requestId) : err(refusal);
 }
 
-/** The answer to a repeated request. A repeated acquire that is still queued stays queued, and its lease is renewed (DECISIONS 34). */
+/** The answer to a repeated request. A repeated acquire that is still queued stays queued, and its lease is renewed. */
 function repeated(
   draft: Draft,
   command: Pick<Command, "body"> & { readonly request: NonNullable<Command["request"]> },

@@ -129,8 +129,7 @@ export type CommandBody =
   /** Asks whoever holds the lock to let go of it. They are told, and that is all that happens. `by` counts where nobody is asked who calls. */
   | { readonly kind: "lockAsk"; readonly name: string; readonly by: string | null; readonly reason: string | null }
   /**
-   * A member publishes its data folder, the newest cluster version it supports, and how many bytes of state it can hold (DECISIONS 17,
-   * 18, 35).
+   * A member publishes its data folder, the newest cluster version it supports, and how many bytes of state it can hold.
    */
   | {
       readonly kind: "memberHello";
@@ -173,7 +172,7 @@ export type Command = {
     readonly id: string;
     /** A digest of the body. */
     readonly fingerprint: string;
-    /** What its sender had seen before the first attempt, null if unknown: by it a forgotten request is recognized (DECISIONS 41). */
+    /** What its sender had seen before the first attempt, null if unknown: by it a forgotten request is recognized. */
     readonly since: StorePosition | null;
   } | null;
   /** Whose rights it takes; null when identity is off, and for the commands of nodes. */

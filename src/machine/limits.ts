@@ -1,5 +1,5 @@
 /**
- * This file holds the bounds that the state machine keeps (DECISIONS 7). They are constants and not options of a node, because apply must
+ * This file holds the bounds that the state machine keeps. They are constants and not options of a node, because apply must
  * come to the same result everywhere: to change one takes a new cluster version.
  */
 
@@ -20,7 +20,7 @@ export const holdingsPerEndingMax = 64;
 export const admittedPerEndingMax = 128;
 /**
  * Leases, holds, waits and keys whose time is up, that one entry ends. It takes a few milliseconds; the leader goes on with
- * entries that carry only the time. What is due and not ended yet counts as ended (DECISIONS 33).
+ * entries that carry only the time. What is due and not ended yet counts as ended.
  */
 export const endedPerEntryMax = 128;
 /**
@@ -126,11 +126,11 @@ export const forgottenPerEntryMax = 16;
 
 /**
  * Revisions, or requests, that share a row: what is appended one by one, and dropped in the same order, takes one row of the disk for so
- * many (DECISIONS 83). Part of the layout on disk, as the next one.
+ * many. Part of the layout on disk, as the next one.
  */
 export const numbersPerRow = 32;
 /**
  * Versions that ended within so many revisions stand together in `history`, and are dropped together: a write of the state changes few
- * pages of the disk, however many keys there are (DECISIONS 84). An old version is looked for in eight places, fourteen while history is pinned.
+ * pages of the disk, however many keys there are. An old version is looked for in eight places, fourteen while history is pinned.
  */
 export const revisionsPerSpan = 16_384;

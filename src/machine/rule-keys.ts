@@ -1,7 +1,6 @@
 /**
  * This file says where the rules for config are, which are values themselves: the JSON Schema for all keys that begin with `payments/` is the value of
- * `_schemas/payments/`, and their policy that of `_policies/payments/`. So they have versions, a history, rights and watches, as every value has
- * (DECISIONS 99).
+ * `_schemas/payments/`, and their policy that of `_policies/payments/`. So they have versions, a history, rights and watches, as every value has.
  */
 import type { CommandBody } from "./command.ts";
 

@@ -39,7 +39,7 @@ export function commentFault(comment: string): TextFault | null {
 }
 
 /**
- * `text` in memory of its own, to be kept for long (DECISIONS 137). A key is cut out of a URL, a header or a value, and V8 keeps all of
+ * `text` in memory of its own, to be kept for long. A key is cut out of a URL, a header or a value, and V8 keeps all of
  * that for as long as the part. Cutting a text that was just joined makes a copy first.
  */
 export function detached(text: string): string {

@@ -152,7 +152,7 @@ export type LockDelay = { readonly deadlineMs: ClusterTimeMs; readonly hold: Loc
 /** A place in a lock's queue. `deadlineMs` (cluster time) ends the wait, not the lease. */
 export type WaiterRecord = HoldTerms & {
   readonly ticket: Ticket;
-  /** Its TTL runs during the wait: without a renewal the wait ends with the lease (DECISIONS 34). */
+  /** Its TTL runs during the wait: without a renewal the wait ends with the lease. */
   readonly leaseId: LeaseId;
   /** The lease began with the wait, belongs to it, and then to the hold. */
   readonly ownsLease: boolean;

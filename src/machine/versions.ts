@@ -1,5 +1,5 @@
 /**
- * This file says what each cluster version brought (DECISIONS 18). A command may be proposed once every member supports the version that
+ * This file says what each cluster version brought. A command may be proposed once every member supports the version that
  * knows it (an entry raises the cluster's version then), so that old and new software can run side by side in an upgrade.
  */
 
@@ -10,7 +10,7 @@ import { changesRules, type KeyWrite, policyScope, writesOf } from "./rule-keys.
 /** The newest cluster version that this software can apply. Raise it with every new command or rule of apply. */
 export const clusterVersionSupported = 5;
 
-/** From which cluster version on hand-overs count in the bounds of an entry (DECISIONS 128). */
+/** From which cluster version on hand-overs count in the bounds of an entry. */
 export const handOverBoundsSinceVersion = 5;
 /** From which cluster version on expiry always finds the rest of a lease that ended with a wait's timeout. */
 export const restsFoundSinceVersion = 5;
@@ -52,7 +52,7 @@ export const commandSinceVersion = {
 export const callerSinceVersion = 2;
 /** From which cluster version on there is an audit trail, and commands for it say from where they were sent. */
 export const auditSinceVersion = 3;
-/** From which cluster version on the trail tells who ended a lease, a hold or a wait that is not its own (DECISIONS 134). */
+/** From which cluster version on the trail tells who ended a lease, a hold or a wait that is not its own. */
 export const endingsAuditedSinceVersion = 5;
 /** From which cluster version on a lock may have several holders. */
 const sharedSinceVersion = 2;
@@ -64,9 +64,9 @@ export const keptSinceVersion = 4;
 export const approvalsSinceVersion = 5;
 /** From which cluster version on a change says that the lease with which something ended has expired. */
 export const expirySinceVersion = 5;
-/** From which cluster version on each principal has request ids of its own (DECISIONS 132). */
+/** From which cluster version on each principal has request ids of its own. */
 export const ownRequestsSinceVersion = 5;
-/** From which cluster version on it takes the right to delete a key to put it on a lease (DECISIONS 135). */
+/** From which cluster version on it takes the right to delete a key to put it on a lease. */
 export const tiesTakeDeleteSinceVersion = 5;
 /** From which cluster version on commands have optional fields, and transactions compare versions and values. */
 const optionalFieldsSinceVersion = 5;

@@ -1,5 +1,5 @@
 /**
- * This file keeps an error that one client's request causes away from the turn that answers it (DECISIONS 30). A turn that fails stops
+ * This file keeps an error that one client's request causes away from the turn that answers it. A turn that fails stops
  * the node, because the state may be wrong then; a request that cannot be answered says nothing about the state.
  */
 

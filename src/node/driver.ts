@@ -1,6 +1,6 @@
 /**
  * This file is the loop where time, disk and network meet the core. Inputs are collected until a turn; a turn steps the core once
- * and carries out its effects (DECISIONS 1). Everything that a turn needs in the log is one write, and what is collected during a write
+ * and carries out its effects. Everything that a turn needs in the log is one write, and what is collected during a write
  * shares the next one: that is the group commit.
  */
 
@@ -157,7 +157,7 @@ export class Driver {
   /** Proposes a command; `settle` is called once, with its end. Throws MalformedCommand for one that apply could not read. */
   propose(request: ProposalRequest): void {
     const { request: name, checked, body, deadlineMs, settle } = request;
-    // Checked by being written: in the log, a command that cannot be applied would be skipped by all nodes (DECISIONS 27).
+    // Checked by being written: in the log, a command that cannot be applied would be skipped by all nodes.
     const caller = loggedCaller(request.caller);
     const origin = this.#gate.originOf(request, this.#tables);
     const command = encodeCommand({ caller, request: name, ...(checked === undefined ? {} : { checked }), ...origin, body });
@@ -166,7 +166,7 @@ export class Driver {
       settle(refusal);
       return;
     }
-    // A repeated renewal does no harm, so nothing is remembered under a request id (DECISIONS 8).
+    // A repeated renewal does no harm, so nothing is remembered under a request id.
     if (body.kind === "leaseRenew") this.#renewals.add({ caller, leaseIds: body.leaseIds, deadlineMs, settle });
     else this.#proposals.add({ command, deadlineMs, settle }, urgencyOf(body));
     this.#turnSoon();

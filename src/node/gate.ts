@@ -1,6 +1,6 @@
 /**
  * This file bounds the requests that wait on this node, by number and by bytes: each counts from its arrival to its end, whatever
- * it waits for (DECISIONS 53). One too many is refused at once; a queue without a bound would hide an outage until all of it times out.
+ * it waits for. One too many is refused at once; a queue without a bound would hide an outage until all of it times out.
  */
 import { unreachable } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";

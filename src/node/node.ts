@@ -1,5 +1,5 @@
 /**
- * This file is a running node: the driver with its clocks and timers, behind the service that the API calls (DECISIONS 39).
+ * This file is a running node: the driver with its clocks and timers, behind the service that the API calls.
  */
 
 import { extended } from "../base/extended.ts";
@@ -174,7 +174,7 @@ export class KeyholdNode implements KeyholdService {
     return this.#driver.receive(message);
   }
 
-  /** Committed entries that held no readable command and were skipped (DECISIONS 27). Should always be 0. */
+  /** Committed entries that held no readable command and were skipped. Should always be 0. */
   get skippedEntries(): number {
     return this.#driver.commands.skipped;
   }

@@ -1,5 +1,5 @@
 /**
- * This file declares what a node needs from the world: a disk, a network, clocks, turns and timers (DECISIONS 39). Production and the
+ * This file declares what a node needs from the world: a disk, a network, clocks, turns and timers. Production and the
  * simulator each implement all of it; the node cannot tell which one it runs on. Nothing here returns a promise, so
  * that a run is decided by the order of calls alone; but for checks by schemas, of which there are none where there are no schemas.
  */

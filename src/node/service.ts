@@ -154,7 +154,7 @@ export type NodeStatus = {
   readonly storeId: string;
   readonly nodeId: NodeId;
   readonly role: Role;
-  /** Its disk lost part of the log: it votes for nobody until the leader has brought that back (DECISIONS 10). */
+  /** Its disk lost part of the log: it votes for nobody until the leader has brought that back. */
   readonly quarantined: boolean;
   readonly term: Term;
   readonly leaderId: NodeId | null;
@@ -230,7 +230,7 @@ export type WatchSelection = {
   readonly onReady: () => void;
 };
 
-/** What targets select, all at the revision of its opening, read in pages while apply goes on (DECISIONS 31). */
+/** What targets select, all at the revision of its opening, read in pages while apply goes on. */
 export interface WatchSnapshot {
   readonly revision: Revision;
   /**

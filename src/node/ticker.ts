@@ -1,6 +1,5 @@
 /**
- * This file gives a node its ticks. One that is at rest takes several at a time, so that it wakes about as often as heartbeats are due
- * (DECISIONS 127).
+ * This file gives a node its ticks. One that is at rest takes several at a time, so that it wakes about as often as heartbeats are due.
  */
 import { leaseTtlMsMin } from "../machine/limits.ts";
 import { nextDeadline } from "../machine/reads/lookups.ts";

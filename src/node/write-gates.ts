@@ -1,6 +1,6 @@
 /**
  * This file bounds the writes that wait on this node. Urgent ones have a gate of their own, so that a flood of other writes costs no holder its
- * lock, and does not keep an admin from ending it (DECISIONS 113).
+ * lock, and does not keep an admin from ending it.
  */
 import { ok } from "../base/result.ts";
 import type { Caller } from "../machine/caller.ts";

@@ -1,5 +1,5 @@
 /**
- * This file decides which messages are accepted at all, before any state changes (DECISIONS 23). It refuses instead of asserting,
+ * This file decides which messages are accepted at all, before any state changes. It refuses instead of asserting,
  * because bytes from the network may say anything.
  *
  * Who may send what. A node that lags receives messages from nodes that it does not know yet (§4.2.2): a later leader, and

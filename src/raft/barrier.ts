@@ -1,6 +1,5 @@
 /**
- * This file is how a follower finds out what became of proposals that it forwarded to a leader and that may have been lost on the way
- * (DECISIONS 24).
+ * This file is how a follower finds out what became of proposals that it forwarded to a leader and that may have been lost on the way.
  *
  * A proposal that is lost with its stream is in no log, but the node that forwarded it cannot know that: it would wait until its deadline
  * and answer that the outcome is unknown. So the follower asks. It raises its epoch (a number that counts up within one run, and that

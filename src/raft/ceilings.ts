@@ -24,7 +24,7 @@ export const membersMax = 15;
 export const membersHeardMax = 64;
 /**
  * Members and removed ids together. Removed ids are kept for ever, in each membership: so many, of 64 characters, are half of a message of
- * one MiB. A cluster that replaces a member every day gets there in 22 years (DECISIONS 50).
+ * one MiB. A cluster that replaces a member every day gets there in 22 years.
  */
 export const memberIdsMax = 8_192;
 /** Characters of a peer or API URL: a host name has at most 253. */

@@ -2,7 +2,7 @@
  * This file holds elections: who may campaign, who may grant a vote, and what the answers decide (§3.4, §3.6.1, §9.6).
  *
  * Two nodes that notice at the same moment that their leader is gone would both win their PreVotes, vote for themselves, and wait for
- * a whole election timeout. Two rules keep that short (DECISIONS 25). A pre-candidate gives way to another one that ranks before it, by the
+ * a whole election timeout. Two rules keep that short. A pre-candidate gives way to another one that ranks before it, by the
  * later log, then by the smaller id; the order is total, so one of them goes on. And a candidate that is refused a vote after its
  * PreVote was granted tries again after a short random time, once in each period without a leader: a second refusal may mean that
  * answers take longer than that. Neither rule touches terms or votes, which make elections safe: a node that gives way just stops
@@ -73,7 +73,7 @@ export function answerVote(raft: Raft, message: VoteAsked): void {
   const promised = isPromised(raft) && !(message.kind === "voteRequest" && message.leadershipTransfer);
   const upToDate = isUpToDate(raft, message);
   // While a leader is heard, this node need not campaign. The id of a leader that has long been silent does not count: learners never
-  // forget it (DECISIONS 19).
+  // forget it.
   if (!upToDate && isLearner(raft) && !hearsLeader(raft)) raft.mayCampaignAsLearner = true;
   const granted = mayVote && !promised && upToDate && !isQuarantined(raft);
   if (preVote) {

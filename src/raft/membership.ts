@@ -1,5 +1,5 @@
 /**
- * This file changes the membership (chapter 4, DECISIONS 2). Every change of voters goes through a joint phase, which the leader that
+ * This file changes the membership (chapter 4). Every change of voters goes through a joint phase, which the leader that
  * sees it committed ends by itself; learners come and go in one step. One change at a time.
  */
 import { unreachable } from "../base/assert.ts";

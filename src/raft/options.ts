@@ -49,7 +49,7 @@ export type RaftOptions = RaftTiming & {
 /** Which setting does not fit, and why, in words that can stand after its name. */
 export type OptionsFault = { readonly option: keyof RaftOptions; readonly message: string };
 
-/** The part of a promise that a leader relies on; the rest is far more than clock rates differ (DECISIONS 44). */
+/** The part of a promise that a leader relies on; the rest is far more than clock rates differ. */
 export const reliedOn = 0.8;
 /** Heartbeats in an election timeout, at least: two may be lost or late before a follower doubts its leader. */
 const heartbeatsPerElectionMin = 3;

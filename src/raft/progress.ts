@@ -150,7 +150,7 @@ export function noteRejected(
 
 /**
  * The member's disk lost what it held after `agreeIndex`. This is the only case in which `matchIndex` falls. What was committed by
- * counting it stays committed; a late duplicate of the refusal only makes the member acknowledge again (DECISIONS 10).
+ * counting it stays committed; a late duplicate of the refusal only makes the member acknowledge again.
  */
 export function noteLogLost(progress: Progress, agreeIndex: LogIndex): void {
   progress.matchIndex = agreeIndex;

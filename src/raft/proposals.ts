@@ -1,5 +1,5 @@
 /**
- * This file appends proposals, forwards them to the leader, or refuses them (DECISIONS 3). None is dropped silently.
+ * This file appends proposals, forwards them to the leader, or refuses them. None is dropped silently.
  */
 import { isGivenUp } from "./barrier.ts";
 import { appendAsLeader } from "./leader.ts";

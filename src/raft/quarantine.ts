@@ -1,5 +1,5 @@
 /**
- * This file keeps a node whose disk lost part of the log out of elections until it holds all of that again (DECISIONS 10).
+ * This file keeps a node whose disk lost part of the log out of elections until it holds all of that again.
  *
  * Every entry that this node acknowledged, and that was or may yet be committed by counting it, lies at or below
  * `lostLog.lastIndex`, and was counted by a leader of a term up to `lostLog.term`. Let entry e be such an entry. A leader

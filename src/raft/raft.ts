@@ -119,9 +119,9 @@ export type Raft = {
   wallTimeMs: number;
   /** What is committed here contradicts the cluster's history: this node does not take part any more. */
   conflicted: boolean;
-  /** A candidate knows this learner as a voter, and has an older log than it: perhaps no other node can win (DECISIONS 19). */
+  /** A candidate knows this learner as a voter, and has an older log than it: perhaps no other node can win. */
   mayCampaignAsLearner: boolean;
-  /** A split vote was already repeated early in this period without a leader (DECISIONS 25). */
+  /** A split vote was already repeated early in this period without a leader. */
   campaignedEarly: boolean;
   /** When a leader was last heard, on the own monotonic clock; null in a run that heard none. */
   leaderHeardMs: number | null;
@@ -217,7 +217,7 @@ export function resetElectionTimer(raft: Raft): void {
 /**
  * Whether this node may become or stay a leader: it is a voter of the membership in force, or of one that is in force
  * again if uncommitted entries are lost. A removed node may be the only one whose log can win (§4.2.2); so may a
- * learner whose promotion is in the log of a candidate that needs its vote, but not in its own (DECISIONS 19).
+ * learner whose promotion is in the log of a candidate that needs its vote, but not in its own.
  */
 export function isPromotable(raft: Raft): boolean {
   if (raft.mayCampaignAsLearner) return true;

@@ -1,5 +1,5 @@
 /**
- * This file is the read lease, an opt-in shortcut (§6.4.1, DECISIONS 11 and 44): while a majority has promised not to elect another
+ * This file is the read lease, an opt-in shortcut (§6.4.1): while a majority has promised not to elect another
  * leader, the leader answers reads without a heartbeat round. Each heartbeat response says for how long its sender promises that, so
  * nodes may have different settings. The sender keeps the promise by its own monotonic clock, also after a restart or a broken
  * connection. It is given after the heartbeat was sent, so the leader counts from the sending. What remains is that clocks may run at

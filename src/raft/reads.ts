@@ -17,7 +17,7 @@ import type { LogIndex, Message, NodeId } from "./types.ts";
  */
 const pendingReadsMax = 10_000;
 
-/** Begins a read of this node: ends with one `readReady` or `readDropped` effect. `readId` must be unique (DECISIONS 9). */
+/** Begins a read of this node: ends with one `readReady` or `readDropped` effect. `readId` must be unique. */
 export function wantRead(raft: Raft, readId: number): void {
   if (raft.role.kind === "leader") {
     receiveRead(raft, raft.role, { from: raft.options.id, readId });

@@ -1,5 +1,5 @@
 /**
- * This file is the entry to the core: `step` takes the inputs of one turn and returns the effects that follow (DECISIONS 1). It is
+ * This file is the entry to the core: `step` takes the inputs of one turn and returns the effects that follow. It is
  * synchronous and deterministic: the same state and the same inputs give the same state and the same effects.
  */
 import { assert, unreachable } from "../base/assert.ts";
@@ -293,7 +293,7 @@ function proposeMembership(raft: Raft, changeId: number, change: MembershipChang
   raft.effects.push({ kind: "membershipAccepted", changeId, index, term: raft.currentTerm, changed: isChange });
 }
 
-/** The entry that makes `change`; if nothing is to change, a clock entry, which commits only if this node still leads (DECISIONS 51). */
+/** The entry that makes `change`; if nothing is to change, a clock entry, which commits only if this node still leads. */
 function payloadFor(raft: Raft, leader: LeaderState, change: MembershipChange): Result<Payload, MembershipRefusal> {
   if (leader.transferTo === null && isAlready(membershipOf(raft), change)) {
     if (leader.uncommittedBytes > raft.options.uncommittedBytesMax) return err({ kind: "changeInProgress" });

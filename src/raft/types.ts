@@ -330,7 +330,7 @@ const membershipBytes = 96;
 const addressBytes = 8;
 
 /**
- * The bytes that an entry counts for in every limit: at least what it takes on the wire and on disk, and little more (DECISIONS 50).
+ * The bytes that an entry counts for in every limit: at least what it takes on the wire and on disk, and little more.
  * Run ids, node ids and URLs are ASCII.
  */
 export function entryBytes({ payload }: Entry): number {

@@ -1,6 +1,6 @@
 /**
  * This file checks values against schemas in a process of their own, the checker, which ends when that takes too much time or memory. A
- * thread would not do: one that asks for much memory at once takes its whole process with it (DECISIONS 153).
+ * thread would not do: one that asks for much memory at once takes its whole process with it.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { createRequire } from "node:module";

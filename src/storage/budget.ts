@@ -1,5 +1,5 @@
 /**
- * This file says how much of a map the state may take (DECISIONS 35). The quota leaves room for what LMDB needs beside the rows: pages of a
+ * This file says how much of a map the state may take. The quota leaves room for what LMDB needs beside the rows: pages of a
  * B-tree are half full at worst, except shortly after deletes, and large values leave gaps; and pages that were replaced are used
  * again only when no reader and no earlier transaction needs them.
  */
@@ -24,7 +24,7 @@ const encryptedShare = 3 / 4;
 export type Budget = {
   /** Bytes of state, as `machine/state/usage.ts` counts them. The cluster's quota is the smallest of its members'. */
   readonly stateBytesMax: number;
-  /** A file longer than this does not grow for readers of old pages: they are ended (DECISIONS 36). */
+  /** A file longer than this does not grow for readers of old pages: they are ended. */
   readonly pinnedFileBytesMax: number;
 };
 

@@ -1,5 +1,5 @@
 /**
- * This file keeps the data keys of an encrypted folder in its file KEYS, encrypted with a master key that is kept elsewhere (DECISIONS 111).
+ * This file keeps the data keys of an encrypted folder in its file KEYS, encrypted with a master key that is kept elsewhere.
  */
 import { join } from "node:path";
 import { type Cipher, type Keyring, keyBytes, keyIdIn, keyringOf, newKey } from "../encryption/keyring.ts";

@@ -30,7 +30,7 @@ export class StorageError extends Error {
 
 /**
  * Bytes on disk are not what was written. It is never a torn tail (a write is there completely, or not at all), so nothing may be
- * cut off, and no vote may be given with what is left: the state has to come from another member (DECISIONS 10).
+ * cut off, and no vote may be given with what is left: the state has to come from another member.
  */
 export class CorruptRecord extends Error {
   override readonly name = "CorruptRecord";

@@ -1,5 +1,5 @@
 /**
- * This file is the line of runs of one data folder, as the folder itself knows it (DECISIONS 54): each run that may have asked other nodes
+ * This file is the line of runs of one data folder, as the folder itself knows it: each run that may have asked other nodes
  * to let it in, and whether one did. A copy of the folder has the same line up to the moment when it was made, and another one after it.
  */
 import { at } from "../base/at.ts";

@@ -1,5 +1,5 @@
 /**
- * This file bounds, before a write, how far LMDB may extend its file for it (DECISIONS 48). LMDB never changes a page: it writes a new
+ * This file bounds, before a write, how far LMDB may extend its file for it. LMDB never changes a page: it writes a new
  * one and puts the old one on a list, which takes pages, too. The bound takes every page as new and every list as written anew, so it
  * holds for all puts and removals, large or small; test/storage/growth.test.ts compares it with what LMDB does.
  */

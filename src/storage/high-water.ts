@@ -1,5 +1,5 @@
 /**
- * This file keeps, beside the states, how far the log has come at least (`HIGH-WATER`, DECISIONS 149). A log that has lost its newest segment, or
+ * This file keeps, beside the states, how far the log has come at least (`HIGH-WATER`). A log that has lost its newest segment, or
  * is an older copy of itself, is a sound log, and nothing in it says that there was more.
  */
 import { constants, existsSync, readFileSync } from "node:fs";

@@ -1,6 +1,5 @@
 /**
- * This file keeps what a data directory knows of itself, besides its states and longer than each of them (`IDENTITY`, DECISIONS 17 and
- * 20): whose it is, its random instance, which runs it had, how far it has come into a cluster, and what its last run may have
+ * This file keeps what a data directory knows of itself, besides its states and longer than each of them (`IDENTITY`): whose it is, its random instance, which runs it had, how far it has come into a cluster, and what its last run may have
  * promised.
  */
 import { existsSync } from "node:fs";

@@ -339,7 +339,7 @@ export class LmdbStorage {
     await this.#environment.commit(await planTableWrites(this.#environment, writes));
   }
 
-  /** Ends readers of old states when the file grows beyond its plan: it grows because their pages cannot be reused (DECISIONS 36). */
+  /** Ends readers of old states when the file grows beyond its plan: it grows because their pages cannot be reused. */
   #endPins(bytes: number): void {
     const grown = bytes > this.#fileBytes;
     this.#fileBytes = bytes;

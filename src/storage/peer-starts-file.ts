@@ -1,5 +1,5 @@
 /**
- * This file remembers, over restarts, the last start that was seen of each other node (`PEERS`, beside the states; DECISIONS 22), so
+ * This file remembers, over restarts, the last start that was seen of each other node (`PEERS`, beside the states), so
  * that an older copy of a folder is noticed also by a node that was restarted meanwhile.
  */
 import { join } from "node:path";
@@ -14,7 +14,7 @@ export type PeerStart = {
   readonly runId: string;
   readonly ancestors: readonly string[];
   readonly forgotten: number;
-  /** Whether this node knows all runs of that folder that were ever let in, as far as a member can (DECISIONS 54). */
+  /** Whether this node knows all runs of that folder that were ever let in, as far as a member can. */
   readonly vouched: boolean;
 };
 

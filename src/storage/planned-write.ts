@@ -1,5 +1,5 @@
 /**
- * This file gathers what one write puts and removes, sealed, before LMDB is called (DECISIONS 48): only so is it known beforehand how far
+ * This file gathers what one write puts and removes, sealed, before LMDB is called: only so is it known beforehand how far
  * the file may have to grow. There is no other way to write into an environment.
  */
 import { assert } from "../base/assert.ts";

@@ -1,6 +1,6 @@
 /**
  * This file replaces a damaged state by an empty one that remembers only the vote, how far the lost log reached, and in which
- * term (DECISIONS 10). The algorithm keeps such a node out of elections until the leader has brought all of it back. Nothing of
+ * term. The algorithm keeps such a node out of elections until the leader has brought all of it back. Nothing of
  * the log or the tables is taken over, because records beside a bad one cannot be trusted to be complete.
  */
 import { type LostLog, type Membership, toLogIndex } from "../raft/types.ts";

@@ -24,8 +24,7 @@ import { CorruptRecord } from "./errors.ts";
 export type Identity = { readonly formatVersion: number; readonly clusterId: string; readonly nodeId: string };
 
 /**
- * The number of the layout of all records, commands in the log included. Raised when earlier versions cannot read a new one (DECISIONS
- * 45).
+ * The number of the layout of all records, commands in the log included. Raised when earlier versions cannot read a new one.
  */
 export const formatVersion = 9;
 /** The same layout with encrypted records. It has a number of its own, so that software without encryption does not take it for damage. */

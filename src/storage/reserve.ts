@@ -1,5 +1,5 @@
 /**
- * This file makes room on the disk before LMDB needs it (DECISIONS 38). A full disk shows here, where it is an error like others,
+ * This file makes room on the disk before LMDB needs it. A full disk shows here, where it is an error like others,
  * and not within LMDB's commit, which may end the process while it reports it; nor in memory that
  * maps a file, where the kernel ends the process at once.
  */

@@ -1,5 +1,5 @@
 /**
- * This file begins TLS handshakes a few at a time (DECISIONS 92). One costs the event loop from half a millisecond to ten, which the keys and curves
+ * This file begins TLS handshakes a few at a time. One costs the event loop from half a millisecond to ten, which the keys and curves
  * decide that operators and clients choose; a thousand that arrive together would hold up peers and timers for longer than an election takes.
  */
 

@@ -1,5 +1,5 @@
 /**
- * This file is what a node claims besides its id, in every call and every answer (DECISIONS 17, 22, 54): its data folder, the number
+ * This file is what a node claims besides its id, in every call and every answer: its data folder, the number
  * of this start of it, the id of this run, and the runs it descends from. The receiver may refuse it: by these
  * a restored folder, or a second copy of one, is distinguished from the node that it pretends to be.
  */
@@ -31,7 +31,7 @@ export type Situation = {
   readonly heardMs: number;
 };
 
-/** How many of which members must let a run in by the log of one node, and how much of that log is committed (DECISIONS 142). */
+/** How many of which members must let a run in by the log of one node, and how much of that log is committed. */
 export type Quorum = { readonly admissions: number; readonly commitIndex: number; readonly members: readonly NodeId[] };
 
 /** What a node tells a run that it lets in. */
@@ -54,7 +54,7 @@ export type Admit = (claim: Claim, situation: Situation) => Admission;
 /** Admits every node and counts; the default, for tests and tools. */
 export const admitAll: Admit = () => ({ kind: "admitted", counts: true });
 
-/** What this node knows of the starts of other nodes, and how it takes their reports (DECISIONS 46). */
+/** What this node knows of the starts of other nodes, and how it takes their reports. */
 export type StartNews = {
   /** The last start that was seen of each other node. */
   readonly known: () => ReadonlyMap<NodeId, SelfClaim>;

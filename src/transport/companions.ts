@@ -1,5 +1,5 @@
 /**
- * This file says which messages may wait for the next one to the same peer, so that the peer is woken once for both (DECISIONS 122, 131).
+ * This file says which messages may wait for the next one to the same peer, so that the peer is woken once for both.
  */
 import type { Message, NodeId } from "../raft/types.ts";
 

@@ -1,5 +1,5 @@
 /**
- * This file is how a new node joins (DECISIONS 16): it asks a member, on the peer port, which cluster this is, with which
+ * This file is how a new node joins: it asks a member, on the peer port, which cluster this is, with which
  * members it began, which data folder each id belongs to, and which ids are used up. Secret and protocol are checked as for
  * streams; the caller does not know the cluster id yet.
  */

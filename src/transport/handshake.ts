@@ -11,7 +11,7 @@ import { type Admission, type Claim, claimHeaders, claimIn, type SelfClaim } fro
 import type { PeerCredentials } from "./peer-connection.ts";
 import type { PeerAccess } from "./proof.ts";
 
-/** Raised whenever `wire.ts` can produce a frame that the version before cannot read (DECISIONS 45). */
+/** Raised whenever `wire.ts` can produce a frame that the version before cannot read. */
 export const protocolVersion = 3;
 
 /** Where streams are opened. */

@@ -338,7 +338,7 @@ export class OutgoingStream {
   #fail(attempt: Attempt, reason: string, unwanted = false): void {
     endAttempt(attempt);
     if (this.#state.kind !== "trying" || this.#state.attempt !== attempt) return;
-    // No node answers there, so the longest backoff will do (DECISIONS 55).
+    // No node answers there, so the longest backoff will do.
     if (unwanted) this.#backoffMs = this.#backoffMsMax;
     this.#lastError = reason;
     this.#droppedFrames += this.#outbox.length;

@@ -20,7 +20,7 @@ export type PeerCallOptions = {
   readonly headers: Readonly<Record<string, string>>;
   /** From an earlier answer of that node; asked for when absent. */
   readonly challenge?: string | undefined;
-  /** Bytes of the answer's body, at most; more ends the connection (DECISIONS 55). */
+  /** Bytes of the answer's body, at most; more ends the connection. */
   readonly answerBytesMax: number;
 };
 

@@ -1,6 +1,6 @@
 /**
  * This file listens on the peer port: it checks who calls, finds the route (streams, and chunks of snapshots), and proves
- * its answers. Nothing of a call is processed before its caller has proven that it knows the secret (DECISIONS 26), or has shown its
+ * its answers. Nothing of a call is processed before its caller has proven that it knows the secret, or has shown its
  * certificate. A newer stream of a peer replaces the older one, because the peer would not have opened it if the older one worked.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
@@ -94,7 +94,7 @@ const headerBytesMax = 8 * 1024;
 /** Of callers without proof: from one address several times what a few nodes on one machine open at the same time, and half of all. */
 const unprovenLimits = { perAddressMax: 32, allMax: connectionsMax / 2 };
 /**
- * What callers without proof get of a turn of the event loop, all together (DECISIONS 52): less than clients, because a node calls once
+ * What callers without proof get of a turn of the event loop, all together: less than clients, because a node calls once
  * and then keeps its stream. As many as may wait hold less than half of these bytes.
  */
 const strangersIntake = { turnRequestsMax: 16, turnMsMax: 4, heldBytesMax: 32 * 1024 * 1024 };

@@ -24,8 +24,8 @@ export function pulseHeaders(peerTimeoutMs: number): Record<string, string> {
 }
 
 /**
- * How many beats of this node one beat of the other side takes, 1 at least: nodes differ while their settings are changed one by one
- * (DECISIONS 148). Software that does not say it is taken to beat like this node.
+ * How many beats of this node one beat of the other side takes, 1 at least: nodes differ while their settings are changed one by one.
+ * Software that does not say it is taken to beat like this node.
  */
 export function slownessIn(headers: IncomingHttpHeaders, peerTimeoutMs: number): number {
   const text = headers[timeoutHeader];

@@ -94,7 +94,7 @@ export class StartExchange {
     for (const peer of this.#options.peers()) this.#sendTo(peer);
   }
 
-  /** A cluster may have shrunk while this node was away, and only a node that speaks is sent that part of the log (DECISIONS 142). */
+  /** A cluster may have shrunk while this node was away, and only a node that speaks is sent that part of the log. */
   #hasToldQuorum(): boolean {
     if (this.#told.commitIndex <= this.#options.commitIndex()) return false;
     // This run still calls those that were removed, and they have not heard of the runs since.
@@ -107,7 +107,7 @@ export class StartExchange {
     this.#keep();
   }
 
-  /** A run that has sent nothing has promised nothing, so the next one of its folder need not be told from it (DECISIONS 87). */
+  /** A run that has sent nothing has promised nothing, so the next one of its folder need not be told from it. */
   #keep(): void {
     if (this.#isKept || !this.#speaks || this.#admittedBy.size === 0) return;
     this.#isKept = true;

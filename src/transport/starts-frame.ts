@@ -1,5 +1,5 @@
 /**
- * This file is how nodes report to each other which starts they have seen (DECISIONS 46): a frame of its own kind, the first on each
+ * This file is how nodes report to each other which starts they have seen: a frame of its own kind, the first on each
  * stream, and sent again whenever more is known. So a node that received a message of another one knows the starts that this one knew
  * before.
  */

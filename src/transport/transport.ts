@@ -59,7 +59,7 @@ export type HttpTransportOptions = {
   readonly starts?: StartNews;
   /** The first other node has let this run in: must be durable before anything is sent. */
   readonly onAdmitted?: () => void;
-  /** Nothing is sent before so many other nodes have let this run in (DECISIONS 46). Default: 0. */
+  /** Nothing is sent before so many other nodes have let this run in. Default: 0. */
   readonly admissionsWanted?: () => number;
   /** How far this node knows its log to be committed: a run goes by the quorum of a peer that knows more. Default: 0. */
   readonly commitIndex?: () => number;

@@ -1,5 +1,5 @@
 /**
- * This file turns a Message into bytes and back. The layout is our own rather than MessagePack (DECISIONS 12): it encodes a batch of 64
+ * This file turns a Message into bytes and back. The layout is our own rather than MessagePack: it encodes a batch of 64
  * entries in half the time, decoding validates, and a hostile frame meets a closed reader without extension types.
  * The first byte names the kind; a new kind or field needs a new `protocolVersion`. Commands in a decoded message are
  * views of the payload given, so the payload must not be reused.
@@ -201,7 +201,7 @@ export function decodeMessage(payload: Buffer): Message {
   return message;
 }
 
-/** No object begins with a spread here: Node.js then adds each further field in a slow way, which costs more than all the rest (DECISIONS 75). */
+/** No object begins with a spread here: Node.js then adds each further field in a slow way, which costs more than all the rest. */
 function takeBody(reader: ByteReader, { kind, header }: { readonly kind: Kind; readonly header: Header }): Message {
   switch (kind) {
     case "preVoteRequest":

@@ -49,7 +49,7 @@ export abstract class NaiveLocks extends NaiveStore {
     const due = this.holdersOf(name).filter((holder) => this.lease(holder.leaseId) === undefined);
     for (const [i, holder] of due.entries()) {
       const lease = this.leases.find((one) => one.id === holder.leaseId);
-      // Only the first takes with it what else is on its lease (DECISIONS 128).
+      // Only the first takes with it what else is on its lease.
       if (i > 0 && lease?.ownedByLock === name) this.endLease(lease, lease.ending ?? "expired", "leaseEnded", 0);
       else this.endHold(holder, "leaseEnded");
     }

@@ -1,5 +1,5 @@
 /**
- * This file forwards a request that only a leader can answer to the leader (DECISIONS 15): one hop over HTTP, to the address that the
+ * This file forwards a request that only a leader can answer to the leader: one hop over HTTP, to the address that the
  * membership has for it. The hop is marked, so that two nodes that disagree about the leader do not send it back and forth.
  */
 import type { IncomingMessage } from "node:http";

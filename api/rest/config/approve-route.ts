@@ -1,5 +1,5 @@
 /**
- * This file approves a staged change: one transaction makes it and takes it from the stage (DECISIONS 117).
+ * This file approves a staged change: one transaction makes it and takes it from the stage.
  */
 
 import { type ConfigRecord, deletionType, stagedRoot, type Write } from "../../../src/node/service.ts";

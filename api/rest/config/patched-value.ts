@@ -1,6 +1,6 @@
 /**
  * This file makes the value that a patch leads to. A short patch may make the node parse and write a MiB, and a long one does so several
- * times, so the work takes turns with batches (DECISIONS 150, 151).
+ * times, so the work takes turns with batches.
  */
 import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";

@@ -25,7 +25,7 @@ export function bindResolveRoute(router: Router, context: ApiContext): void {
   router.bind("resolveConfig", (exchange) => resolveConfig(exchange, inTurn, context), { waitsForRoom: "beforeMade" });
 }
 
-/** A short request may parse and write a MiB, so few are under way at once, and each step takes its turn with batches (DECISIONS 150). */
+/** A short request may parse and write a MiB, so few are under way at once, and each step takes its turn with batches. */
 async function resolveConfig(exchange: Exchange<"resolveConfig">, inTurn: FewAtOnce, context: ApiContext): Promise<Answer> {
   const { path, query, response } = exchange;
   const leftMs = timeLeft(exchange.timeoutMs, context);

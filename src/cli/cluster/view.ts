@@ -28,7 +28,7 @@ export async function viewOf(client: KeyholdClient): Promise<Result<ClusterView,
   const answers = new Map<string, ClusterStatus>();
   await Promise.all(
     first.value.members.map(async ({ id, apiUrl, kind, version }) => {
-      // Until a learner has published itself, its address is only the word of whoever added it, and gets no token (DECISIONS 129).
+      // Until a learner has published itself, its address is only the word of whoever added it, and gets no token.
       if (kind === "learner" && version === null) return;
       const answer = await client.cluster.status({ endpoint: apiUrl, timeoutMs: memberMsMax });
       // Another node may have taken the address of a dead one.

@@ -87,7 +87,7 @@ export function configDelete(
 /** A version that is about to be written, and the one before it. */
 export type Put = { readonly key: string; readonly previous: ConfigRecord | undefined; readonly version: ConfigVersion };
 
-/** Bytes by which the state grows at most. None when the key becomes no larger: that passes a full quota, as a delete does (DECISIONS 49). */
+/** Bytes by which the state grows at most. None when the key becomes no larger: that passes a full quota, as a delete does. */
 export function growthOf({ key, previous, version }: Put): number {
   const grows = previous === undefined || presentBytes(key, version) > presentBytes(key, previous);
   return grows ? putGrowth(key, version) : 0;
@@ -174,7 +174,7 @@ export function checkTie(draft: Draft, put: Put, others = 0): Refusal | undefine
   return checkHoldable(draft, leaseId, others) ?? checkMayEnd(draft, put);
 }
 
-/** A key ends with its lease, so to tie one that is there takes the right to delete it, unless the caller could end it already (DECISIONS 135). */
+/** A key ends with its lease, so to tie one that is there takes the right to delete it, unless the caller could end it already. */
 function checkMayEnd(draft: Draft, { key, previous }: Put): Refusal | undefined {
   if (previous === undefined || draft.meta.clusterVersion < tiesTakeDeleteSinceVersion) return undefined;
   if (previous.leaseId !== null && namedLease(draft, previous.leaseId) !== undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
  * This file ends what is due at an entry's cluster time, before the entry's own command runs: a bounded share of it, by
- * deadline and then by id. Later entries end the rest; until then `due.ts` lets nothing treat it as alive (DECISIONS 33).
+ * deadline and then by id. Later entries end the rest; until then `due.ts` lets nothing treat it as alive.
  */
 
 import { assert, unreachable } from "../../base/assert.ts";

@@ -1,5 +1,5 @@
 /**
- * This file runs the commands that move the end of history: an operator wants less of it, a member's watchers need more (DECISIONS 118).
+ * This file runs the commands that move the end of history: an operator wants less of it, a member's watchers need more.
  */
 import { err, ok } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";

@@ -75,7 +75,7 @@ function reenter(draft: Draft, hold: LockHold, { name, lease, limit, lockDelayMs
   return ok({ kind: "granted", fence, leaseId, ttlMs: leaseOf(draft, leaseId).ttlMs, ticket: null, count });
 }
 
-/** Grants all locks, each with a fence of its own, or none; it waits for none of them, so it cannot deadlock (DECISIONS 115). */
+/** Grants all locks, each with a fence of its own, or none; it waits for none of them, so it cannot deadlock. */
 export function lockAcquireAll(
   draft: Draft,
   { names, lease, owner }: Extract<CommandBody, { readonly kind: "lockAcquireAll" }>,
@@ -83,7 +83,7 @@ export function lockAcquireAll(
   if (lease.kind === "own") makeRoomForLease(draft);
   const firstBatch = draft.batches.length;
   for (const name of names) {
-    // Beyond the bound an expired hold keeps its lock until a later entry has ended it (DECISIONS 133).
+    // Beyond the bound an expired hold keeps its lock until a later entry has ended it.
     if (maySettleMore(draft, firstBatch)) settleHolders(draft, name);
     if (lease.kind === "existing") settleWaitOf(draft, name, lease.leaseId);
     const taken = checkNotHeldBy(draft, { name, lease }) ?? checkPlace(draft, { lock: readLock(draft.tables, name), waitMs: 0 });
@@ -197,7 +197,7 @@ export function lockAsk(
   return ok({ revision, fences: holders.map(({ fence }) => fence) });
 }
 
-/** A repeated acquire that was queued as `ticket`: its client is alive, so a lease that the wait owns is renewed (DECISIONS 34). */
+/** A repeated acquire that was queued as `ticket`: its client is alive, so a lease that the wait owns is renewed. */
 export function waitOn(draft: Draft, name: string, ticket: Ticket): void {
   settleHolders(draft, name);
   const record = draft.tables.get("waiters", waiterKey(name, ticket));
@@ -212,7 +212,7 @@ function settleHolders(draft: Draft, name: string): void {
   for (const hold of readLock(draft.tables, name).holders) {
     if (!isDue(leaseOf(draft, hold.leaseId), draft.meta.clusterTimeMs)) continue;
     endHold(draft, { name, hold, reason: "leaseEnded", leavesHoldings });
-    // A hundred holders may be due, each with many keys on its lease (DECISIONS 128).
+    // A hundred holders may be due, each with many keys on its lease.
     leavesHoldings = draft.meta.clusterVersion >= handOverBoundsSinceVersion;
   }
   const { delay } = readLock(draft.tables, name);

@@ -17,7 +17,7 @@ type Member = { readonly id: NodeId; readonly address: MemberAddress; readonly l
 
 /**
  * Stores the membership. Its changes are one revision; without a change there is none. The data folder of a member that
- * was removed stays known, because a node that joins later begins with the first members' folders (DECISIONS 16, 17).
+ * was removed stays known, because a node that joins later begins with the first members' folders.
  */
 export function changeMembership(draft: Draft, membership: Membership): void {
   const before = membersOf(draft.tables.get("members", membersKey));

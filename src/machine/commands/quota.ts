@@ -1,5 +1,5 @@
 /**
- * This file keeps the state within what every member's disk can hold (DECISIONS 35, 49). A write that would exceed the quota is
+ * This file keeps the state within what every member's disk can hold. A write that would exceed the quota is
  * refused by all nodes alike. What frees room or keeps promises (deletes, releases, renewals, ends, puts that make a key no larger)
  * always passes. When room is short, history is compacted earlier, so that what is deleted really becomes free.
  */

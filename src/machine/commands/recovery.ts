@@ -1,6 +1,6 @@
 /**
  * This file gives a cluster another admin when the tokens of all are lost. Whoever wants that must have the disks of most voters: each member
- * brings the approval that was written into its data folder (DECISIONS 109).
+ * brings the approval that was written into its data folder.
  */
 import { ok } from "../../base/result.ts";
 import type { Membership, NodeId } from "../../raft/types.ts";

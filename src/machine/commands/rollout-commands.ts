@@ -1,6 +1,6 @@
 /**
  * This file starts rollouts, moves them on, and ends them. Each of these is an ordinary version of the key, so watches announce it, and the
- * history tells who did it (DECISIONS 116).
+ * history tells who did it.
  */
 import { err, ok } from "../../base/result.ts";
 import type { CommandBody, OutcomeOf } from "../command.ts";

@@ -1,6 +1,6 @@
 /**
  * This file holds changes to the rule of two principals. Where a policy asks for it, a key changes only in a transaction that also deletes the
- * very same change under `_staged/`, written there by somebody else (DECISIONS 117).
+ * very same change under `_staged/`, written there by somebody else.
  */
 import type { Refusal } from "../command.ts";
 import { deletionType, isReserved, stagedRoot } from "../rule-keys.ts";

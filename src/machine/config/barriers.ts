@@ -1,5 +1,5 @@
 /**
- * This file says what a barrier is: a counter of arrivals, which opens at each multiple of its parties (DECISIONS 119).
+ * This file says what a barrier is: a counter of arrivals, which opens at each multiple of its parties.
  */
 import type { CommandBody } from "../command.ts";
 import type { ConfigRecord } from "../types.ts";

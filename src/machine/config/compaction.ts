@@ -32,7 +32,7 @@ export function compact(draft: Draft): void {
   reviewKept(draft, { rows, bytes });
 }
 
-/** Whether the oldest change stays: it is in the window, or a watcher needs it and the hard cap allows that (DECISIONS 118). */
+/** Whether the oldest change stays: it is in the window, or a watcher needs it and the hard cap allows that. */
 function keepsOldest({ revision, compactRevision, compactTo, pins, clusterTimeMs }: MetaDraft): boolean {
   if (compactTo !== undefined && compactTo > compactRevision) return false;
   const kept = revision - compactRevision;

@@ -29,7 +29,7 @@ export type ConfigSelection = Selection & { readonly revision: Revision };
 
 /**
  * Every key that is looked at for a page, in key order; `record` is undefined where it did not exist at the revision. A caller that
- * bounds the work of a page counts these (DECISIONS 53).
+ * bounds the work of a page counts these.
  */
 export function* configKeysAt(
   tables: TableReader,

@@ -1,6 +1,6 @@
 /**
  * This file keeps the list of rollouts that are under way: when each has its next step, and whether its health key has failed it. A
- * rollout itself is part of the present version of its key (DECISIONS 116).
+ * rollout itself is part of the present version of its key.
  */
 import { at } from "../../base/at.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";

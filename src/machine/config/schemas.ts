@@ -1,7 +1,6 @@
 /**
  * This file is what apply makes of schemas. It does not read them, because nodes with other versions of a validator would come to other states: the
- * node that proposes a write checks it against the schemas, and says by which revision. Apply sees to it that nothing has changed since
- * (DECISIONS 99).
+ * node that proposes a write checks it against the schemas, and says by which revision. Apply sees to it that nothing has changed since.
  */
 import type { Checked, CheckOutdated, Command, Refusal } from "../command.ts";
 import { isUnder, keysPut, schemaRoot, schemaScope } from "../rule-keys.ts";

@@ -1,5 +1,5 @@
 /**
- * This file decides what counts as ended at a cluster time (DECISIONS 33). Ends are carried out a few at a time, so a lease or wait
+ * This file decides what counts as ended at a cluster time. Ends are carried out a few at a time, so a lease or wait
  * that is due may still have its rows. Every command and every query asks here, so none treats it as alive.
  */
 

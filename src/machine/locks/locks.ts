@@ -119,7 +119,7 @@ export function dropHold(
   return hold;
 }
 
-/** Closes a lock for as long as a lost hold asked for, unless it is closed for longer already (DECISIONS 115). */
+/** Closes a lock for as long as a lost hold asked for, unless it is closed for longer already. */
 function delayAfter(draft: Draft, name: string, hold: LockHold): void {
   if (hold.lockDelayMs === undefined) return;
   const { tables, meta } = draft;

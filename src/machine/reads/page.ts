@@ -1,5 +1,5 @@
 /**
- * This file cuts a page out of a walk (DECISIONS 53), so that no page costs more than a few milliseconds: it is bounded by what it
+ * This file cuts a page out of a walk, so that no page costs more than a few milliseconds: it is bounded by what it
  * holds, and by what was looked at for it, found or not.
  */
 import type { Page } from "../query.ts";

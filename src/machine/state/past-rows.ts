@@ -1,5 +1,5 @@
 /**
- * This file lets a snapshot of a watch read locks and leases as they were at one moment while apply goes on: a view (DECISIONS 31).
+ * This file lets a snapshot of a watch read locks and leases as they were at one moment while apply goes on: a view.
  * Config has its history; locks and leases have none, so while a view is open, the first write to a row keeps the old row.
  * The cost grows with what changes, not with the size of the state. Beyond a bound the oldest view is given up; apply never waits for one.
  */

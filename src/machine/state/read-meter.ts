@@ -1,5 +1,5 @@
 /**
- * This file counts what a query reads (DECISIONS 53): every row that is read for it, and the bytes of keys and values in them. Pages end
+ * This file counts what a query reads: every row that is read for it, and the bytes of keys and values in them. Pages end
  * by these counts, and a node divides its time by them.
  */
 import { type ConfigRecord, valueBytesOf } from "../types.ts";

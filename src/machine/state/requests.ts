@@ -1,5 +1,5 @@
 /**
- * This file remembers what named requests were answered, so that a repeat does nothing and gets the same answer (DECISIONS 41). The memory
+ * This file remembers what named requests were answered, so that a repeat does nothing and gets the same answer. The memory
  * is bounded by count and by cluster time, and forgets in the order of use. A request that still waits in a queue is not
  * forgotten: its repeat would wait twice.
  */
@@ -22,7 +22,7 @@ const principalEnd = "\u0002";
 
 /**
  * The request of the present command as it is remembered: under its id, unless another principal has used that first. Then the name of its
- * own principal comes before the id (DECISIONS 132).
+ * own principal comes before the id.
  */
 export function ownRequest(draft: Draft, request: Request): Request {
   const principal = askerOf(draft);

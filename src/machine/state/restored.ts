@@ -1,5 +1,5 @@
 /**
- * This file makes the rows of a store that goes on from a saved one in a new cluster (DECISIONS 81): config as it was, without history, leases
+ * This file makes the rows of a store that goes on from a saved one in a new cluster: config as it was, without history, leases
  * and locks, and with every revision moved up by as much.
  */
 

@@ -1,5 +1,5 @@
 /**
- * This file lays the writes of applied entries that are not on disk yet over the tables on disk (DECISIONS 5), in two layers:
+ * This file lays the writes of applied entries that are not on disk yet over the tables on disk, in two layers:
  * one accumulates, the other is being written to disk. A read looks at the accumulating one first, then at the other, then at what is
  * remembered of the base, then at the base.
  */

@@ -85,7 +85,7 @@ export interface TableWriter extends TableReader {
   /** What is known of the requests in these tables without reading them. */
   readonly requestIds: RequestIds;
   put<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void;
-  /** As `put`, of a key that has no row. If the row is deleted again soon, the disk never hears of it (DECISIONS 126). */
+  /** As `put`, of a key that has no row. If the row is deleted again soon, the disk never hears of it. */
   insert<Name extends TableName>(table: Name, key: string, record: Tables[Name]): void;
   delete(table: TableName, key: string): void;
 }

@@ -1,5 +1,5 @@
 /**
- * This file counts the bytes that the replicated state takes, so that every node refuses the same write when it is full (DECISIONS 35).
+ * This file counts the bytes that the replicated state takes, so that every node refuses the same write when it is full.
  * The count is of the records and not of the disk: rows count with what they hold and a share for their keys, their checksums and
  * their place in a page. Only `CountedTables`, through which apply writes, changes the count.
  */

@@ -1,5 +1,5 @@
 /**
- * This file reads from the applied state what a node that wants to join needs to know (DECISIONS 16), and which members were removed.
+ * This file reads from the applied state what a node that wants to join needs to know, and which members were removed.
  */
 import { genesisKey, membersKey } from "../../machine/state/keys.ts";
 import type { TableReader } from "../../machine/state/tables.ts";

@@ -1,5 +1,5 @@
 /**
- * This file finds data folders that are in the log but not applied yet (DECISIONS 47): a membership counts from its append, and a member is
+ * This file finds data folders that are in the log but not applied yet: a membership counts from its append, and a member is
  * promoted only after its folder is known, so every node whose vote counts here has its folder in this log, applied or not.
  */
 import { decodeCommand, mayBeOfKind } from "../../codec/command-codec.ts";

@@ -1,5 +1,5 @@
 /**
- * This file follows membership changes that this node was asked for to their end (DECISIONS 51). A change is made when its own entry,
+ * This file follows membership changes that this node was asked for to their end. A change is made when its own entry,
  * and the one that ends its joint phase, are applied here; other applied memberships prove nothing.
  */
 import type { TableReader } from "../../machine/state/tables.ts";

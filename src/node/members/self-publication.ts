@@ -1,6 +1,6 @@
 /**
  * This file publishes a node in its cluster's log: under its id, which data folder it runs on (the instance), which version it supports and
- * how much state it can hold (DECISIONS 17). A node that finds its id published with another instance has replaced a folder that was lost.
+ * how much state it can hold. A node that finds its id published with another instance has replaced a folder that was lost.
  */
 import { membersKey } from "../../machine/state/keys.ts";
 import type { TableReader } from "../../machine/state/tables.ts";

@@ -58,7 +58,7 @@ export type SnapshotTransferOptions = {
    * doubles up to this with each failure in a row, so that a receiver that cannot take a state does not keep the disk busy.
    */
   readonly failureDelayMsMax: number;
-  /** A transfer that takes longer is given up: as long as a state is read, LMDB cannot reuse its pages (DECISIONS 36). */
+  /** A transfer that takes longer is given up: as long as a state is read, LMDB cannot reuse its pages. */
   readonly transferMsMax: number;
   /** What was received of a transfer is given up when nothing was added to it for this long, or `transferMsMax` after it began. */
   readonly idleMsMax: number;

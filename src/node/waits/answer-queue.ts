@@ -1,5 +1,5 @@
 /**
- * This file gives out answers a few at a time (DECISIONS 43). Ten thousand reads that waited for one message of the leader, or writes whose
+ * This file gives out answers a few at a time. Ten thousand reads that waited for one message of the leader, or writes whose
  * deadlines passed together, are answered one slice after the other, so that peers and timers are served in between. Answers that
  * exist go first; reads are made when their turn comes, and only for a client that still waits.
  */

@@ -17,7 +17,7 @@ type Held = {
   readonly timers: Timers;
 };
 
-/** Calls `resolve` once: with the end of the wait, or with the place in the queue when the client leaves, has waited long enough, or has lost its right (DECISIONS 130). */
+/** Calls `resolve` once: with the end of the wait, or with the place in the queue when the client leaves, has waited long enough, or has lost its right. */
 export function awaitTicket(
   { tickets, access, clock, timers }: Held,
   wait: {

@@ -1,6 +1,6 @@
 /**
  * This file answers clients that wait in a lock's queue through this node when their wait ends, and renews the leases that
- * began with their waits, as long as the client waits here (DECISIONS 34).
+ * began with their waits, as long as the client waits here.
  */
 
 import { err, ok } from "../../base/result.ts";

@@ -22,7 +22,7 @@ const lookComparisons = 50;
 export class GuardedWatches {
   readonly #access: Access;
   readonly #open = new Set<Guard>();
-  /** Those that the next ticks look at, in this order (DECISIONS 138). */
+  /** Those that the next ticks look at, in this order. */
   readonly #due = new Set<Guard>();
   /** While it counts, so does the last look at each one that is not due. */
   #checked: Checked = { identityIndex: -1, untilMs: 0 };

@@ -1,6 +1,6 @@
 /**
  * This file asks the cluster to keep the history that the slowest watcher of this node still needs. Compaction is the same on all nodes, so
- * it can wait only for what is in the log (DECISIONS 118).
+ * it can wait only for what is in the log.
  */
 import { thisNode } from "../../machine/caller.ts";
 import { pinMs, revisionsKeptMax } from "../../machine/limits.ts";

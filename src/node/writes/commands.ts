@@ -1,7 +1,6 @@
 /**
  * This file stands between bytes and commands: it checks those that other nodes send before they come near the log, and opens entries
- * that are about to be applied. Each command is decoded once on each node: what was checked is kept with its bytes until it is applied
- * (DECISIONS 27).
+ * that are about to be applied. Each command is decoded once on each node: what was checked is kept with its bytes until it is applied.
  */
 import { decodeCommand } from "../../codec/command-codec.ts";
 import { MalformedCommand } from "../../codec/command-fields.ts";

@@ -5,7 +5,7 @@
  * What makes "definitely not" knowable: a leader appends a forwarded proposal only in the term it was sent to. So once an
  * entry of a later term is applied here and the proposal was not applied, no log can hold it, and it may be proposed
  * again, under a new number, until its deadline. Within a term, a proposal may be lost on its way to the leader. A
- * barrier finds that out (`raft/barrier.ts`, DECISIONS 24); it is requested when the stream to the leader broke, or when a proposal
+ * barrier finds that out (`raft/barrier.ts`); it is requested when the stream to the leader broke, or when a proposal
  * takes as long as an election.
  */
 

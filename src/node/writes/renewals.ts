@@ -1,5 +1,5 @@
 /**
- * This file collects the lease renewals of one turn into one command (DECISIONS 8): a thousand keepalives cost one log entry. Only a
+ * This file collects the lease renewals of one turn into one command: a thousand keepalives cost one log entry. Only a
  * few such commands are under way at a time, so that a flood of keepalives waits here, where it costs nothing, and not in the log.
  */
 import { assert } from "../../base/assert.ts";

@@ -1,5 +1,5 @@
 /**
- * This file writes the state that applied entries changed, after a while and in one transaction (DECISIONS 67): nobody waits for it, because
+ * This file writes the state that applied entries changed, after a while and in one transaction: nobody waits for it, because
  * after a crash the log is applied on from the state on disk. Therefore that state is never ahead of the log on disk, and the
  * log is kept from the last but one state on.
  */

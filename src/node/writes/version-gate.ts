@@ -1,6 +1,6 @@
 /**
  * This file keeps new commands out of the log until every member can read them, and raises the cluster's version when they
- * all can (a member publishes what it supports with `memberHello`, DECISIONS 18).
+ * all can (a member publishes what it supports with `memberHello`).
  */
 import type { CommandBody, NewCommand } from "../../machine/command.ts";
 import { readMeta } from "../../machine/state/meta.ts";

@@ -1,6 +1,6 @@
 /**
  * This file keeps the newest entries of the log in memory, bounded by bytes, so that replication and apply read no disk. A command is a view
- * of the message, the pool or the piece of a file that it came in, and keeps all of that in memory: so that is what counts (DECISIONS 137).
+ * of the message, the pool or the piece of a file that it came in, and keeps all of that in memory: so that is what counts.
  */
 import { assert } from "../../base/assert.ts";
 import { type Entry, entryBytes } from "../../raft/types.ts";

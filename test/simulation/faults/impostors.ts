@@ -227,7 +227,7 @@ function runsOf({ identity }: FolderImage): readonly string[] {
   return (identity?.line.runs ?? []).map(({ runId }) => runId);
 }
 
-/** Without `PEERS`, its folder is a copy of itself from before it met anybody, and that counts for others (DECISIONS 114). */
+/** Without `PEERS`, its folder is a copy of itself from before it met anybody, and that counts for others. */
 function isFirstAndUnheard({ id, folder }: SimNode): boolean {
   return folder.cluster?.first[id] !== undefined && folder.line.forgotten === 0 && !folder.line.runs.some((run) => run.isMet);
 }
