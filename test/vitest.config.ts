@@ -1,26 +1,22 @@
 /**
- * This file tells vitest how to run the tests: `npm test`, `npm test -- test/raft`, `npm test -- --project unit`. Paths are from the top.
+ * A file's suffix decides which command runs it:
+ *
+ *   NAME.test.ts               make test
+ *   NAME.integration.test.ts   make test-integration
+ *   NAME.long.test.ts          make test-long
  */
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 
-/** The simulator's batch of seeds, which computes for minutes at the lowest priority. */
-const seeds = "test/simulation/seeds.test.ts";
-// Three groups, one after the other. What measures time, or puts a cluster under load, must not compete with anything.
-const measuring = ["failover", "flood", "full", "lease-ends"].map((name) => `test/cluster/${name}.test.ts`);
-/**
- * Suites of processes mostly wait, for elections and for leases to end, so two at a time leave each other room; and the seeds
- * are played while they wait.
- */
-const processesAtOnce = 3;
+const integration = "test/**/*.integration.test.ts";
+const long = "test/**/*.long.test.ts";
 
 export default defineConfig({
   test: {
-    // How long is waited for what must come: a busy machine takes its time, and no test passes sooner for a shorter one.
+    // Generous, because a busy machine is slow and no test passes sooner with a shorter timeout.
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
-    // Each project would compile the sources anew, and so would the next version of Node.js.
     experimental: { fsModuleCache: true },
     projects: [
       {
@@ -28,11 +24,11 @@ export default defineConfig({
         test: {
           name: "unit",
           include: ["test/**/*.test.ts"],
-          exclude: ["test/cluster/**", "test/cli/*.test.ts", "test/examples/**", "test/ui/page.test.ts", seeds],
-          // Files share processes: starting one and loading the sources in it costs more than most files do.
+          exclude: [integration, long, "**/node_modules/**"],
+          // Files share processes: starting one and loading the sources costs more than most files do.
           isolate: false,
           setupFiles: ["test/fresh-modules.ts"],
-          // A third of the tests wait, for times to run out and for processes to start, so one more worker than cores.
+          // A third of the tests wait for timers and processes, so there is one more worker than cores.
           maxWorkers: availableParallelism() + 1,
           sequence: { groupOrder: 0 },
         },
@@ -40,32 +36,23 @@ export default defineConfig({
       {
         extends: true,
         test: {
-          // Of projects in one group, vitest begins with the first by name. This one takes the longest.
-          name: "batch",
-          include: [seeds],
-          maxWorkers: processesAtOnce,
+          name: "integration",
+          include: [integration],
+          globalSetup: ["test/cluster/built.ts"],
+          testTimeout: 240_000,
+          // These suites mostly wait for elections and lease expiries.
+          maxWorkers: 3,
           sequence: { groupOrder: 1 },
         },
       },
       {
         extends: true,
         test: {
-          name: "clusters",
-          include: ["test/cluster/**/*.test.ts", "test/cli/*.test.ts", "test/examples/*.test.ts", "test/ui/page.test.ts"],
-          exclude: measuring,
+          name: "long",
+          include: [long],
           globalSetup: ["test/cluster/built.ts"],
           testTimeout: 240_000,
-          maxWorkers: processesAtOnce,
-          sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: "measuring",
-          include: measuring,
-          globalSetup: ["test/cluster/built.ts"],
-          testTimeout: 240_000,
+          // They measure time or put a cluster under load, so they must not compete with each other.
           fileParallelism: false,
           sequence: { groupOrder: 2 },
         },

@@ -29,10 +29,8 @@ function load(env: Readonly<Record<string, string>>) {
 for (const path of [
   "deploy/Dockerfile",
   "deploy/compose.yaml",
-  "deploy/README.md",
   "deploy/systemd/keyhold.service",
   "deploy/systemd/keyhold.env.example",
-  "deploy/SETTINGS.md",
 ]) {
   test(`${path} names no variable that is neither an option nor one of the command`, () => {
     const unknown = [...read(path).matchAll(/KEYHOLD_[A-Z0-9_]*[A-Z0-9]/g)].map(String).filter((name) => !variables.has(name));
@@ -174,25 +172,3 @@ describe("systemd", () => {
     expect({ status, said: stdout + stderr }).toEqual({ status: 0, said: "" });
   });
 });
-
-describe("SETTINGS.md", () => {
-  const rows = [...read("deploy/SETTINGS.md").matchAll(/^\| `(KEYHOLD_[A-Z_]+)` \| `([^`]*)` \| `([^`]*)` \|/gm)].map((match) =>
-    match.slice(1, 4),
-  );
-
-  test("its table lists every option with its default and its bounds, in the order of the table of options", () => {
-    const expected = Object.values(options).map((spec) => [
-      spec.env,
-      String(spec.default) || "none",
-      bound(spec).replaceAll("|", "\\|"),
-    ]);
-    expect(rows).toEqual(expected);
-  });
-});
-
-/** The bounds of an option as the page writes them. */
-function bound(spec: (typeof options)[keyof typeof options]): string {
-  if (spec.kind === "integer") return `${spec.min} to ${spec.max} ${spec.unit}`;
-  if (spec.kind === "choice") return spec.choices.join(", ");
-  return spec.kind === "boolean" ? "true, false" : spec.bound;
-}

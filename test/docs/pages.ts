@@ -77,21 +77,6 @@ export function anchorsOf(page: string): ReadonlySet<string> {
   );
 }
 
-/** The rows of the table under a heading, cell by cell, without the heads of the columns. */
-export function tableUnder(page: string, heading: string): readonly (readonly string[])[] {
-  const text = readPage(page);
-  const start = text.indexOf(`\n## ${heading}\n`);
-  if (start < 0) throw new Error(`${page} has no heading "${heading}"`);
-  const section = text.slice(start + 1).split(/\n## /, 1)[0] ?? "";
-  const rows = section.split("\n").filter((line) => line.startsWith("| "));
-  return rows.slice(1).map((row) =>
-    row
-      .slice(2, -2)
-      .split(/(?<!\\)\|/)
-      .map((cell) => cell.trim()),
-  );
-}
-
 /** What a block shows, as a pattern: `...` is any text within a line. */
 export function outputPattern(text: string): string {
   return text

@@ -16,7 +16,7 @@ function onSmallDisk(folder: string, ...command: readonly string[]) {
   });
 }
 
-/** A container may forbid mounts, and then there is no small disk; test/cluster/disk-failure.test.ts limits files instead. */
+/** A container may forbid mounts, and then there is no small disk; test/cluster/disk-failure.integration.test.ts limits files instead. */
 const cannotMount = onSmallDisk("/tmp", "true").status !== 0;
 
 test.skipIf(cannotMount)(

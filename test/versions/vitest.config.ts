@@ -16,7 +16,7 @@ const computing = [
 /** They say the same of the same sources on every version. */
 const reading = [
   ...["docs", "deploy", "walls"].map((folder) => `test/${folder}/**`),
-  ...["test/tidy.test.ts", "test/client/examples.test.ts", "test/client/generated.test.ts"],
+  ...["test/client/examples.test.ts", "test/client/generated.test.ts"],
 ];
 
 export default defineConfig({
@@ -30,7 +30,8 @@ export default defineConfig({
       ...computing,
       ...reading,
       // What takes minutes; and a small disk is filled for the sake of LMDB, whose binary is the same for all versions.
-      ...["test/cluster/!(process).test.ts", "test/cli/!(keyhold).test.ts", "test/examples/**", "test/ui/page.test.ts"],
+      "test/**/!(process|keyhold).integration.test.ts",
+      "test/**/*.long.test.ts",
       "test/storage/full-disk.test.ts",
     ],
     // As in test/vitest.config.ts.

@@ -30,7 +30,7 @@ export type Suite = {
   /** Whether it draws what it tries from the environment variable SEED. Else it is one start, however often it is run. */
   readonly seeded: boolean;
   /** Of test/vitest.config.ts; default "unit". A suite of processes builds the service first. */
-  readonly project?: "unit" | "clusters";
+  readonly project?: "unit" | "integration";
 };
 
 /** A planted bug: its name, why it is one, and the edits that plant it. */

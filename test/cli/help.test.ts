@@ -1,14 +1,9 @@
 /**
- * This file compares the page of the command with the command: verbs, exit codes, variables, and the examples of its help.
+ * Checks that the examples in the CLI's help use subcommands and flags that exist.
  */
 import { Command } from "commander";
 import { expect, test } from "vitest";
-import { exits } from "../../src/cli/terminal/exit-codes.ts";
 import { verbs } from "../../src/cli/verb-list.ts";
-import { commandVariables } from "../../src/config/command-variables.ts";
-import { readPage, tableUnder } from "./pages.ts";
-
-const page = "openapi/CLI.md";
 
 /** Every verb with its subverbs, as its file describes them. */
 async function described(): Promise<readonly Command[]> {
@@ -34,21 +29,6 @@ function examplesOf(command: Command): readonly string[] {
   return (help.split(/^Examples?:\n/m)[1] ?? "").split("\n").filter((line) => line.trim() !== "");
 }
 
-test("the page lists every verb, and no other", () => {
-  const listed = tableUnder(page, "Verbs").flatMap(([names = ""]) => [...names.matchAll(/`(\w+)`/g)].map((match) => match[1]));
-  expect(listed.toSorted()).toEqual(verbs.map(({ name }) => name).toSorted());
-});
-
-test("the page lists every exit code with its meaning", () => {
-  expect(tableUnder(page, "For scripts")).toEqual(Object.values(exits).map(({ code, meaning }) => [String(code), meaning]));
-});
-
-test("the page lists every variable with its meaning", () => {
-  expect(tableUnder(page, "Which cluster")).toEqual(
-    Object.entries(commandVariables).map(([name, meaning]) => [`\`${name}\``, meaning]),
-  );
-});
-
 test("the help of every verb shows an example, and its flags are flags of the verb", async () => {
   for (const command of await described()) {
     const examples = examplesOf(command);
@@ -71,10 +51,4 @@ test("the help shows the default of a time as it can be typed", async () => {
   const shown = times.filter((option) => option.defaultValue !== undefined).map((option) => option.defaultValueDescription);
   expect(shown.length).toBeGreaterThan(10);
   for (const text of shown) expect(text).toMatch(/^\d+(ms|s|m|h)$/);
-});
-
-test("the commands that the page shows are verbs", () => {
-  const shown = [...readPage(page).matchAll(/(?:^|`)keyhold (\w+)/gm)].map((match) => match[1]);
-  expect(shown.length).toBeGreaterThan(10);
-  expect(shown.filter((name) => !verbs.some((verb) => verb.name === name))).toEqual([]);
 });

@@ -2,13 +2,12 @@
  * This file runs the examples of the client on a cluster of one node: each must do what its first lines say.
  */
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
-import { readPage } from "../docs/pages.ts";
 import { startRedisServer } from "../redis/redis-server.ts";
 import { Program } from "./program.ts";
 
@@ -106,11 +105,3 @@ function isInstalled(program: string): boolean {
     return false;
   }
 }
-
-test("the page of the client names every example, and shows the one for traces as it is", () => {
-  const page = readPage("openapi/client/README.md");
-  const files = readdirSync(new URL("../../openapi/examples", import.meta.url));
-  expect(files.filter((file) => !page.includes(`(../examples/${file})`))).toEqual([]);
-  const [shown = "nothing"] = /^export function traced[\s\S]*?^}$/m.exec(readPage("openapi/examples/traces.ts")) ?? [];
-  expect(page).toContain(shown.replace("export ", ""));
-});

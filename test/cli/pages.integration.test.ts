@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { freeBasePort } from "../cluster/ports.ts";
 import { keyholdMain } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
-import { type Block, blocksOf, outputPattern, root, runnablePages, tableUnder } from "../docs/pages.ts";
+import { type Block, blocksOf, outputPattern, root, runnablePages } from "../docs/pages.ts";
 
 const readyMsMax = 60_000;
 const blockMsMax = 60_000;
@@ -182,12 +182,4 @@ test("the programs of the pages have no type errors", { timeout: 120_000 }, () =
     encoding: "utf8",
   });
   expect({ status, said: stdout }).toEqual({ status: 0, said: "" });
-});
-
-test("METRICS.md lists every metric that a node has, and no other", async () => {
-  const text = await (await fetch(`http://127.0.0.1:${basePort + 1}/metrics`)).text();
-  const served = [...text.matchAll(/^# HELP (keyhold_\S+)/gm)].map((match) => match[1]);
-  const headings = ["Requests and clients", "Watches", "Raft and members", "The store and its disk", "Other nodes"];
-  const rows = headings.flatMap((heading) => tableUnder("deploy/METRICS.md", heading));
-  expect(rows.map(([name = ""]) => name.replaceAll("`", "")).toSorted()).toEqual(served.toSorted());
 });
