@@ -26,8 +26,8 @@ export function checkConfig(flags: Record<string, unknown>): number {
     const { nodeId, members, clusterName, join } = config.value;
     console.log(
       join === ""
-        ? `ok: node ${nodeId} of ${members.length}, cluster ${JSON.stringify(clusterName)}`
-        : `ok: node ${nodeId} joins ${join}`,
+        ? `ok: node ${nodeId} in cluster ${JSON.stringify(clusterName)} (initial members: ${members.length})`
+        : `ok: node ${nodeId} will join the cluster at ${join}`,
     );
     const advice = reachAdvice(config.value);
     if (advice !== undefined) console.error(`keyhold: warning: ${advice}`);

@@ -8,8 +8,8 @@ import { examples } from "./terminal/messages.ts";
 /** Describes the verb. */
 export function define(command: Command): void {
   for (const [name, description] of [
-    ["check", "say whether the settings are right, each and together (exit code 2 or 78 when not)"],
-    ["print", "show every setting, its value and where that came from"],
+    ["check", "validate a node's settings without starting it (exit code 2 if invalid, 78 if unsafe)"],
+    ["print", "print every setting with its value and source; secrets are hidden"],
   ] as const) {
     withNodeOptions(command.command(name))
       .description(description)

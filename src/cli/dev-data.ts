@@ -21,8 +21,8 @@ export function devDataAdvice(
     const flags = `--nodes ${nodes}${basePort === undefined ? "" : ` --base-port ${basePort}`}${isTls ? " --tls" : ""}`;
     const variables = `NODES=${nodes}${basePort === undefined ? "" : ` BASE_PORT=${basePort}`}${isTls ? " TLS=1" : ""}`;
     return (
-      `the data in ${dataDir} is of ${before}; members keep their number and addresses. Go on with it: ${flags} (make run ${variables}); ` +
-      "or begin another cluster in another folder: --data-dir (make run DATA=...)"
+      `the data directory ${dataDir} belongs to a cluster of ${before}, and its size and addresses cannot change. To use it, pass ${flags} (make run ${variables}). ` +
+      "To start a new cluster, choose another directory with --data-dir (make run DATA=...)"
     );
   }
   return undefined;
@@ -30,8 +30,8 @@ export function devDataAdvice(
 
 /** Said where it matters: the data has TLS, or was to be used with it and has none. */
 function tlsOf(isTls: boolean, plannedUrl: string | undefined): string {
-  if (isTls) return ", and has TLS";
-  return plannedUrl?.startsWith("https:") === true ? ", and has no TLS" : "";
+  if (isTls) return ", with TLS";
+  return plannedUrl?.startsWith("https:") === true ? ", without TLS" : "";
 }
 
 /** Folders that are damaged or of another version are left to their nodes, which report it. */

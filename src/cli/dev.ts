@@ -43,7 +43,7 @@ export async function runDev(options: DevOptions): Promise<number> {
   for (const port of plans.flatMap((plan) => [plan.apiPort, plan.peerPort])) {
     if (await isPortFree(host, port)) continue;
     console.error(
-      `keyhold: ${describeTakenPort(port)}; choose others, and other data: --base-port and --data-dir, or make run BASE_PORT=8000 DATA=/tmp/k (now ${options.basePort})`,
+      `keyhold: ${describeTakenPort(port)}. Stop that process, or start a new cluster on other ports with --base-port (now ${options.basePort}) and --data-dir (make run BASE_PORT=8000 DATA=/tmp/keyhold)`,
     );
     return 1;
   }
@@ -54,12 +54,12 @@ export async function runDev(options: DevOptions): Promise<number> {
     return new DevNode({ ...plan, caFile, environment: { ...plan.environment, ...environment } });
   });
   const started = Date.now();
-  let goesOn = "; the same command goes on with it";
+  let resumeHint = " Run the same command to restart the cluster.";
   try {
     const failure = await untilReady(nodes, stop);
     if (failure !== undefined) {
-      console.error(`keyhold: ${failure}; its last lines above say why`);
-      goesOn = "";
+      console.error(`keyhold: ${failure}. See its log above for the cause`);
+      resumeHint = "";
       return 1;
     }
     if (!stop.aborted) {
@@ -71,7 +71,7 @@ export async function runDev(options: DevOptions): Promise<number> {
     return 0;
   } finally {
     await Promise.all(nodes.map((node) => node.stop()));
-    console.log(`All nodes have stopped. Their data is in ${options.dataDir}${goesOn}.`);
+    console.log(`All nodes have stopped. Their data is in ${options.dataDir}.${resumeHint}`);
   }
 }
 
@@ -126,7 +126,7 @@ async function untilReady(nodes: readonly DevNode[], stop: AbortSignal): Promise
   for (const node of nodes) {
     while (!stop.aborted && !(await node.isReady())) {
       const ended = nodes.find((other) => other.hasEnded);
-      if (ended !== undefined) return `${ended.id} ended before the cluster was ready (${ended.ending})`;
+      if (ended !== undefined) return `${ended.id} exited before the cluster was ready (${ended.ending})`;
       if (Date.now() > deadline) return `${node.id} was not ready within ${readyMsMax / 1000} s`;
       await delay(readyPollMs);
     }
@@ -140,14 +140,16 @@ async function supervise(node: DevNode, stop: AbortSignal): Promise<void> {
     await node.untilEnd(stop);
     if (stop.aborted) return;
     if (node.ageMs < restartAgeMsMin) {
-      console.error(`keyhold: ${node.id} ended again (${node.ending}) and stays down; the others go on`);
+      console.error(
+        `keyhold: ${node.id} exited within ${restartAgeMsMin / 1000} s of starting (${node.ending}) and will not be restarted`,
+      );
       return;
     }
-    console.log(`keyhold: ${node.id} ended (${node.ending}); it starts again in ${restartDelayMs / 1000} s`);
+    console.log(`keyhold: ${node.id} exited (${node.ending}); restarting it in ${restartDelayMs / 1000} s`);
     await delay(restartDelayMs, undefined, { signal: stop }).catch(() => undefined);
     if (stop.aborted) return;
     node.start();
-    console.log(`keyhold: ${node.id} is process ${node.pid} now`);
+    console.log(`keyhold: restarted ${node.id} as process ${node.pid}`);
   }
 }
 
@@ -166,27 +168,30 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
   const lines = [
     "",
     bold(
-      `Keyhold is ready: ${nodes.length} ${nodes.length === 1 ? "node" : "nodes"} in ${(tookMs / 1000).toFixed(1)} s. Data is kept in ${dataDir}.`,
+      `Keyhold is ready: ${nodes.length} ${nodes.length === 1 ? "node" : "nodes"} started in ${(tookMs / 1000).toFixed(1)} s. Data directory: ${dataDir}`,
     ),
     "",
     ...nodes.map((node) => `  ${node.id}  ${node.apiUrl}  (process ${node.pid})`),
     "",
-    `See it in a browser: ${bold(`${first}/ui`)}`,
+    `Web UI: ${bold(`${first}/ui`)}`,
     "",
-    "Three commands to try; any node answers any of them:",
+    "Write a key, read it back and acquire a lock. Any node accepts any request:",
     "",
     `  ${curl} -X PUT ${first}/v1/config/app/color -H 'content-type: application/json' -d '"green"'`,
     `  ${curl} ${last}/v1/config/app/color`,
     `  ${curl} -X POST ${first}/v1/locks/deploy/acquire -H 'content-type: application/json' -d '{"ttlMs":30000,"owner":"me"}'`,
     "",
-    ...(defaultEndpoints.includes(first) ? [] : [`For npx keyhold to ask them: export ${settings}`, ""]),
-    ...(tokenFile === undefined ? [] : [`For npx keyhold to be the admin: export KEYHOLD_TOKEN=@${tokenFile}`, ""]),
+    ...(defaultEndpoints.includes(first) ? [] : [`To point the CLI at this cluster: export ${settings}`, ""]),
+    ...(tokenFile === undefined ? [] : [`To use the CLI as the administrator: export KEYHOLD_TOKEN=@${tokenFile}`, ""]),
     ...(auth && tokenFile === undefined
-      ? [`TOKEN-FILE is where you keep a token. Are all lost? Stop the nodes, and run: npx keyhold recover ${folders}`, ""]
+      ? [
+          `Replace TOKEN-FILE with the path of your token. If you have lost all administrator tokens, stop the nodes and run: npx keyhold recover ${folders}`,
+          "",
+        ]
       : []),
     nodes.length < 3
-      ? "Ctrl-C stops it."
-      : `Kill a node (kill -9 <process>) and go on using the others; it starts again in ${restartDelayMs / 1000} s. Ctrl-C stops all of them.`,
+      ? "Press Ctrl-C to stop."
+      : `To see a failover, kill a node (kill -9 <process>). The others keep serving, and it restarts after ${restartDelayMs / 1000} s.\nPress Ctrl-C to stop the cluster.`,
     "",
   ];
   console.log(lines.join("\n"));

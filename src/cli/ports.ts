@@ -13,10 +13,11 @@ export function isPortFree(host: string, port: number): Promise<boolean> {
   });
 }
 
-/** A sentence such as `port 7001 is taken by process 4711 (node server.js)`; without the process when it cannot be known. */
+/** Describes a port conflict, and names the process that listens on the port if it is known. */
 export function describeTakenPort(port: number): string {
   const owner = ownerOf(port);
-  return owner === undefined ? `port ${port} is taken` : `port ${port} is taken by process ${owner.pid} (${owner.command})`;
+  const user = owner === undefined ? "" : ` by process ${owner.pid} (${owner.command})`;
+  return `port ${port} is already in use${user}`;
 }
 
 function ownerOf(port: number): { readonly pid: string; readonly command: string } | undefined {

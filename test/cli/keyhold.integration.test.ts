@@ -123,7 +123,7 @@ describe("server", () => {
     const { child, output } = await ended(start(["server", "--api-port", String(port), "--peer-port", String(peerPort)]));
     squatter.close();
     expect(child.exitCode).toBe(1);
-    expect(output).toContain(`port ${port} is taken by process ${process.pid}`);
+    expect(output).toContain(`port ${port} is already in use by process ${process.pid}`);
     expect(
       output
         .trim()
@@ -166,10 +166,10 @@ describe("dev", () => {
     const elsewhere = keyhold(["dev", "--data-dir", join(folder, "data"), "--base-port", String(basePort + 200)]);
     expect([elsewhere.status, elsewhere.stdout]).toEqual([2, ""]);
     expect(elsewhere.stderr).toContain(
-      `Go on with it: --nodes 3 --base-port ${basePort} (make run NODES=3 BASE_PORT=${basePort})`,
+      `To use it, pass --nodes 3 --base-port ${basePort} (make run NODES=3 BASE_PORT=${basePort})`,
     );
     const fewer = keyhold(["dev", "--data-dir", join(folder, "data"), "--base-port", String(basePort), "--nodes", "2"]);
-    expect([fewer.status, fewer.stderr.includes("is of 3 nodes")]).toEqual([2, true]);
+    expect([fewer.status, fewer.stderr.includes("a cluster of 3 nodes")]).toEqual([2, true]);
   });
 
   test("a taken port is named before anything is started or written", async () => {
@@ -181,7 +181,7 @@ describe("dev", () => {
     expect(await exitCodeOf(run)).toBe(1);
     squatter.close();
     expect(existsSync(data)).toBe(false);
-    expect(run.output).toContain(`port ${basePort + 102} is taken by process ${process.pid}`);
+    expect(run.output).toContain(`port ${basePort + 102} is already in use by process ${process.pid}`);
     expect(run.output).toContain("--base-port");
   });
 

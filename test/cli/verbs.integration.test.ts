@@ -283,7 +283,7 @@ test("leases are granted, renewed, listed and revoked, and keys end with them", 
 describe("the cluster", () => {
   test("is shown, found healthy, and led by another node when that is asked for", async () => {
     const { status, stdout, stderr } = await keyhold("status", "-o", "json");
-    expect([status, stderr]).toEqual([0, "3 of 3 voters answer: one failure is survived\n"]);
+    expect([status, stderr]).toEqual([0, "3 of 3 voters are reachable: the cluster can tolerate 1 failure\n"]);
     const { leaderId, members } = JSON.parse(stdout) as { leaderId: string; members: { id: string; answers: boolean }[] };
     expect(members.map(({ id, answers }) => [id, answers])).toEqual(["n1", "n2", "n3"].map((id) => [id, true]));
     const other = leaderId === "n1" ? "n2" : "n1";

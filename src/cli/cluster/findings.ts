@@ -32,45 +32,57 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
     {
       level: leaderId === null || left < 0 ? "wrong" : left === 0 && voters > 1 ? "warning" : "ok",
       what: healthOf(view),
-      help: voters > 1 ? "start the nodes that do not answer" : "",
+      help: voters === 1 ? "" : silent.length > 0 ? "start the unreachable nodes" : "check the peer network and the nodes' logs",
     },
     ...silent.map(({ id, apiUrl }) => ({
       level: "warning" as const,
-      what: `${id} does not answer at ${apiUrl}`,
-      help: "start it; if its disk is lost, keyhold member replace",
+      what: `${id} is unreachable at ${apiUrl}`,
+      help: "start the node; if its data directory is lost, use `keyhold member replace`",
     })),
-    ...judge(voters % 2 === 0, `${voters} voters bear no more failures than ${voters - 1}`, "add one, or remove one"),
-    ...judge(voters === 1, "a single voter: its failure is the end of the service", "fine for trying out; else run three"),
-    ...judge(
-      recovering.length > 0,
-      `${names(recovering)} lost a part of the log`,
-      "it recovers while a leader is there; look at its disk",
+    ...warnIf(
+      voters % 2 === 0,
+      `${voters} voters tolerate no more failures than ${voters - 1}`,
+      "add or remove a voter to get an odd number",
     ),
-    ...judge(
+    ...warnIf(voters === 1, "the cluster has a single voter and no fault tolerance", "run three voters in production"),
+    ...warnIf(
+      recovering.length > 0,
+      `quarantined after losing part of the log: ${names(recovering)}`,
+      "check the disk; the node recovers from the leader automatically",
+    ),
+    ...warnIf(
       lagging.length > 0,
-      `${names(lagging)} lag by more than ${lagMax} entries`,
-      "look at the disk and the network of the node",
+      `more than ${lagMax} entries behind the leader: ${names(lagging)}`,
+      "check the node's disk and network",
     ),
     ...expiring.map(({ id, own }) => ({
       level: "warning" as const,
       what: `a certificate of ${id} ${(own?.certificateDaysLeft ?? 0) < 0 ? "has expired" : `expires in ${own?.certificateDaysLeft} days`}`,
-      help: "replace its files, which needs no restart",
+      help: "replace the certificate files; no restart is needed",
     })),
-    ...judge(learners.length > 0, `${names(learners)} have no vote yet`, "keyhold member promote"),
-    ...judge(reported.joint, "a change of the voters is under way", "it ends by itself when majorities of both sides answer"),
-    ...judge(
-      full >= fullMax,
-      `the store is ${Math.round(100 * full)} % full`,
-      "delete what is not needed, or give the members larger maps",
+    ...warnIf(
+      learners.length > 0,
+      `learners that do not vote yet: ${names(learners)}`,
+      "run `keyhold member promote ID` once they have caught up",
     ),
-    ...judge(
+    ...warnIf(
+      reported.joint,
+      "a membership change is in progress (joint consensus)",
+      "it completes once both the old and the new voters have a quorum",
+    ),
+    ...warnIf(
+      full >= fullMax,
+      `the store is ${Math.round(100 * full)}% full`,
+      "delete unused keys, or raise KEYHOLD_MAP_BYTES_MAX on every node",
+    ),
+    ...warnIf(
       strange.length > 0,
-      `${strange.join(", ")} is no address of a member`,
-      `fine for a proxy; the members are at ${urls.join(", ")}`,
+      `not the API URL of any member: ${strange.join(", ")}`,
+      `expected behind a proxy; otherwise use ${urls.join(", ")}`,
     ),
   ];
 }
 
-function judge(isSo: boolean, what: string, help: string): readonly Finding[] {
+function warnIf(isSo: boolean, what: string, help: string): readonly Finding[] {
   return isSo ? [{ level: "warning", what, help }] : [];
 }

@@ -60,10 +60,10 @@ export function failuresLeft({ voters, votersUp }: Pick<ClusterView, "voters" | 
 /** One sentence about what the cluster can still bear. */
 export function healthOf(view: ClusterView): string {
   const { leaderId, voters, votersUp } = view;
-  const up = `${votersUp} of ${voters} voters answer`;
+  const up = `${votersUp} of ${voters} voters are reachable`;
   const left = failuresLeft(view);
-  if (left < 0) return `${up}: no majority, so nothing can be written`;
-  if (leaderId === null) return `${up}, and none leads yet`;
-  if (left === 0) return `${up}: one more failure, and nothing can be written`;
-  return `${up}: ${left === 1 ? "one failure is" : `${left} failures are`} survived`;
+  if (left < 0) return `${up}: there is no quorum, so writes fail`;
+  if (leaderId === null) return `${up}, but no leader is elected yet`;
+  if (left === 0) return `${up}: one more failure will lose the quorum`;
+  return `${up}: the cluster can tolerate ${left} ${left === 1 ? "failure" : "failures"}`;
 }

@@ -21,7 +21,7 @@ export function define(command: Command): void {
           items: findings,
           raw: findings.map(({ what }) => what).join("\n"),
           people: {
-            heads: ["", "FINDING", "WHAT TO DO"],
+            heads: ["", "FINDING", "ACTION"],
             rows: findings.map(({ level, what, help }) => [level, what, level === "ok" ? "" : help]),
           },
         });

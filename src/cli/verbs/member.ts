@@ -11,7 +11,7 @@ import type { Report } from "../terminal/output.ts";
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("ls"), "table")
-    .description("list the members")
+    .description("list the cluster's members")
     .addHelpText("after", examples("keyhold member ls"))
     .action(
       onCluster<object, []>(async ({ client, print }) => {
@@ -22,10 +22,10 @@ export function define(command: Command): void {
       }),
     );
   withClusterFlags(command.command("add"), "table")
-    .description("add a node that receives everything and has no vote yet")
-    .argument("<id>", "one that no member ever had")
-    .requiredOption("--peer-url <url>", "where the other nodes reach it", urls)
-    .requiredOption("--api-url <url>", "where clients reach it", urls)
+    .description("add a node as a learner, which replicates the log but does not vote")
+    .argument("<id>", "ID of the new node; the ID of a removed member cannot be reused")
+    .requiredOption("--peer-url <url>", "URL at which other nodes reach the new node", urls)
+    .requiredOption("--api-url <url>", "URL at which clients reach the new node", urls)
     .addHelpText("after", examples("keyhold member add n4 --peer-url http://10.0.0.4:7101 --api-url http://10.0.0.4:7001"))
     .action(
       onCluster<{ readonly peerUrl: readonly string[]; readonly apiUrl: readonly string[] }, [string]>(
@@ -39,9 +39,9 @@ export function define(command: Command): void {
       ),
     );
   withClusterFlags(command.command("replace"), "table")
-    .description("put a learner in the place of a voter, which may be dead, in one change")
-    .argument("<id>", "the voter")
-    .requiredOption("--by <id>", "the learner")
+    .description("replace a voter with a learner in one membership change; the voter may be down")
+    .argument("<id>", "ID of the voter to remove")
+    .requiredOption("--by <id>", "ID of the learner to promote")
     .addHelpText("after", examples("keyhold member replace n3 --by n4"))
     .action(
       onCluster<{ readonly by: string }, [string]>(async ({ client, flags, print }, id) => {
@@ -52,12 +52,12 @@ export function define(command: Command): void {
       }),
     );
   for (const { name, summary } of [
-    { name: "promote", summary: "give a learner a vote, once it has caught up" },
-    { name: "remove", summary: "remove a member, also a dead one; its id can never be used again" },
+    { name: "promote", summary: "promote a learner to voter once it has caught up" },
+    { name: "remove", summary: "remove a member, even one that is down; its ID cannot be reused" },
   ] as const) {
     withClusterFlags(command.command(name), "table")
       .description(summary)
-      .argument("<id>")
+      .argument("<id>", "ID of the member")
       .addHelpText("after", examples(`keyhold member ${name} n4`))
       .action(
         onCluster<object, [string]>(async ({ client, print }, id) => {

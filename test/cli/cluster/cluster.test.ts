@@ -88,11 +88,11 @@ describe("the picture of a cluster", () => {
   });
 
   test.each([
-    [[true, true, true], "n1", 1, "3 of 3 voters answer: one failure is survived"],
-    [[true, true, false], "n1", 0, "2 of 3 voters answer: one more failure, and nothing can be written"],
-    [[true, false, false], null, -1, "1 of 3 voters answer: no majority, so nothing can be written"],
-    [[true, true, true], null, 1, "3 of 3 voters answer, and none leads yet"],
-    [[true, true, true, true, true], "n1", 2, "5 of 5 voters answer: 2 failures are survived"],
+    [[true, true, true], "n1", 1, "3 of 3 voters are reachable: the cluster can tolerate 1 failure"],
+    [[true, true, false], "n1", 0, "2 of 3 voters are reachable: one more failure will lose the quorum"],
+    [[true, false, false], null, -1, "1 of 3 voters are reachable: there is no quorum, so writes fail"],
+    [[true, true, true], null, 1, "3 of 3 voters are reachable, but no leader is elected yet"],
+    [[true, true, true, true, true], "n1", 2, "5 of 5 voters are reachable: the cluster can tolerate 2 failures"],
   ] as const)("%j", (up, leaderId, left, sentence) => {
     const seen = view(up, leaderId);
     expect([failuresLeft(seen), healthOf(seen)]).toEqual([left, sentence]);
@@ -101,7 +101,7 @@ describe("the picture of a cluster", () => {
   test("the doctor finds nothing in a healthy cluster, and names what is wrong in another", () => {
     expect(findingsOf(view([true, true, true]), ["http://n1"]).map(({ level }) => level)).toEqual(["ok"]);
     const [majority, silent, ...others] = findingsOf(view([true, true, false]), ["http://n1"]);
-    expect([majority?.level, silent?.what, others]).toEqual(["warning", "n3 does not answer at http://n3", []]);
+    expect([majority?.level, silent?.what, others]).toEqual(["warning", "n3 is unreachable at http://n3", []]);
     const full = view([true, true, true]);
     const nearly = { ...full, reported: { ...full.reported, stateBytes: 85 } };
     const expiring = {
@@ -114,9 +114,9 @@ describe("the picture of a cluster", () => {
         .slice(1),
     ).toEqual(["a certificate of n2 expires in 3 days"]);
     expect(findingsOf(nearly, ["http://proxy"]).map(({ what }) => what)).toEqual([
-      "3 of 3 voters answer: one failure is survived",
-      "the store is 85 % full",
-      "http://proxy is no address of a member",
+      "3 of 3 voters are reachable: the cluster can tolerate 1 failure",
+      "the store is 85% full",
+      "not the API URL of any member: http://proxy",
     ]);
   });
 });
