@@ -22,21 +22,26 @@ FRAMES ?= 1000000
 PAIRS ?= 10000000
 # For `bench`: make bench BENCH="load --clients 128"
 BENCH ?= load
+# For `test-power`: power cuts on each file system.
+CUTS ?= 20
 
 bin := node_modules/.bin
 # The compiler in native code, ten times as fast; generator and tests need the programmable one, typescript.
 tsc := node node_modules/typescript-native/bin/tsc
+# From Node.js 22 on, the many processes that tests start share compiled code.
+vitest := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" $(bin)/vitest run --config test/vitest.config.ts
 # npm writes it when it has installed everything, so it is the stamp of an installation.
 installed := node_modules/.package-lock.json
 # The versions of Node.js that tests run on; of each, npm installs only the one for this machine, if there is one.
 pinned := test/versions/node_modules/.package-lock.json
-sources := $(shell find api src openapi test \( -name node_modules -o -name dist \) -prune -o -name '*.ts' -print)
+sources := $(shell find api src openapi \( -name node_modules -o -name dist \) -prune -o -name '*.ts' -print)
 pages := $(wildcard api/ui/*)
 
+.PHONY: test-integration test-long test-versions test-load test-power test-mutants test-soak build-tools
 .PHONY: help run cluster test check types contract lint unused sbom signatures versions fix generate build declarations bench simulate soak access fuzz clean packages node
 
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {  printf "  make %-10s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {  printf "  make %-17s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 run: build ## Install, build, start three nodes, say how to use them; Ctrl-C stops them
 	@exec node dist/bin/keyhold.js dev --nodes $(NODES) --data-dir "$(DATA)" --base-port $(BASE_PORT) $(if $(TLS),--tls) $(if $(AUTH),--auth)
@@ -45,14 +50,33 @@ cluster: ## Start the nodes as last built (DATA=, NODES=, BASE_PORT=)
 	@test -f dist/bin/keyhold.js || { echo "There is no build yet: make build" >&2; exit 1; }
 	@exec node dist/bin/keyhold.js dev --nodes $(NODES) --data-dir "$(DATA)" --base-port $(BASE_PORT) $(if $(TLS),--tls) $(if $(AUTH),--auth)
 
-# What only looks and what compiles share two cores; after them the tests have all of them.
-test: node packages ## Check, build, run every test on the recommended Node.js, and what meets Node.js itself on the others
-	@$(MAKE) -j2 $(installed) $(pinned)
-	@$(MAKE) -j2 lint types build contract unused sbom signatures
-	@.ci/versions all
+test: $(installed) ## Lint, types, contract, unit tests, 30 simulator seeds, one real cluster (needs only Node.js)
+	@$(MAKE) -j2 lint types build contract unused
+	@$(vitest) --project unit
 
-versions: build $(pinned) ## Run the tests that meet Node.js itself on each supported version (Linux)
+test-integration: build ## Test real processes with real neighbours (`make packages` installs those)
+	@$(vitest) --project integration
+
+# One part at a time, because several measure time or use every core. A failed part does not stop the others.
+test-long: ## Run the five parts below, for about 20 minutes
+	@$(MAKE) -j1 --keep-going test-versions test-load test-power test-mutants test-soak
+
+test-versions: build $(pinned) ## Run the tests that depend on Node.js itself on each supported version (Linux)
 	@.ci/versions
+
+test-load: build ## Run every *.long.test.ts: floods, rolling upgrades, limits on time and memory
+	@$(vitest) --project long
+
+test-power: build-tools ## Cut the power of ext4 and xfs under a writer (Linux, as root; CUTS=)
+	@.ci/power-cuts $(CUTS)
+
+test-mutants: $(installed) ## Check that the tests catch each mutant (MUTANTS=name,name)
+	@node --import tsx test/simulation/mutants/main.ts $(if $(MUTANTS),--only $(MUTANTS))
+
+test-soak: ## Simulate fresh seeds for two minutes
+	@$(MAKE) soak MINUTES=2
+
+versions: test-versions
 
 check: $(installed) ## Look for anything wrong, without writing: contract, types, lint, dead code
 	@$(MAKE) -j2 types contract lint unused
@@ -103,7 +127,10 @@ dist/ui/ui.html: $(installed) $(pages) openapi/keyhold.yaml $(wildcard openapi/c
 	@$(bin)/tsx api/ui/build.ts dist/ui
 	@touch $@
 
-bench: build ## Measure a cluster on this machine (BENCH="load --help" lists what)
+build-tools: build ## Compile the benchmarks and the power-cut test to dist/test
+	@$(tsc) -p test --noCheck
+
+bench: build-tools ## Measure a cluster on this machine (BENCH="load --help" lists what)
 	@node dist/test/bench/main.js $(BENCH)
 
 simulate: $(installed) ## Replay one simulated run exactly and print its story (SEED=, VIRTUAL_SECONDS=)
@@ -122,7 +149,7 @@ fuzz: $(installed) ## Send mutated frames to living nodes (FRAMES=, MINUTES=, SE
 clean: ## Remove what was built and installed (not the data in .keyhold)
 	rm -rf dist node_modules openapi/dist test/versions/node_modules
 
-packages: ## Install the Debian packages that some tests need (in CI; elsewhere only say so)
+packages: ## Install the Debian packages that the integration tests need (as root; otherwise list them)
 	@.ci/packages
 
 $(installed): package-lock.json | node

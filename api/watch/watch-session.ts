@@ -14,6 +14,7 @@ import { renewalsShape } from "../contract/wire-format.ts";
 import { executeForHolder } from "../holder-writes.ts";
 import type { Leave } from "../places.ts";
 import type { SendBudget, Waiting } from "../send-budget.ts";
+import type { Worker } from "../slices.ts";
 import type { TargetSet, TargetSets } from "../target-sets.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import { type InboundMessage, InboundQueue } from "./inbound-queue.ts";

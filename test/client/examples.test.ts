@@ -1,19 +1,19 @@
 /**
  * This file compiles the examples in the docstrings of the client against its public interface.
  */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
 import { expect, test } from "vitest";
-import { sourceFiles } from "../walls/source-files.ts";
 
 const root = new URL("../..", import.meta.url).pathname;
 const virtual = join(root, "openapi/client/examples.virtual.ts");
 
 /** The code of every `@example` in the client, by the file that it stands in. */
 function examples(): readonly { readonly path: string; readonly code: string }[] {
-  return sourceFiles(root)
-    .filter((path) => /^openapi\/(client|node|redis)\//.test(path))
+  return ["openapi/client", "openapi/node", "openapi/redis"]
+    .flatMap((directory) => readdirSync(join(root, directory)).map((name) => `${directory}/${name}`))
+    .filter((path) => path.endsWith(".ts"))
     .flatMap((path) => {
       const text = readFileSync(join(root, path), "utf8");
       return [...text.matchAll(/@example\n *\* ```ts\n([\s\S]*?)\n *\* ```/g)].map((match) => ({

@@ -2,7 +2,7 @@
  * This file cuts the power of real file systems under a storage that is being written, again and again, and compares what is there after it with
  * what was acknowledged before. Run it as root, on Linux, with the packages e2fsprogs and xfsprogs:
  *
- *     make build && unshare --mount node dist/test/power/main.js --cuts 100
+ *     make build-tools && unshare --mount node dist/test/power/main.js --cuts 100
  *
  * `unshare` keeps what is mounted from other processes, which could hold it after a cut. With `--without-sync` the log is written without waiting
  * for the disk, and the run fails unless that loses something.

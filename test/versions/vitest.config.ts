@@ -6,7 +6,7 @@ import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 
 /**
- * They compute, and reach next to nothing of Node.js: `test/walls` holds the rooms to that. They run on the newest version, and the
+ * They compute, and reach next to nothing of Node.js. They run on the newest version, and the
  * compiler keeps them to what the oldest has.
  */
 const computing = [
@@ -15,7 +15,7 @@ const computing = [
 ];
 /** They say the same of the same sources on every version. */
 const reading = [
-  ...["docs", "deploy", "walls"].map((folder) => `test/${folder}/**`),
+  ...["docs", "deploy"].map((folder) => `test/${folder}/**`),
   ...["test/client/examples.test.ts", "test/client/generated.test.ts"],
 ];
 

@@ -1,0 +1,58 @@
+// Plants violations of the import and determinism rules of .biome.json in a scratch project.
+import { spawnSync } from "node:child_process";
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { beforeAll, expect, test } from "vitest";
+
+const root = join(import.meta.dirname, "..");
+const imports = "lint/style/noRestrictedImports";
+const globals = "lint/style/noRestrictedGlobals";
+const properties = "lint/nursery/noJsRestrictedProperties";
+
+const cases = [
+  ["src/base", 'import "../raft/types.ts"', imports],
+  ["src/raft", 'import "node:fs"', imports],
+  ["src/raft", 'export type { Command } from "../machine/command.ts"', imports],
+  ["src/machine", 'import "../config/options.ts"', imports],
+  ["src/machine/locks", 'import "../../node/service.ts"', imports],
+  ["src/machine/locks", 'import "node:crypto"', imports],
+  ["src/node/writes", 'import "../../storage/errors.ts"', imports],
+  ["src/node", 'await import("node:timers/promises")', imports],
+  ["src/storage/log", 'import "../../node/service.ts"', imports],
+  ["src/composition", 'import "../cli/main.ts"', imports],
+  ["src/cli", 'import "../../test/stopwatch.ts"', imports],
+  ["api/rest", 'import "../../src/machine/limits.ts"', imports],
+  ["openapi/client", 'import "../../src/base/result.ts"', imports],
+  ["src/raft", "Date.now()", globals],
+  ["src/raft", "Math.random()", properties],
+  ["src/raft", "const { random } = Math", properties],
+  ["src/base", "globalThis.performance.now()", globals],
+  ["src/machine/leases", "new Date()", globals],
+  ["src/machine/leases", "crypto.randomUUID()", globals],
+  ["src/machine", "Promise.resolve()", globals],
+  ["src/machine", '"a".localeCompare("b")', properties],
+  ["src/node/waits", "setTimeout(() => {}, 1)", globals],
+  ["api/watch", "Date.now()", properties],
+  ["openapi/client", "Math.random()", properties],
+];
+const fileOf = (index) => `${cases[index][0]}/case-${index}.ts`;
+let diagnostics = [];
+
+beforeAll(() => {
+  const project = mkdtempSync(join(tmpdir(), "keyhold-lint-"));
+  copyFileSync(join(root, ".biome.json"), join(project, ".biome.json"));
+  for (const [index, [directory, code]] of cases.entries()) {
+    mkdirSync(join(project, directory), { recursive: true });
+    writeFileSync(join(project, fileOf(index)), `${code};\n`);
+  }
+  const flags = ["--vcs-enabled=false", "--reporter=json", "--max-diagnostics=none"];
+  const { stdout } = spawnSync(join(root, "node_modules/.bin/biome"), ["lint", ...flags], { cwd: project, encoding: "utf8" });
+  rmSync(project, { recursive: true });
+  diagnostics = JSON.parse(stdout).diagnostics;
+});
+
+test.each(cases.map((row, index) => [...row, fileOf(index)]))("%s may not contain %s", (_directory, _code, rule, file) => {
+  const errors = diagnostics.filter(({ location, severity }) => location.path === file && severity === "error");
+  expect(errors.map(({ category }) => category)).toContain(rule);
+});
