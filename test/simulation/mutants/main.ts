@@ -1,62 +1,65 @@
 /**
- * This file proves that the simulator finds bugs: it plants each bug of `list.ts` in a copy of the sources, lets simulators
- * loose on it, and says how many seeds they needed and which check caught it. A seed that has a finding without the bug as
- * well does not count. Some bugs are found by a test file instead: from as many seeds as there are starts if it draws at
- * random, else once.
- *   --only NAME[,NAME]   those only      --quick   those marked so
- *   --starts N           searches for each bug, from different seeds (3)
- *   --seeds-max N        seeds in each search (400)
- *   --virtual-seconds N  faults and load in each seed (60)
- *   --workers N          searches at a time (3)
- *   --json               the table as JSON
- * Exit code 1 when a bug was not caught.
+ * Mutation tests: applies each mutant and checks that the simulator or the named tests catch it.
+ *
+ *   --only NAME[,NAME]   only these mutants
+ *   --check              only check that the mutants still apply to the source
+ *   --workers N          mutants at a time (default: one for each core)
+ *
+ * Exits with 1 if a mutant survives or no longer applies.
  */
+import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { type Hunted, hunt } from "./hunt.ts";
-import { mutants } from "./list.ts";
+import { authorizationMutants } from "./authorization.ts";
+import { lockMutants } from "./locks.ts";
+import { edited, type Mutant } from "./mutant.ts";
+import { raftMutants } from "./raft.ts";
+import { ScratchCopy } from "./scratch-copy.ts";
+import { catchInSimulator } from "./simulator.ts";
+import { storageMutants } from "./storage.ts";
 
 const { values } = parseArgs({
   options: {
     only: { type: "string" },
-    quick: { type: "boolean", default: false },
-    starts: { type: "string", default: "3" },
-    "seeds-max": { type: "string", default: "400" },
-    "virtual-seconds": { type: "string", default: "60" },
-    workers: { type: "string", default: "3" },
-    json: { type: "boolean", default: false },
+    check: { type: "boolean", default: false },
+    workers: { type: "string", default: String(availableParallelism()) },
   },
 });
-const write = (text: string): void => void process.stdout.write(`${text}\n`);
-const only = values.only?.split(",");
-const chosen = mutants.filter((mutant) => (only?.includes(mutant.name) ?? true) && (!values.quick || mutant.quick === true));
+const mutants = [...raftMutants, ...storageMutants, ...lockMutants, ...authorizationMutants];
+const chosen = values.only?.split(",").map(mutantNamed) ?? mutants;
+const waiting = [...chosen];
+let passed = 0;
 
-const hunted = await hunt(chosen, {
-  starts: Number(values.starts),
-  seedsMax: Number(values["seeds-max"]),
-  virtualSeconds: Number(values["virtual-seconds"]),
-  workers: Number(values.workers),
-  told: (one) => {
-    if (!values.json) write(lineOf(one));
-  },
-});
-const caught = hunted.filter((one) => one.caught);
-const bySeeds = caught.filter((one) => one.suite === null);
-if (values.json) write(JSON.stringify(hunted));
-const median = bySeeds.length === 0 ? "" : `; median of the medians ${medianOf(bySeeds.map((one) => one.medianSeeds))} seeds`;
-write(`${caught.length} of ${hunted.length} planted bugs caught${median}`);
-process.exitCode = caught.length === hunted.length && hunted.length > 0 ? 0 : 1;
+await Promise.all(Array.from({ length: Number(values.workers) }, work));
+process.stdout.write(`${passed} of ${chosen.length} mutants ${values.check ? "apply" : "caught"}\n`);
+process.exitCode = passed === chosen.length ? 0 : 1;
 
-function lineOf(one: Hunted): string {
-  const found = one.suite === null ? `${String(one.medianSeeds).padStart(5)} seeds (${one.seeds.join(", ")})` : bySuite(one);
-  return `${one.name.padEnd(36)} ${(one.caught ? found : "NOT CAUGHT").padEnd(28)} ${one.caught ? one.check : one.finding}`;
+function mutantNamed(name: string): Mutant {
+  const mutant = mutants.find((candidate) => candidate.name === name);
+  if (mutant === undefined) throw new Error(`There is no mutant named "${name}". They are listed in test/simulation/mutants.`);
+  return mutant;
 }
 
-/** A suite that draws nothing is one start, and says so. */
-function bySuite({ seeds, suite }: Hunted): string {
-  return `${seeds.length === 1 ? "    1 start" : `    ${seeds.length} starts`} of ${suite}`;
+async function work(): Promise<void> {
+  const copy = new ScratchCopy();
+  for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
+    const startedMs = performance.now();
+    let outcome: string;
+    try {
+      outcome = await run(mutant, copy);
+      passed += 1;
+    } catch (error) {
+      outcome = `FAILED: ${error instanceof Error ? error.message : error}`;
+    }
+    const seconds = ((performance.now() - startedMs) / 1000).toFixed(0);
+    process.stdout.write(`${mutant.name.padEnd(38)} ${seconds.padStart(3)} s  ${outcome}\n`);
+  }
+  copy.remove();
 }
 
-function medianOf(numbers: readonly number[]): number {
-  const sorted = [...numbers].sort((a, b) => a - b);
-  return sorted[Math.floor(sorted.length / 2)] ?? Number.NaN;
+async function run({ edits, caughtBy, why }: Mutant, copy: ScratchCopy): Promise<string> {
+  const mutated = edited(edits);
+  if (values.check) return "applies";
+  const caught = await (caughtBy === undefined ? catchInSimulator(mutated) : copy.catchInTests(mutated, caughtBy));
+  if (caught === null) throw new Error(`it survived ${caughtBy ?? "the simulator"}. ${why}`);
+  return caught;
 }

@@ -1,0 +1,112 @@
+import type { Mutant } from "./mutant.ts";
+
+export const authorizationMutants: readonly Mutant[] = [
+  {
+    name: "break-needs-no-permission",
+    why: "Any principal can break a lock.",
+    caughtBy: "test/machine/access/oracle.test.ts",
+    edits: [
+      { file: "src/machine/identity/touches.ts", find: 'return one("lock", "break", body.name);', replace: "return nothing;" },
+    ],
+  },
+  {
+    name: "otherwise-branch-needs-no-permission",
+    why: "The writes in a transaction's `otherwise` branch are not authorized.",
+    caughtBy: "test/machine/access/oracle.test.ts",
+    edits: [
+      {
+        file: "src/machine/identity/touches.ts",
+        find: "[...body.writes, ...body.otherwise].flatMap(writeTouches)",
+        replace: "body.writes.flatMap(writeTouches)",
+      },
+    ],
+  },
+  {
+    name: "exact-permission-opens-a-prefix",
+    why: "Permission for one key lists every key with that prefix.",
+    caughtBy: "test/machine/access/oracle.test.ts",
+    edits: [
+      {
+        file: "src/machine/identity/authorize.ts",
+        find: 'found.push("exact" in grant ? { exact: grant.exact } : { prefix: grant.prefix });',
+        replace: "found.push({ prefix: nameOfScope(grant) });",
+      },
+    ],
+  },
+  {
+    name: "apply-does-not-authorize",
+    why: "A permission that is revoked while the command is in flight still applies.",
+    caughtBy: "test/machine/access/oracle.test.ts",
+    edits: [
+      {
+        file: "src/machine/apply.ts",
+        find: "if (!authorized.ok) return answerOnce(draft, command, authorized);",
+        replace: "if (!authorized.ok) return answerOnce(draft, command, undefined);",
+      },
+    ],
+  },
+  {
+    name: "history-needs-no-permission",
+    why: "Any principal can read a key's history.",
+    caughtBy: "test/machine/access/oracle.test.ts",
+    edits: [
+      {
+        file: "src/machine/identity/touches.ts",
+        find: 'case "configHistory":',
+        replace: 'case "configHistory": if (query.kind !== "config") return nothing;',
+      },
+    ],
+  },
+  {
+    name: "any-principal-owns-a-lease",
+    why: "Any principal that knows a lease id can revoke the lease.",
+    caughtBy: "test/machine/access/oracle.test.ts",
+    edits: [
+      {
+        file: "src/machine/identity/authorize.ts",
+        find: "return principal === null || lease.principal === principal;",
+        replace: 'return principal === null || lease.principal !== "";',
+      },
+    ],
+  },
+  {
+    name: "lease-deletes-without-permission",
+    why: "A principal without delete permission deletes a key by attaching a lease.",
+    caughtBy: "test/machine/access/oracle.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/config-commands.ts",
+        find: 'verb: "delete", exact: key',
+        replace: 'verb: "write", exact: key',
+      },
+    ],
+  },
+  {
+    name: "guard-needs-no-permission",
+    why: "A guarded write reveals the fencing token of a lock that the caller cannot read.",
+    caughtBy: "test/machine/access/oracle.test.ts",
+    edits: [
+      { file: "src/machine/identity/touches.ts", find: '[...touches, ...one("lock", "read", guard.name)]', replace: "touches" },
+    ],
+  },
+  {
+    name: "challenge-redeemed-twice",
+    why: "A recorded peer request can be replayed.",
+    caughtBy: "test/transport/proof.test.ts",
+    edits: [
+      {
+        file: "src/transport/proof.ts",
+        find: "if (nowMs - issuedMs > challengeMsMax || this.#redeemed.has(challenge)) return false;",
+        replace: "if (nowMs - issuedMs > challengeMsMax) return false;",
+      },
+    ],
+  },
+  {
+    name: "approved-by-its-author",
+    why: "The author of a change can approve it.",
+    caughtBy: "test/machine/approvals.test.ts",
+    edits: [
+      { file: "src/machine/config/approvals.ts", find: "if (staged.author === rights.principal) return false;", replace: "" },
+    ],
+  },
+];

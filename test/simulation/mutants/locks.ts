@@ -1,0 +1,263 @@
+import type { Mutant } from "./mutant.ts";
+
+export const lockMutants: readonly Mutant[] = [
+  {
+    name: "clock-read-too-early",
+    why: "A stale clock reading lets cluster time run fast, so leases expire early.",
+    edits: [
+      {
+        file: "src/node/driver.ts",
+        find: 'inputs.unshift({ kind: "clock", monotonicMs: clock.monotonicMs(), wallTimeMs: clock.wallTimeMs() });',
+        replace:
+          'const memory = this as { readMs?: number };\n    if (memory.readMs === undefined || inputs.some((input) => input.kind === "tick")) memory.readMs = clock.monotonicMs();\n    inputs.unshift({ kind: "clock", monotonicMs: memory.readMs, wallTimeMs: clock.wallTimeMs() });',
+      },
+    ],
+  },
+  {
+    name: "time-from-the-wall-clock",
+    why: "Cluster time follows the wall clock, which can jump.",
+    edits: [
+      {
+        file: "src/raft/cluster-clock.ts",
+        find: "return stamp(leader.clockStartMs + Math.floor(raft.monotonicMs - leader.clockStartMonotonicMs));",
+        replace:
+          "const wallMs = Math.max(0, Math.floor(raft.wallTimeMs - 1_767_225_600_000));\n  return toClusterTimeMs(Math.max(leader.clockStartMs, lastClusterTimeMs(raft), wallMs));",
+      },
+    ],
+  },
+  {
+    name: "expired-lease-renewed",
+    why: "A late renewal revives an expired lease.",
+    caughtBy: "test/machine/leases.test.ts",
+    edits: [
+      {
+        file: "src/machine/apply.ts",
+        find: "  expire(draft);\n  const outcome = carryOut(draft, entry.payload);",
+        replace: "  const outcome = carryOut(draft, entry.payload);\n  expire(draft);",
+      },
+      {
+        file: "src/machine/commands/lease-commands.ts",
+        find: "LeaseRenewal => { const lease = namedLease(draft, leaseId);",
+        replace: 'LeaseRenewal => { const lease = draft.tables.get("leases", leaseKey(leaseId));',
+      },
+    ],
+  },
+  {
+    name: "lease-expires-early",
+    why: "A lease expires 100 ms before its deadline.",
+    edits: [
+      {
+        file: "src/machine/commands/expiry.ts",
+        find: "const below = deadlinesAfter(meta.clusterTimeMs);",
+        replace: "const below = deadlinesAfter((meta.clusterTimeMs + 100) as typeof meta.clusterTimeMs);",
+      },
+    ],
+  },
+  {
+    name: "renewal-keeps-old-deadline",
+    why: "A renewed lease expires at its old deadline.",
+    edits: [
+      {
+        file: "src/machine/leases/leases.ts",
+        find: 'draft.tables.delete("deadlines", leaseDeadlineKey(lease.deadlineMs, leaseId));',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "lock-granted-to-expired-lease",
+    why: "A waiter stays in the queue after its lease has expired.",
+    caughtBy: "test/machine/locks.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/endings.ts",
+        find: '      endWaiter(draft, transaction, { name, record, reason: "leaseEnded" });\n',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "fence-counted-per-lock",
+    why: "Fencing tokens start again when the lock's record is deleted.",
+    edits: [
+      {
+        file: "src/machine/locks/locks.ts",
+        find: "const fence = toFence(transaction.revision);",
+        replace: "const grants = ((lock as { grants?: number }).grants ?? 0) + 1;\n  const fence = toFence(grants);",
+      },
+      {
+        file: "src/machine/locks/locks.ts",
+        find: "writeLock(draft, name, { ...lock, holders: [...lock.holders, hold] });",
+        replace: "writeLock(draft, name, { ...lock, holders: [...lock.holders, hold], grants } as LockRecord);",
+      },
+    ],
+  },
+  {
+    name: "fence-is-the-ticket",
+    why: "A waiter gets a fencing token lower than that of the previous holder.",
+    edits: [
+      {
+        file: "src/machine/locks/locks.ts",
+        find: "const fence = toFence(transaction.revision);",
+        replace: "const fence = toFence(ticket ?? transaction.revision);",
+      },
+    ],
+  },
+  {
+    name: "acquire-passes-the-queue",
+    why: "A new request overtakes the queue when the holder expires.",
+    edits: [
+      {
+        file: "src/machine/commands/endings.ts",
+        find: '    if ("hold" in one) handOver(draft, one.name, one.hold);',
+        replace:
+          '    if ("hold" in one && end.reason !== "expired") handOver(draft, one.name, one.hold);\n    else if ("hold" in one) continue;',
+      },
+    ],
+  },
+  {
+    name: "fence-outlives-its-lease",
+    why: "A transaction accepts the fencing token of an expired lease.",
+    caughtBy: "test/machine/portions.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/transaction.ts",
+        find: "fence === condition.fence && lives(leaseId)",
+        replace: "fence === condition.fence",
+      },
+    ],
+  },
+  {
+    name: "writer-joins-readers",
+    why: "An exclusive waiter is granted a lock that is still shared.",
+    caughtBy: "test/machine/model.test.ts",
+    edits: [
+      {
+        file: "src/machine/locks/queue.ts",
+        find: "if (!admits(readLock(draft.tables, name), limit)) return false;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "any-key-reenters",
+    why: "Any reentry key reenters a held lock.",
+    caughtBy: "test/machine/locks.test.ts",
+    edits: [
+      {
+        file: "src/machine/commands/lock-commands.ts",
+        find: "hold.reentryKey === reentryKey &&",
+        replace: "hold.reentryKey !== undefined &&",
+      },
+    ],
+  },
+  {
+    name: "put-unguarded",
+    why: "A put ignores its fencing token.",
+    caughtBy: "test/machine/model.test.ts",
+    edits: [{ file: "src/machine/commands/config-commands.ts", find: "checkGuard(draft, asked.guard) ??", replace: "" }],
+  },
+  {
+    name: "delete-unguarded",
+    why: "A delete ignores its fencing token.",
+    caughtBy: "test/machine/model.test.ts",
+    edits: [{ file: "src/machine/commands/config-commands.ts", find: "checkGuard(draft, command.guard) ??", replace: "" }],
+  },
+  {
+    name: "precondition-checked-loosely",
+    why: "A compare-and-set accepts a newer revision.",
+    edits: [
+      {
+        file: "src/machine/commands/config-commands.ts",
+        find: "return record?.modRevision === precondition.revision;",
+        replace: "return (record?.modRevision ?? 0) >= precondition.revision;",
+      },
+    ],
+  },
+  {
+    name: "half-a-transaction",
+    why: "A rejected transaction keeps some of its writes.",
+    caughtBy: "test/machine/model.test.ts",
+    edits: [{ file: "src/machine/commands/transaction.ts", find: "?? checkTies(draft, puts) ??", replace: "??" }],
+  },
+  {
+    name: "requests-forgotten-at-once",
+    why: "Request ids are forgotten at once, so a retry runs twice.",
+    edits: [
+      { file: "src/machine/limits.ts", find: "export const requestsMax = 100_000;", replace: "export const requestsMax = 2;" },
+    ],
+  },
+  {
+    name: "forgotten-request-runs-again",
+    why: "A retry runs twice when its request id has been forgotten.",
+    caughtBy: "test/machine/forgotten-requests.test.ts",
+    edits: [
+      {
+        file: "src/machine/state/requests.ts",
+        find: "if (since === null) return false;",
+        replace: "if (since === null || since.index >= 0) return false;",
+      },
+    ],
+  },
+  {
+    name: "hold-counts-from-last-attempt",
+    why: "The SDK counts the TTL from its last attempt, although an earlier one may have been granted.",
+    caughtBy: "test/client/locks.test.ts",
+    edits: [
+      {
+        file: "openapi/client/acquire.ts",
+        find: "notGrantedAt ??= reply.value.firstSentAt;",
+        replace: "notGrantedAt ??= reply.value.sentAt;",
+      },
+    ],
+  },
+  {
+    name: "hold-trusts-the-wall-clock",
+    why: "The SDK keeps a lock too long when the wall clock is set back.",
+    caughtBy: "test/client/hold.test.ts",
+    edits: [
+      {
+        file: "openapi/client/environment.ts",
+        find: "Math.max(clock.monotonicMs() - moment.monotonicMs, clock.wallTimeMs() - moment.wallTimeMs)",
+        replace: "clock.wallTimeMs() - moment.wallTimeMs",
+      },
+    ],
+  },
+  {
+    name: "hold-trusts-the-monotonic-clock",
+    why: "The SDK keeps a lock too long after a suspend.",
+    caughtBy: "test/client/hold.test.ts",
+    edits: [
+      {
+        file: "openapi/client/environment.ts",
+        find: "return Math.max(clock.monotonicMs() - moment.monotonicMs, clock.wallTimeMs() - moment.wallTimeMs);",
+        replace: "return clock.monotonicMs() - moment.monotonicMs;",
+      },
+    ],
+  },
+  {
+    name: "resumed-with-a-later-deadline",
+    why: "A resumed hold outlives its lease.",
+    caughtBy: "test/client/hand-over.test.ts",
+    edits: [
+      {
+        file: "openapi/client/hold-token.ts",
+        find: "ttlMs: data.ttlMs, aliveAt: sentAt }",
+        replace:
+          "ttlMs: data.ttlMs, aliveAt: { ...sentAt, monotonicMs: sentAt.monotonicMs + ttlMs / 2, wallTimeMs: sentAt.wallTimeMs + ttlMs / 2 } }",
+      },
+    ],
+  },
+  {
+    name: "hold-of-any-store",
+    why: "A hold is accepted by a re-created cluster, which has reused its fencing token.",
+    caughtBy: "test/client/hold.test.ts",
+    edits: [
+      {
+        file: "openapi/client/transport.ts",
+        find: 'const headers = { ...nameHeaders(name), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }) };',
+        replace: "const headers = nameHeaders(name);",
+      },
+    ],
+  },
+];

@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { findingText } from "./checks/finding.ts";
+import { playWithWorkers } from "./workers.ts";
+
+// Always the same seeds, so that a failure is caused by the change under test. `make soak` runs fresh ones.
+test("30 simulator seeds have no findings, and every tenth replays identically", { timeout: 600_000 }, async () => {
+  const totals = await playWithWorkers({
+    workers: 1,
+    from: 1,
+    timeoutMs: 590_000,
+    arguments: ["--seeds", "30", "--virtual-seconds", "15", "--twice-every", "10"],
+    progress: () => undefined,
+  });
+  const failures = totals.failures.map(
+    ({ seed, findings }) => `make simulate SEED=${seed} VIRTUAL_SECONDS=15: ${findings.map(findingText).join(" | ")}`,
+  );
+  expect(failures).toEqual([]);
+  expect([totals.seeds, totals.playedTwice]).toEqual([30, 3]);
+});
