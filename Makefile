@@ -87,6 +87,7 @@ types: $(installed)
 
 contract: $(installed)
 	@$(bin)/tsx openapi/generate.ts --check
+	@$(bin)/tsx tools/reference/generate.ts --check
 	@$(bin)/redocly lint --config openapi/redocly.yaml openapi/keyhold.yaml
 
 lint: $(installed)
@@ -105,8 +106,9 @@ signatures: $(installed) ## Verify the registry's signatures of the installed pa
 fix: $(installed) ## Format and repair what a tool can repair
 	@$(bin)/biome check --write .
 
-generate: $(installed) ## Make openapi/generated from openapi/keyhold.yaml
+generate: $(installed) ## Generate openapi/generated from the spec, and docs/reference from the code
 	@$(bin)/tsx openapi/generate.ts
+	@$(bin)/tsx tools/reference/generate.ts
 
 build: dist/.built dist/ui/ui.html ## Compile to dist/
 

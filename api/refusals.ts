@@ -50,8 +50,8 @@ export function refuseBelowRoutes(
   server.on("drop", () => {
     dropped += 1;
   });
-  metrics.addGauge({ name: "keyhold_connections", help: "Open connections of clients", value: () => connections });
-  metrics.addGauge({ name: "keyhold_connections_dropped", help: "Dropped without an answer", value: () => dropped });
+  metrics.add({ name: "keyhold_connections", value: () => connections });
+  metrics.add({ name: "keyhold_connections_dropped", value: () => dropped });
   server.on("connection", (socket) => {
     connections += 1;
     socket.once("close", () => {

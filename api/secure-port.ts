@@ -36,16 +36,8 @@ export function securePort(server: Server, tls: ApiTls | undefined, context: Api
     socket.resume();
     responder.sendRaw(socket, problemReply(invalidRequest(detail)), undefined);
   };
-  metrics.addGauge({
-    name: "keyhold_tls_waiting",
-    help: "Connections of clients without a finished TLS handshake",
-    value: () => waiting.size,
-  });
-  metrics.addGauge({
-    name: "keyhold_tls_refused",
-    help: "Clients without TLS, with a wrong certificate, or whose handshake failed",
-    value: () => refused + waiting.closed,
-  });
+  metrics.add({ name: "keyhold_tls_waiting", value: () => waiting.size });
+  metrics.add({ name: "keyhold_tls_refused", value: () => refused + waiting.closed });
   if (tls === undefined) return () => undefined;
   putTlsBefore(server, {
     ...tls,

@@ -150,33 +150,13 @@ function serve(api: Assembly, intake: Intake<AppResponse>): Server {
 }
 
 function addGauges(intake: Intake<AppResponse>, { metrics, answers, bodies, shedding }: ApiContext): void {
-  const { addGauge } = metrics;
-  addGauge({ name: "keyhold_requests_shed", help: "Refused because the node was overloaded", value: () => shedding.refused });
-  addGauge({
-    name: "keyhold_bodies_unfinished_bytes",
-    help: "Bytes held of request bodies that are not complete yet",
-    value: () => bodies.status.bytes,
-  });
-  addGauge({
-    name: "keyhold_bodies_ended",
-    help: "Unfinished request bodies ended because all of them took too much memory",
-    value: () => bodies.status.ended,
-  });
-  addGauge({
-    name: "keyhold_intake_connections",
-    help: "Connections that wait to be read on",
-    value: () => intake.status.heldConnections,
-  });
-  addGauge({ name: "keyhold_intake_bytes", help: "Received and not looked at yet", value: () => intake.status.heldBytes });
-  addGauge({ name: "keyhold_intake_cut", help: "Connections cut because too much was held", value: () => intake.status.cut });
-  addGauge({
-    name: "keyhold_answers_unsent_bytes",
-    help: "Bytes of REST answers that clients have not read yet and that this node holds in memory",
-    value: () => answers.status.bytes,
-  });
-  addGauge({
-    name: "keyhold_answers_cut",
-    help: "Connections cut because an answer was not read",
-    value: () => answers.status.cut,
-  });
+  const { add } = metrics;
+  add({ name: "keyhold_requests_shed", value: () => shedding.refused });
+  add({ name: "keyhold_bodies_unfinished_bytes", value: () => bodies.status.bytes });
+  add({ name: "keyhold_bodies_ended", value: () => bodies.status.ended });
+  add({ name: "keyhold_intake_connections", value: () => intake.status.heldConnections });
+  add({ name: "keyhold_intake_bytes", value: () => intake.status.heldBytes });
+  add({ name: "keyhold_intake_cut", value: () => intake.status.cut });
+  add({ name: "keyhold_answers_unsent_bytes", value: () => answers.status.bytes });
+  add({ name: "keyhold_answers_cut", value: () => answers.status.cut });
 }

@@ -89,6 +89,6 @@ class Lane {
   }
 }
 
-function overloaded(limit: string, max: number): Turn {
+function overloaded(limit: "batchWaitingBytes" | "batchTimeoutMs", max: number): Turn {
   return err(serviceProblem({ kind: "overloaded", limit, max }, 0));
 }

@@ -49,16 +49,8 @@ export function createWatchGateway(context: ApiContext): WatchGateway {
     socket.on("disconnect", () => socket.conn.close());
     client.greet();
   });
-  context.metrics.addGauge({
-    name: "keyhold_watch_sockets",
-    help: "Connected Socket.IO clients",
-    value: () => io.engine.clientsCount,
-  });
-  context.metrics.addGauge({
-    name: "keyhold_watch_sending_bytes",
-    help: "Bytes sent to Socket.IO clients that they have not read yet and that this node holds in memory",
-    value: () => clients.sendingBytes(),
-  });
+  context.metrics.add({ name: "keyhold_watch_sockets", value: () => io.engine.clientsCount });
+  context.metrics.add({ name: "keyhold_watch_sending_bytes", value: () => clients.sendingBytes() });
   // Neither Node.js nor Socket.IO ends a connection whose client does not answer the closing handshake.
   const connections = new Set<Duplex>();
   return {
@@ -143,11 +135,7 @@ function guardConnections(
 ): WeakMap<object, GuardedConnection> {
   const budget = new InboundBudget(limits.watch.inbound);
   const backlog = new InboundBacklog(limits.watch.backlogBytesMax, ports.turns.soon);
-  metrics.addGauge({
-    name: "keyhold_watch_backlog_bytes",
-    help: "Bytes that Socket.IO clients sent and that were not looked at yet",
-    value: () => backlog.bytes,
-  });
+  metrics.add({ name: "keyhold_watch_backlog_bytes", value: () => backlog.bytes });
   const gates = new WeakMap<object, GuardedConnection>();
   engine.on("connection", (conn: Socket["conn"]) => {
     const { socket } = conn.request;

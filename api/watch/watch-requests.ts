@@ -2,6 +2,7 @@
  * This file reads parts of what clients of the watch gateway send, and describes what is wrong with them.
  */
 import type { ContractFault } from "../contract/contract.ts";
+import type { PlaceLimit } from "../contract/refused-request.ts";
 import type { WatchEnd } from "../contract/watch-end.ts";
 
 /** Characters of a client's name for a watch; the document says the same. */
@@ -11,9 +12,12 @@ export const targetsMax = 100;
 /** The same, when each prefix has become the grants below it: all that a principal can have fit once, beside the targets that stay. */
 export const narrowedTargetsMax = 1_124;
 
-/** The end of a watch that `limit` has no room for. */
-export function limitEnd(limit: string, max: number): WatchEnd {
-  return { code: "limit_reached", detail: `${limit} is bounded by ${max}.`, limit, max };
+/** The limits that only `watch:open` can reach. */
+export type WatchLimit = "watchesPerSocket" | "narrowedTargets" | "watchTargetCharacters";
+
+/** The error for a watch that would exceed `limit`. */
+export function limitEnd(limit: WatchLimit | PlaceLimit["limit"], max: number): WatchEnd {
+  return { code: "limit_reached", detail: `The watch would exceed the limit ${limit} (${max}).`, limit, max };
 }
 
 /** The watchId of a message that is otherwise invalid; empty when it has none. */

@@ -2,6 +2,7 @@
  * This file is `keyhold config check` and `keyhold config print`.
  */
 import { readFileSync } from "node:fs";
+import { homedir } from "node:os";
 import type { Result } from "../base/result.ts";
 import { reachAdvice } from "../config/address-advice.ts";
 import { type Config, loadConfig } from "../config/config.ts";
@@ -16,7 +17,17 @@ export function configOf(flags: Record<string, unknown>): Result<Config, ConfigE
     env: process.env,
     configFile: typeof config === "string" ? config : undefined,
     readText: (path) => readFileSync(path, "utf8"),
+    homeDirectory: homeDirectory(),
   });
+}
+
+/** A container's user may have neither HOME nor an entry in /etc/passwd. */
+function homeDirectory(): string | undefined {
+  try {
+    return homedir();
+  } catch {
+    return undefined;
+  }
 }
 
 /** `keyhold config check`: says on stdout that all is well, or on stderr what is wrong; returns the exit code. */
@@ -29,8 +40,8 @@ export function checkConfig(flags: Record<string, unknown>): number {
         ? `ok: node ${nodeId} in cluster ${JSON.stringify(clusterName)} (initial members: ${members.length})`
         : `ok: node ${nodeId} will join the cluster at ${join}`,
     );
-    const advice = reachAdvice(config.value);
-    if (advice !== undefined) console.error(`keyhold: warning: ${advice}`);
+    for (const warning of [...config.value.warnings, reachAdvice(config.value)])
+      if (warning !== undefined) console.error(`keyhold: warning: ${warning}`);
     return 0;
   }
   console.error(`keyhold: ${config.error.message}`);

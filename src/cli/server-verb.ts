@@ -1,7 +1,7 @@
 /**
  * This file describes `keyhold server`, and the flags of a node, which `keyhold config` has as well.
  */
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { options } from "../config/options.ts";
 import type { OptionSpec } from "../config/values.ts";
 import { examples } from "./terminal/messages.ts";
@@ -24,9 +24,11 @@ export function withNodeOptions(command: Command): Command {
   command.option("--config <file>", "YAML or JSON file with option values (KEYHOLD_CONFIG)");
   for (const spec of Object.values<OptionSpec>(options)) {
     if (spec.kind === "secret") continue;
-    const usage = spec.kind === "boolean" ? spec.flag : `${spec.flag} <${placeholder(spec)}>`;
+    const argument = spec.kind === "boolean" ? "" : ` <${placeholder(spec)}>`;
     const shown = spec.default === "" || spec.kind === "boolean" ? "" : `, default ${spec.default}`;
-    command.option(usage, `${spec.reason} (${spec.env}${shown})`);
+    const { flag, env } = spec.preferred ?? spec;
+    command.option(flag + argument, `${spec.description} (${env}${shown})`);
+    if (flag !== spec.flag) command.addOption(new Option(spec.flag + argument).hideHelp());
   }
   return command;
 }

@@ -30,11 +30,7 @@ export type NodeCertificates = {
 
 /** The metric of `daysLeft`. */
 export function daysLeftGauge({ daysLeft }: NodeCertificates): NodeGauge {
-  return {
-    name: "keyhold_certificate_days_left",
-    help: "Days until a certificate of this node expires; NaN when it has none",
-    value: () => daysLeft() ?? Number.NaN,
-  };
+  return { name: "keyhold_certificate_days_left", value: () => daysLeft() ?? Number.NaN };
 }
 
 const dayMs = 86_400_000;

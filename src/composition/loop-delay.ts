@@ -8,11 +8,16 @@ import type { NodeGauge } from "./node-gauges.ts";
 
 type Time = { readonly clock: Pick<Clock, "monotonicMs">; readonly timers: Timers };
 
-const percentiles = { p50: 50, p90: 90, p99: 99, max: 100 };
+const percentiles = [
+  ["p50", 50],
+  ["p90", 90],
+  ["p99", 99],
+  ["max", 100],
+] as const;
 
 /** Timers that note how late each periodic call is, and gauges of that, named as usual for Node.js. Each covers the time since it was last read. */
 export function withLoopDelay({ clock, timers }: Time): { readonly timers: Timers; readonly gauges: readonly NodeGauge[] } {
-  const kinds = Object.entries(percentiles).map(([name, percent]) => ({
+  const kinds = percentiles.map(([name, percent]) => ({
     name,
     percent,
     micros: createHistogram({ figures: 2 }),
@@ -28,8 +33,7 @@ export function withLoopDelay({ clock, timers }: Time): { readonly timers: Timer
     });
   };
   const gauges = kinds.map(({ name, percent, micros }) => ({
-    name: `nodejs_eventloop_lag_${name}_seconds`,
-    help: `How late ticks were since the last scrape: ${name}`,
+    name: `nodejs_eventloop_lag_${name}_seconds` as const,
     value: () => {
       const seconds = micros.percentile(percent) / 1e6;
       micros.reset();

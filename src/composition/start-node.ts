@@ -29,6 +29,7 @@ import { realApiPorts } from "./api-ports.ts";
 import { daysLeftGauge } from "./certificates.ts";
 import { logStorage } from "./event-log.ts";
 import { makeFirstAdmin } from "./first-admin.ts";
+import { withLocalSecret } from "./local-secret.ts";
 import { withLoopDelay } from "./loop-delay.ts";
 import { gaugesOf, type NodeGauge } from "./node-gauges.ts";
 import { type NodeKeys, openKeys } from "./node-keys.ts";
@@ -80,7 +81,9 @@ export type RunningNode = {
 };
 
 /** Resolves when the API listens; /readyz says whether a leader is known. Rejects when a port, the folder, a certificate or a key cannot be used. */
-export async function startNode(config: Config, host: NodeHost): Promise<RunningNode> {
+export async function startNode(configured: Config, host: NodeHost): Promise<RunningNode> {
+  for (const warning of configured.warnings) host.logger.warn({}, warning);
+  const config = withLocalSecret(configured, host.logger);
   const keys = await openKeys(config, host.logger);
   return startWith(config, { ...host, keys }).catch((error: unknown) => {
     keys.close();
@@ -123,7 +126,7 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
     await api.close(0);
     await closeAll();
   });
-  for (const gauge of [...gauges, daysLeftGauge(certificates)]) api.metrics.addGauge(gauge);
+  for (const gauge of [...gauges, daysLeftGauge(certificates)]) api.metrics.add(gauge);
   logger.info({ apiUrl: api.url, dataDir: config.dataDir, clusterId: established.clusterId }, "started");
   const lostForGood = lostForGoodAdvice(service.status());
   if (lostForGood !== undefined) logger.error({ dataDir: config.dataDir }, lostForGood);

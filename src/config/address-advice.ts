@@ -6,6 +6,7 @@ import { isIP } from "node:net";
 import { own } from "../base/own.ts";
 import type { MemberAddress, Membership } from "../raft/types.ts";
 import { type Config, isLoopback } from "./config.ts";
+import { plaintextWarning } from "./tls-settings.ts";
 
 type Settings = Pick<Config, "nodeId" | "initialCluster" | "members" | "peerHost" | "peerPort" | "apiHost" | "apiPort">;
 
@@ -20,9 +21,8 @@ export function addressAdvice(settings: Settings, known: MemberAddress): string 
   if (differs === undefined) return undefined;
   const { what, text } = differs;
   return (
-    `the cluster knows ${nodeId} at the ${what} address ${text}: ${missing[what]}. A member keeps its ` +
-    "addresses: start this node with the old ones, or, to move it, add a node under a new id and put it in its place (POST /v1/cluster/members, " +
-    "then /replace)"
+    `the cluster knows ${nodeId} at the ${what} address ${text}: ${missing[what]}. A member's addresses cannot change. ` +
+    "Start this node with the old addresses, or replace it with a new member (keyhold member replace)"
   );
 }
 
@@ -30,8 +30,8 @@ type Difference = { readonly what: keyof typeof missing; readonly text: string }
 
 /** What does not work while others call the wrong address. */
 const missing = {
-  peer: "other nodes do not reach it there, and it may never find a leader",
-  API: "other nodes do not reach its API there, and cannot pass changes of the members on to it while it leads",
+  peer: "other nodes cannot reach it, and it may never find a leader",
+  API: "other nodes cannot forward membership changes to it while it is the leader",
 } as const;
 
 function namedElsewhere(named: MemberAddress, known: MemberAddress): Difference | undefined {
@@ -39,7 +39,7 @@ function namedElsewhere(named: MemberAddress, known: MemberAddress): Difference 
     ["peer", named.peerUrl, known.peerUrl],
     ["API", named.apiUrl, known.apiUrl],
   ] as const) {
-    if (originOf(url) !== originOf(old)) return { what, text: `${old}, and its settings (initialCluster) name ${url}` };
+    if (originOf(url) !== originOf(old)) return { what, text: `${old}, but initialCluster names ${url}` };
   }
   return undefined;
 }
@@ -49,7 +49,7 @@ function listensElsewhere({ peerHost, peerPort, apiHost, apiPort }: Settings, kn
     ["peer", peerHost, peerPort, known.peerUrl],
     ["API", apiHost, apiPort, known.apiUrl],
   ] as const) {
-    if (isUnreachable({ host, port }, old)) return { what, text: `${old}, and it listens on ${host}, port ${port}` };
+    if (isUnreachable({ host, port }, old)) return { what, text: `${old}, but it listens on ${host}, port ${port}` };
   }
   return undefined;
 }
@@ -90,14 +90,14 @@ export function reachAdvice(settings: Settings & Pick<Config, "joinUrls">): stri
   ] as const) {
     if (url !== undefined && isUnreachable({ host, port }, url)) {
       return (
-        `other nodes are told to call ${nodeId} at the ${what} address ${url}, but it listens on ${host}, port ${port}: unless something passes ` +
-        `that on, nobody reaches it. Set ${variable} and its port to where the address leads`
+        `${nodeId} advertises the ${what} address ${url}, but it listens on ${host}, port ${port}. Unless a proxy forwards that ` +
+        `address, other nodes cannot reach it. Set ${variable} and the port to match`
       );
     }
     if (isLoopback(host) && joinUrls.some((join) => !isLoopback(hostOf(join)))) {
       return (
-        `${nodeId} joins members on other machines, and its ${what} port listens on ${host} only: unless something passes their calls on, they do not ` +
-        `reach it. Set ${variable} to this machine's address`
+        `${nodeId} joins members on other machines, but its ${what} port listens on ${host} only. Unless a proxy forwards ` +
+        `their connections, they cannot reach it. Set ${variable} to this machine's address`
       );
     }
   }
@@ -111,15 +111,16 @@ export function adviceFor(settings: Settings, { addresses }: Pick<Membership, "a
   return known !== undefined && Object.keys(addresses).length > 1 ? addressAdvice(settings, known) : undefined;
 }
 
-/** Returns a check of a membership that calls `warn` with its advice, once for each different advice. */
+/** Returns a check of the membership's addresses that calls `warn` once for each new problem. */
 export function addressWatch(
-  settings: Settings,
+  settings: Settings & Pick<Config, "peerCertFile">,
   warn: (message: string) => void,
 ): (membership: Pick<Membership, "addresses">) => void {
-  let lastAdvice: string | undefined;
+  let last: readonly (string | undefined)[] = [];
   return ({ addresses }) => {
-    const advice = adviceFor(settings, { addresses });
-    if (advice !== undefined && advice !== lastAdvice) warn(advice);
-    lastAdvice = advice;
+    const peerUrls = Object.values(addresses).map(({ peerUrl }) => peerUrl);
+    const current = [adviceFor(settings, { addresses }), plaintextWarning(settings, peerUrls)];
+    for (const message of current) if (message !== undefined && !last.includes(message)) warn(message);
+    last = current;
   };
 }

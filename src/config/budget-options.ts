@@ -1,6 +1,4 @@
-/**
- * This file is the part of the table of options that bounds what callers take of a node: all together, one address, and one principal.
- */
+/** Settings for load shedding, rate limits and quotas. */
 import type { OptionSpec } from "./values.ts";
 
 const MIB = 1024 * 1024;
@@ -15,7 +13,7 @@ export const budgetOptions = {
     max: 1_000_000,
     unit: "requests",
     default: 512,
-    reason: "When so many requests stay unanswered for a second, the node refuses what it cannot serve at its usual speed.",
+    description: "Load shedding starts when this many requests have been waiting for a second.",
   },
   addressConnectionsPercent: {
     kind: "integer",
@@ -23,9 +21,9 @@ export const budgetOptions = {
     flag: "--address-connections-percent",
     min: 1,
     max: 100,
-    unit: "per cent",
+    unit: "percent",
     default: 75,
-    reason: "The share of the node's connections that one address may have. 100 where all clients come through one proxy.",
+    description: "The share of the node's connections that one client address may use. Set 100 behind a single proxy.",
   },
   principalRequestsPerSecond: {
     kind: "integer",
@@ -35,8 +33,7 @@ export const budgetOptions = {
     max: 1_000_000,
     unit: "requests",
     default: 0,
-    reason:
-      "What one principal may ask of this node each second; 0 is no bound. Renewals and releases of what it has are always answered.",
+    description: "Rate limit for each principal on this node; 0 is unlimited. Renewals and releases are always served.",
   },
   principalBytesPerSecond: {
     kind: "integer",
@@ -46,7 +43,7 @@ export const budgetOptions = {
     max: 4096 * MIB,
     unit: "bytes",
     default: 0,
-    reason: "The same bound by weight, of requests and their answers, and of all that watches send.",
+    description: "Rate limit for each principal's requests, responses and watch events; 0 is unlimited.",
   },
   principalWatchesMax: {
     kind: "integer",
@@ -56,7 +53,7 @@ export const budgetOptions = {
     max: 1_000_000,
     unit: "watches",
     default: 0,
-    reason: "Watches that one principal may have open on this node; 0 is no bound but that of the node.",
+    description: "Open watches for each principal on this node; 0 is unlimited.",
   },
   principalWaitersMax: {
     kind: "integer",
@@ -66,6 +63,6 @@ export const budgetOptions = {
     max: 1_000_000,
     unit: "requests",
     default: 0,
-    reason: "Acquires of one principal that may wait for a lock on this node at a time; 0 is no bound.",
+    description: "Waiting lock acquires for each principal on this node; 0 is unlimited.",
   },
 } as const satisfies Record<string, OptionSpec>;

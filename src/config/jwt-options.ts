@@ -1,6 +1,4 @@
-/**
- * This file is the part of the table of options that is about the JWTs of an identity provider.
- */
+/** Settings for JWTs from an identity provider. */
 import type { ConfigError, OptionSpec } from "./values.ts";
 
 const word = { kind: "text", pattern: /^[\x21-\x7e]{0,1024}$/, bound: "empty, or text without spaces", default: "" } as const;
@@ -11,13 +9,13 @@ export const jwtOptions = {
     ...word,
     env: "KEYHOLD_JWT_ISSUER",
     flag: "--jwt-issuer",
-    reason: "The `iss` of the JWTs that count as tokens. Set issuer, audience and keys together, and alike on all nodes.",
+    description: "The required `iss` claim. Set issuer, audience and keys together, identically on all nodes.",
   },
   jwtAudience: {
     ...word,
     env: "KEYHOLD_JWT_AUDIENCE",
     flag: "--jwt-audience",
-    reason: "What the `aud` of a JWT must include, so that one that was made for another service does not count here.",
+    description: "A value that the `aud` claim must include, so that JWTs for other services are rejected.",
   },
   jwtKeys: {
     kind: "text",
@@ -26,7 +24,7 @@ export const jwtOptions = {
     pattern: /^(https:\/\/[^\s/@]+(\/\S*)?|http:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?(\/\S*)?|(?!.*:\/\/)[^\0]*)$/,
     bound: "empty, a path, or an https URL (http on loopback)",
     default: "",
-    reason: "The JWK Set with the public keys of the issuer. Changes are followed while the node runs.",
+    description: "The JWK Set with the issuer's public keys. Changes take effect without a restart.",
   },
   jwtPrincipalClaim: {
     kind: "text",
@@ -35,7 +33,7 @@ export const jwtOptions = {
     pattern: /^[\x21-\x7e]{1,256}$/,
     bound: "the name of a claim",
     default: "sub",
-    reason: "The claim that names the caller. Take one that users cannot choose themselves.",
+    description: "The claim that names the principal. Use one that users cannot choose.",
   },
   jwtPrincipalPrefix: {
     kind: "text",
@@ -44,7 +42,7 @@ export const jwtOptions = {
     pattern: /^([A-Za-z0-9][\w.:@+-]{0,31})?$/,
     bound: "empty, or up to 32 characters that can begin a principal",
     default: "jwt:",
-    reason: "Put before that claim to make the principal, so that a user whom the issuer calls `admin` is not the admin here.",
+    description: "Prepended to that claim, so that the issuer's user `admin` is not Keyhold's `admin`.",
   },
 } as const satisfies Record<string, OptionSpec>;
 
@@ -55,5 +53,5 @@ export function missingJwtSetting(settings: Readonly<Record<(typeof together)[nu
   const given = together.find((name) => settings[name] !== "");
   const option = together.find((name) => settings[name] === "");
   if (given === undefined || option === undefined) return undefined;
-  return { option, exitCode: 2, message: `${option}: is needed as well, because ${given} is set` };
+  return { option, exitCode: 2, message: `${option}: is required because ${given} is set` };
 }

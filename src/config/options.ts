@@ -1,7 +1,4 @@
-/**
- * This file is the one table of what can be set on a node: name, environment variable, flag, unit, bounds, default, reason.
- * deploy/ and the help text are checked against it.
- */
+/** Every setting of a node. The flags, the help text and docs/reference/settings.md are generated from this table. */
 
 import { leaseTtlMsMin, valueBytesMax } from "../machine/limits.ts";
 import { nodeIdPattern } from "../raft/types.ts";
@@ -20,9 +17,9 @@ export const options = {
     env: "KEYHOLD_NODE_ID",
     flag: "--node-id",
     pattern: nodeIdPattern,
-    bound: "1 to 64 of a-z 0-9 . _ -, starting with a letter or digit",
+    bound: "1 to 64 characters of a-z 0-9 . _ -, starting with a letter or digit",
     default: "n1",
-    reason: "This node's name in the cluster; never reused after the node was removed.",
+    description: "The ID of this node. The ID of a removed member cannot be used again.",
   },
   dataDir: {
     kind: "text",
@@ -31,7 +28,7 @@ export const options = {
     pattern: /^[^\0]+$/,
     bound: "a path",
     default: ".keyhold/n1",
-    reason: "Where the log and the state live; one folder for one node, on a local disk.",
+    description: "The data directory, which holds the Raft log and the state. Give each node its own, on a local disk.",
   },
   encryptionKeyFile: {
     kind: "text",
@@ -40,7 +37,7 @@ export const options = {
     pattern: /^[^\0]*$/,
     bound: "empty, or a path",
     default: "",
-    reason: "Master keys, 64 hex digits a line, of which the first is used. With it a new data folder is encrypted.",
+    description: "Master keys for encryption at rest: 64 hex digits per line, current key first. Set it before the first start.",
   },
   apiHost: {
     kind: "text",
@@ -49,7 +46,7 @@ export const options = {
     pattern: /^[0-9A-Za-z.:_-]+$/,
     bound: "an address or host name to listen on",
     default: "127.0.0.1",
-    reason: "Loopback, until somebody decides otherwise.",
+    description: "The address on which the API listens. Beyond loopback it needs TLS and authentication, or `KEYHOLD_INSECURE`.",
   },
   apiPort: {
     kind: "integer",
@@ -59,17 +56,19 @@ export const options = {
     max: 65535,
     unit: "port",
     default: 7001,
-    reason: "Where clients connect (REST and Socket.IO); 0 lets the system choose.",
+    description: "The port for REST and Socket.IO. With 0 the system picks one.",
   },
   apiHosts: {
     kind: "text",
     env: "KEYHOLD_API_HOSTS",
     flag: "--api-hosts",
+    preferred: { name: "allowedHosts", env: "KEYHOLD_ALLOWED_HOSTS", flag: "--allowed-hosts" },
     pattern: /^$|^(\[[0-9A-Fa-f:.]+\]|[0-9A-Za-z._-]+)(:\d{1,5})?( *, *(\[[0-9A-Fa-f:.]+\]|[0-9A-Za-z._-]+)(:\d{1,5})?)*$/,
     bound: "host or host:port, separated by commas",
     default: "",
-    reason:
-      "What clients call this node beside its own addresses: names of proxies and services. Other Hosts and Origins are refused.",
+    description:
+      "Other names by which clients reach this node, such as proxies and services. Any other `Host` or `Origin` is " +
+      "rejected.",
   },
   peerHost: {
     kind: "text",
@@ -78,7 +77,7 @@ export const options = {
     pattern: /^[0-9A-Za-z.:_-]+$/,
     bound: "an address or host name to listen on",
     default: "127.0.0.1",
-    reason: "Loopback by default; other nodes must reach it.",
+    description: "The address on which the node listens for its peers. Beyond loopback it needs a peer certificate or secret.",
   },
   peerPort: {
     kind: "integer",
@@ -88,7 +87,7 @@ export const options = {
     max: 65535,
     unit: "port",
     default: 7101,
-    reason: "Where other nodes connect; apart from the API, so that a firewall can tell them apart.",
+    description: "The port for Raft traffic, separate from the API so that a firewall can restrict it.",
   },
   auth: {
     kind: "choice",
@@ -96,16 +95,18 @@ export const options = {
     flag: "--auth",
     choices: ["off", "required"],
     default: "off",
-    reason:
-      "`required`: every request needs a token, and roles say what it may do. The first start makes one for an admin, in the file `admin-token` of the data folder. Set it alike on all nodes.",
+    description:
+      "With `required`, every request needs a token and is authorized by roles. The first start writes an " +
+      "administrator's token to `admin-token` in the data directory. Use the same value on all nodes.",
   },
   ...jwtOptions,
   etcdFace: {
     kind: "boolean",
     env: "KEYHOLD_ETCD_FACE",
     flag: "--etcd-face",
+    preferred: { name: "etcdApi", env: "KEYHOLD_ETCD_API", flag: "--etcd-api" },
     default: false,
-    reason: "Serves `/v3`, etcd's JSON gateway, beside `/v1`: programs made for etcd use the same keys, leases and locks.",
+    description: "Serves etcd's JSON gateway at `/v3`, on the same keys, leases and locks as `/v1`.",
   },
   initialCluster: {
     kind: "members",
@@ -113,8 +114,9 @@ export const options = {
     flag: "--initial-cluster",
     bound: "id=peerUrl|apiUrl, members separated by commas",
     default: "",
-    reason:
-      "The first members, the same on every one of them; read on an empty data folder. Empty there: this node alone. Later it may be left out, but not name others.",
+    description:
+      "The founding members, identical on each of them. If empty, a new node forms a cluster of one. After the first " +
+      "start you may omit it, but not name other members.",
   },
   join: {
     kind: "urls",
@@ -122,17 +124,17 @@ export const options = {
     flag: "--join",
     bound: "peer URLs of members (http://host:port or https://host:port), separated by commas",
     default: "",
-    reason: "Any members to ask which cluster this is, on an empty data folder; in place of the initial cluster.",
+    description: "Members of an existing cluster that a new node contacts, instead of an initial cluster.",
   },
   clusterName: {
     kind: "text",
     env: "KEYHOLD_CLUSTER_NAME",
     flag: "--cluster-name",
     pattern: /^[A-Za-z0-9._-]{1,64}$/,
-    bound: "1 to 64 of A-Z a-z 0-9 . _ -",
+    bound: "1 to 64 characters of A-Z a-z 0-9 . _ -",
     default: "keyhold",
-    reason:
-      "Part of the cluster id, with the random folders of the first members: all of these must be given the same. A folder of another name is refused.",
+    description:
+      "Part of the cluster ID; identical on all founding members. A data directory created under another name is " + "rejected.",
   },
   peerSecret: {
     kind: "secret",
@@ -140,8 +142,9 @@ export const options = {
     pattern: /^$|^[\x21-\x7e]{32,1024}$/,
     bound: "empty, or 32 to 1024 printable characters without spaces",
     default: "",
-    reason:
-      "Shared by all nodes; proves to a peer that a node belongs, and is never sent. Needed as soon as there are other nodes without certificates.",
+    description:
+      "Shared secret that authenticates peers. It is never sent, and it does not encrypt. Without a secret or " +
+      "certificate, nodes on loopback share one generated in `~/.local/state/keyhold/peer-secret`.",
   },
   peerSecretFile: {
     kind: "text",
@@ -150,8 +153,7 @@ export const options = {
     pattern: /^[^\0]*$/,
     bound: "empty, or a path",
     default: "",
-    reason:
-      "The peer secret is in this file (as orchestrators mount it) instead of the environment; white space around it is cut.",
+    description: "A file that contains the peer secret. Surrounding whitespace is ignored.",
   },
   ...tlsOptions,
   peerBufferBytesMax: {
@@ -162,15 +164,16 @@ export const options = {
     max: 1024 * MIB,
     unit: "bytes",
     default: 32 * MIB,
-    reason: "What may wait for one slow peer; beyond it messages are dropped, which Raft repairs.",
+    description: "Send buffer for each peer. Beyond it messages are dropped, and Raft sends them again.",
   },
   insecure: {
     kind: "boolean",
     env: "KEYHOLD_INSECURE",
     flag: "--insecure",
     default: false,
-    reason:
-      "Allows listening beyond loopback, and nodes without a peer secret or certificates; for networks that nobody else can reach.",
+    description:
+      "Allows listening beyond loopback without TLS or authentication, and peers without a secret. Only for trusted " +
+      "networks.",
   },
   tickMs: {
     kind: "integer",
@@ -178,10 +181,12 @@ export const options = {
     flag: "--tick-ms",
     min: 5,
     max: leaseTtlMsMin / 4,
+    clamped: { max: 1000 },
     unit: "ms",
     default: 20,
-    reason:
-      "The grain of election timeouts; fine enough that two followers rarely time out in the same tick. A tick also renews the leases of waiters, so it is a quarter of the shortest TTL at most; for longer timeouts set more ticks.",
+    description:
+      "The Raft tick. Ticks also renew waiters' leases, so one is at most a quarter of the shortest TTL. A longer tick " +
+      "is shortened, and the tick counts are raised to keep the timeouts.",
   },
   heartbeatTicks: {
     kind: "integer",
@@ -191,7 +196,7 @@ export const options = {
     max: 100,
     unit: "ticks",
     default: 3,
-    reason: "60 ms between heartbeats: five may be lost or late before a follower doubts its leader.",
+    description: "The heartbeat interval (60 ms by default).",
   },
   electionTicks: {
     kind: "integer",
@@ -201,26 +206,29 @@ export const options = {
     max: 1000,
     unit: "ticks",
     default: 25,
-    reason:
-      "500 ms: above the stalls of a busy event loop or disk. A process that dies is noticed at once, by its connections. Nodes may differ in it, as long as it is several heartbeats of each of the others.",
+    description:
+      "The election timeout (500 ms by default). Keep it above event-loop and disk stalls, and at least three " +
+      "heartbeats of every node. A crashed leader is detected sooner, when its connections close.",
   },
   readLeases: {
     kind: "boolean",
     env: "KEYHOLD_READ_LEASES",
     flag: "--read-leases",
     default: false,
-    reason:
-      "Lets a leader serve reads without asking, on promises of the others that rest on clock rates; each counts for as long as its giver says. Then a failover takes a whole election timeout.",
+    description:
+      "Lets the leader serve linearizable reads without a quorum round trip. This relies on clock rates, and makes " +
+      "every failover take a full election timeout.",
   },
   mapBytesMax: {
     kind: "integer",
     env: "KEYHOLD_MAP_BYTES_MAX",
     flag: "--map-bytes-max",
     min: mapBytesMin,
+    clamped: { min: 64 * MIB },
     max: 1024 * 1024 * MIB,
     unit: "bytes",
     default: 8192 * MIB,
-    reason: "What the file of the tables is planned for. Address space is reserved for it, disk only as it is used.",
+    description: "The size of the LMDB map, which determines the storage quota. It reserves address space, not disk space.",
   },
   logSegmentBytes: {
     kind: "integer",
@@ -230,8 +238,8 @@ export const options = {
     max: 1024 * MIB,
     unit: "bytes",
     default: 16 * MIB,
-    reason:
-      "The log's files have all their bytes before they are written, and go as a whole: smaller ones give room back sooner, larger ones are made less often.",
+    description:
+      "The size of each preallocated log file. Smaller files free disk space sooner; larger ones are created less " + "often.",
   },
   logCacheBytesMax: {
     kind: "integer",
@@ -241,7 +249,7 @@ export const options = {
     max: 4096 * MIB,
     unit: "bytes",
     default: 32 * MIB,
-    reason: "The newest log entries kept decoded: what followers that are nearly caught up ask for.",
+    description: "Cache of recent log entries, for followers that are nearly caught up.",
   },
   logEntriesMax: {
     kind: "integer",
@@ -251,7 +259,7 @@ export const options = {
     max: 1_000_000_000,
     unit: "entries",
     default: 100_000,
-    reason: "The log is cut to half of this when it is longer; a node that was away for more is sent the whole state.",
+    description: "A longer log is compacted to half of this. A follower that is further behind receives a snapshot.",
   },
   logBytesMax: {
     kind: "integer",
@@ -261,8 +269,7 @@ export const options = {
     max: 64 * 1024 * MIB,
     unit: "bytes",
     default: 256 * MIB,
-    reason:
-      "The same bound by weight, cut to half: large values would fill the disk long before they are many. For followers that catch up, up to twice as much is kept.",
+    description: "A larger log is compacted to half of this. Up to twice as much is kept while followers catch up.",
   },
   uncommittedBytesMax: {
     kind: "integer",
@@ -272,7 +279,7 @@ export const options = {
     max: 1024 * MIB,
     unit: "bytes",
     default: 32 * MIB,
-    reason: "A leader that cannot commit refuses beyond this instead of growing its log without end.",
+    description: "A leader with this much uncommitted log rejects writes with `overloaded`.",
   },
   pendingProposalsMax: {
     kind: "integer",
@@ -282,7 +289,7 @@ export const options = {
     max: 1_000_000,
     unit: "requests",
     default: 10_000,
-    reason: "Writes of this node without an end yet; one more is refused at once, so that a queue never hides an outage.",
+    description: "Writes in flight on this node. More are rejected at once, so that a queue cannot hide an outage.",
   },
   pendingBytesMax: {
     kind: "integer",
@@ -292,7 +299,7 @@ export const options = {
     max: 4096 * MIB,
     unit: "bytes",
     default: 64 * MIB,
-    reason: "The same bound by weight: large values fill memory long before they are many.",
+    description: "Total size of the writes in flight on this node.",
   },
   pendingReadsMax: {
     kind: "integer",
@@ -302,7 +309,7 @@ export const options = {
     max: 1_000_000,
     unit: "requests",
     default: 20_000,
-    reason: "Reads of this node without an answer yet, whatever they wait for; as above.",
+    description: "Reads in flight on this node.",
   },
   requestTimeoutMs: {
     kind: "integer",
@@ -312,27 +319,31 @@ export const options = {
     max: 600_000,
     unit: "ms",
     default: 5000,
-    reason: "Longer than two failovers in a row; after it a request ends as no_leader or outcome_unknown.",
+    description: "After this time a request fails with `no_leader` or `outcome_unknown`. The default outlasts two failovers.",
   },
   acquireHoldMsMax: {
     kind: "integer",
     env: "KEYHOLD_ACQUIRE_HOLD_MS_MAX",
     flag: "--acquire-hold-ms-max",
+    preferred: { name: "longPollMsMax", env: "KEYHOLD_LONG_POLL_MS_MAX", flag: "--long-poll-ms-max" },
     min: 0,
     max: 60_000,
     unit: "ms",
     default: 60_000,
-    reason: "How long a response waits in a lock's queue before it answers 202; below the idle limit of common proxies.",
+    description:
+      "The longest that an acquire long-polls before it returns 202 with a ticket. Keep it below your proxy's idle " + "timeout.",
   },
   bodyBytesMax: {
     kind: "integer",
     env: "KEYHOLD_BODY_BYTES_MAX",
     flag: "--body-bytes-max",
+    preferred: { name: "valueBytesMax", env: "KEYHOLD_VALUE_BYTES_MAX", flag: "--value-bytes-max" },
     min: 1024,
     max: valueBytesMax,
+    clamped: { max: 8 * MIB },
     unit: "bytes",
     default: valueBytesMax,
-    reason: "The largest value that this node takes in. Batches and transactions have 1 MiB, other bodies 64 KiB.",
+    description: "The largest value that this node accepts.",
   },
   ...budgetOptions,
   watchesMax: {
@@ -343,7 +354,7 @@ export const options = {
     max: 1_000_000,
     unit: "watches",
     default: 10_000,
-    reason: "Open watches on this node, streams of `GET /v1/watch` among them.",
+    description: "Open watches on this node, including `GET /v1/watch` streams.",
   },
   watchesPerConnectionMax: {
     kind: "integer",
@@ -353,7 +364,7 @@ export const options = {
     max: 10_000,
     unit: "watches",
     default: 100,
-    reason: "One client cannot take every watch of a node.",
+    description: "Open watches on one Socket.IO connection.",
   },
   shutdownGraceMs: {
     kind: "integer",
@@ -363,7 +374,7 @@ export const options = {
     max: 600_000,
     unit: "ms",
     default: 5000,
-    reason: "How long requests under way may take to end after SIGTERM; below the ten seconds that supervisors grant.",
+    description: "How long requests in flight may take after SIGTERM. Keep it below your supervisor's kill timeout.",
   },
   logLevel: {
     kind: "choice",
@@ -371,7 +382,7 @@ export const options = {
     flag: "--log-level",
     choices: ["trace", "debug", "info", "warn", "error", "fatal", "silent"],
     default: "info",
-    reason: "What is written to standard output; never values, never secrets. `debug` has a line for each request.",
+    description: "The log goes to standard output and never contains values or secrets. `debug` logs every request.",
   },
   logFormat: {
     kind: "choice",
@@ -379,7 +390,7 @@ export const options = {
     flag: "--log-format",
     choices: ["json", "text"],
     default: "json",
-    reason: "JSON lines for machines, text for people.",
+    description: "JSON lines, or text for reading in a terminal.",
   },
 } as const satisfies Record<string, OptionSpec>;
 

@@ -31,6 +31,7 @@ export const noSecret: ConfigError = {
   option: "peerSecret",
   exitCode: 78,
   message:
-    "peerSecret: there are other nodes and no peer secret: make one (openssl rand -hex 32), and give it to every node as KEYHOLD_PEER_SECRET, " +
-    "or in a file as KEYHOLD_PEER_SECRET_FILE; or give each a certificate (KEYHOLD_PEER_CERT_FILE); or pass --insecure (KEYHOLD_INSECURE=true) where no stranger can reach the nodes' ports",
+    "peerSecret: a cluster of several nodes needs peer authentication. Generate a secret (openssl rand -hex 32) and " +
+    "set KEYHOLD_PEER_SECRET or KEYHOLD_PEER_SECRET_FILE on every node, or set KEYHOLD_PEER_CERT_FILE, or pass " +
+    "--insecure (KEYHOLD_INSECURE=true) on a trusted network",
 };

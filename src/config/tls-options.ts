@@ -1,6 +1,4 @@
-/**
- * This file is the part of the table of options that is about certificates. All are files in PEM, and are read again when they change.
- */
+/** Settings for TLS. All are PEM files, which the node reloads when they change. */
 import type { OptionSpec } from "./values.ts";
 
 const file = { kind: "text", pattern: /^[^\0]*$/, bound: "empty, or a path", default: "" } as const;
@@ -11,34 +9,38 @@ export const tlsOptions = {
     ...file,
     env: "KEYHOLD_CLUSTER_CA_FILE",
     flag: "--cluster-ca-file",
-    reason:
-      "The cluster's CA: it signs the certificates by which nodes know each other, on peer ports and where one calls the API of another.",
+    description: "The CA that signs peer certificates. Nodes also trust it when they call each other's API.",
   },
   peerCertFile: {
     ...file,
     env: "KEYHOLD_PEER_CERT_FILE",
     flag: "--peer-cert-file",
-    reason:
-      "This node's certificate for other nodes; it names the node (URI:keyhold:node/n1). With it the peer port takes TLS, and needs no secret.",
+    description:
+      "This node's peer certificate, with the alternative name `URI:keyhold:node/ID`. Members with `https://` peer URLs" +
+      " use mutual TLS and need no secret.",
   },
   peerKeyFile: {
     ...file,
     env: "KEYHOLD_PEER_KEY_FILE",
     flag: "--peer-key-file",
-    reason: "The key of the certificate for other nodes.",
+    description: "The private key of the peer certificate.",
   },
   apiCertFile: {
     ...file,
     env: "KEYHOLD_API_CERT_FILE",
     flag: "--api-cert-file",
-    reason:
-      "The certificate for clients, with the names that they call; may be the same as for other nodes. With it the API is HTTPS only.",
+    description: "The API's certificate, which may be the peer certificate. With it the API serves only HTTPS.",
   },
-  apiKeyFile: { ...file, env: "KEYHOLD_API_KEY_FILE", flag: "--api-key-file", reason: "The key of the certificate for clients." },
+  apiKeyFile: {
+    ...file,
+    env: "KEYHOLD_API_KEY_FILE",
+    flag: "--api-key-file",
+    description: "The private key of the API certificate.",
+  },
   apiClientCaFile: {
     ...file,
     env: "KEYHOLD_API_CLIENT_CA_FILE",
     flag: "--api-client-ca-file",
-    reason: "Who signs the certificates of clients. With it every client needs one.",
+    description: "The CA that signs client certificates. With it every client must present one.",
   },
 } as const satisfies Record<string, OptionSpec>;

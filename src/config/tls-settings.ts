@@ -24,7 +24,7 @@ const needs: readonly (readonly [FileName, FileName])[] = [
 export function missingFile(settings: TlsSettings): ConfigError | undefined {
   for (const [given, needed] of needs) {
     if (settings[given] !== "" && settings[needed] === "") {
-      return { option: needed, exitCode: 2, message: `${needed}: is needed as well, because ${given} is set` };
+      return { option: needed, exitCode: 2, message: `${needed}: is required because ${given} is set` };
     }
   }
   return undefined;
@@ -35,14 +35,30 @@ export function schemeFault(settings: TlsSettings, peerUrls: readonly string[], 
   const { nodeId, peerCertFile, apiCertFile, peerSecret } = settings;
   const secured = peerUrls.find((url) => url.startsWith("https:"));
   if (secured !== undefined && peerCertFile === "") {
-    return `${secured} is called with a certificate, and this node has none: set peerCertFile (KEYHOLD_PEER_CERT_FILE), or write http://`;
+    return `${secured} needs a peer certificate, but this node has none. Set KEYHOLD_PEER_CERT_FILE, or use http://`;
   }
   const plain = peerUrls.find((url) => url.startsWith("http:"));
   if (plain !== undefined && peerCertFile !== "" && peerSecret === "") {
-    return `${plain} is called without TLS, for which nodes need a peer secret, and there is none: write https://`;
+    return `${plain} does not use TLS, and no peer secret is set. Use https://`;
   }
   if (own !== undefined && apiCertFile !== "" && own.apiUrl.startsWith("http:")) {
-    return `${nodeId} has a certificate for its API, so that nobody can call ${own.apiUrl}: write https://`;
+    return `${nodeId} serves its API over TLS only, so ${own.apiUrl} is unreachable. Use https://`;
   }
   return undefined;
+}
+
+/**
+ * A warning if this node has a peer certificate but some of `peerUrls` are http://. The URL decides whether a connection uses TLS,
+ * and members keep their URLs, so adding certificates to a running cluster encrypts nothing.
+ */
+export function plaintextWarning(
+  { peerCertFile }: Pick<TlsSettings, "peerCertFile">,
+  peerUrls: readonly string[],
+): string | undefined {
+  const plain = peerUrls.filter((url) => url.startsWith("http:"));
+  if (peerCertFile === "" || plain.length === 0) return undefined;
+  return (
+    `peer traffic is NOT ENCRYPTED although a peer certificate is configured: these peer URLs do not use TLS: ${plain.join(", ")}. ` +
+    "Members keep their URLs, so replace each of them with a new member that has an https:// peer URL (keyhold member replace)"
+  );
 }

@@ -1,7 +1,4 @@
-/**
- * This file turns raw settings (text of a flag or variable, a value in a YAML file) into checked values, or says which
- * option has a wrong value, and which values are right.
- */
+/** Parses and validates raw setting values from flags, environment variables and config files. */
 import { parse } from "yaml";
 import { unreachable } from "../base/assert.ts";
 import type { Result } from "../base/result.ts";
@@ -9,7 +6,15 @@ import { err, ok } from "../base/result.ts";
 import { addressLengthMax, membersMax } from "../raft/ceilings.ts";
 import { isNodeId } from "../raft/types.ts";
 
-type Described = { readonly env: string; readonly reason: string };
+/** One name of an option, as a key in a config file, an environment variable and a flag. */
+export type Spelling = { readonly name: string; readonly env: string; readonly flag: string };
+
+type Described = {
+  readonly env: string;
+  readonly description: string;
+  /** A clearer name, which the help and the manual show. The original name keeps working. */
+  readonly preferred?: Spelling;
+};
 /** The declaration of one option. */
 export type OptionSpec = Described &
   (
@@ -20,6 +25,8 @@ export type OptionSpec = Described &
         readonly flag: string;
         readonly min: number;
         readonly max: number;
+        /** A wider range that an earlier release accepted. Values in it are clamped to `min` and `max`, with a warning. */
+        readonly clamped?: { readonly min?: number; readonly max?: number };
         readonly unit: string;
         readonly default: number;
       }
@@ -34,23 +41,24 @@ export type ConfigError = { readonly option: string; readonly message: string; r
 /** A member of the initial cluster. */
 export type Member = { readonly id: string; readonly peerUrl: string; readonly apiUrl: string };
 
-/** Checks `raw` against its option. Text of flags and variables is trimmed first. */
+/** Validates `raw`, trimming text first. `origin` names the flag, variable or file for the error message. */
 export function parseValue(
   name: string,
   spec: OptionSpec,
   raw: unknown,
-  source: string,
+  origin: string,
 ): Result<string | number | boolean, ConfigError> {
   const wrong = (bound: string): Result<never, ConfigError> => {
     const shown = spec.kind === "secret" ? "the value" : JSON.stringify(raw);
-    const message = `${name}: ${shown} (from ${describeSource(source, spec)}) is not ${bound}`;
+    const message = `${name}: ${shown} (from ${origin}) is not ${bound}`;
     return err({ option: name, message, exitCode: 2 });
   };
   const value = typeof raw === "string" ? raw.trim() : raw;
   switch (spec.kind) {
     case "integer": {
       const number = typeof value === "string" && /^-?\d{1,16}$/.test(value) ? Number(value) : value;
-      const inside = typeof number === "number" && Number.isSafeInteger(number) && number >= spec.min && number <= spec.max;
+      const { min, max } = { ...spec, ...spec.clamped };
+      const inside = typeof number === "number" && Number.isSafeInteger(number) && number >= min && number <= max;
       return inside ? ok(number) : wrong(`an integer from ${spec.min} to ${spec.max} (${spec.unit})`);
     }
     case "boolean":
@@ -70,12 +78,6 @@ export function parseValue(
   }
 }
 
-function describeSource(source: string, spec: OptionSpec): string {
-  if (source === "environment") return spec.env;
-  if (source === "flag" && spec.kind !== "secret") return spec.flag;
-  return source === "file" ? "the file" : `the ${source}`;
-}
-
 /** Parses `id=peerUrl|apiUrl,...`; the error completes "initialCluster: ". */
 export function parseMembers(text: string): Result<readonly Member[], string> {
   const members: Member[] = [];
@@ -85,13 +87,13 @@ export function parseMembers(text: string): Result<readonly Member[], string> {
     if (match === null || !isNodeId(id)) return err(`${JSON.stringify(part.trim())} is not id=peerUrl|apiUrl`);
     const peer = originOf(peerUrl);
     const api = originOf(apiUrl);
-    if (peer === undefined) return err(`${JSON.stringify(peerUrl)} is not an http URL of a host and a port`);
-    if (api === undefined) return err(`${JSON.stringify(apiUrl)} is not an http URL of a host and a port`);
-    if (members.some((member) => member.id === id)) return err(`the id ${id} is there twice`);
-    if (members.some((member) => member.peerUrl === peer)) return err(`the peer URL ${peer} is there twice`);
+    if (peer === undefined) return err(`${JSON.stringify(peerUrl)} is not a URL of the form http(s)://host:port`);
+    if (api === undefined) return err(`${JSON.stringify(apiUrl)} is not a URL of the form http(s)://host:port`);
+    if (members.some((member) => member.id === id)) return err(`the id ${id} appears twice`);
+    if (members.some((member) => member.peerUrl === peer)) return err(`the peer URL ${peer} appears twice`);
     members.push({ id, peerUrl: peer, apiUrl: api });
   }
-  if (members.length > membersMax) return err(`${members.length} members are more than ${membersMax}`);
+  if (members.length > membersMax) return err(`has ${members.length} members; the limit is ${membersMax}`);
   return ok(members);
 }
 
@@ -100,10 +102,10 @@ export function parseUrls(text: string): Result<readonly string[], string> {
   const urls: string[] = [];
   for (const part of text.split(",")) {
     const url = originOf(part.trim());
-    if (url === undefined) return err(`${JSON.stringify(part.trim())} is not an http URL of a host and a port`);
+    if (url === undefined) return err(`${JSON.stringify(part.trim())} is not a URL of the form http(s)://host:port`);
     if (!urls.includes(url)) urls.push(url);
   }
-  return urls.length > membersMax ? err(`${urls.length} URLs are more than ${membersMax}`) : ok(urls);
+  return urls.length > membersMax ? err(`has ${urls.length} URLs; the limit is ${membersMax}`) : ok(urls);
 }
 
 /** `http://host:port` or `https://host:port` of a URL that has nothing else in it. */
@@ -131,9 +133,9 @@ export function readFileValues(
     return refuse(error instanceof Error ? (error.message.split("\n", 1)[0] ?? "") : String(error));
   }
   if (content === null || content === undefined) return ok({});
-  if (typeof content !== "object" || Array.isArray(content)) return refuse("is not a map of option names to values");
+  if (typeof content !== "object" || Array.isArray(content)) return refuse("must be a map of setting names to values");
   for (const name of Object.keys(content)) {
-    if (!known.includes(name)) return refuse(`${name} is no option${suggestion(name, known)}`);
+    if (!known.includes(name)) return refuse(`unknown setting ${name}${suggestion(name, known)}`);
   }
   return ok(content as Readonly<Record<string, unknown>>);
 }

@@ -12,8 +12,8 @@ type Overloaded = Extract<Unavailable, { readonly kind: "overloaded" }>;
 /** The bounds of one gate: the name of the option that an `overloaded` answer shows, and its value. */
 export type GateLimits = {
   /** The name of the option, and its value. */
-  readonly count: { readonly limit: string; readonly max: number };
-  readonly bytes: { readonly limit: string; readonly max: number };
+  readonly count: { readonly limit: Overloaded["limit"]; readonly max: number };
+  readonly bytes: { readonly limit: Overloaded["limit"]; readonly max: number };
 };
 
 /** The options that bound waiting requests; bytes are those of writes. */

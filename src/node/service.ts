@@ -2,6 +2,7 @@
  * This file is the interface of a node: what the API, or a program that embeds a node, can ask of it. Two verbs, `execute`
  * and `read`; a watch; a status.
  */
+
 import type { Result } from "../base/result.ts";
 import type { Origin } from "../machine/audit.ts";
 import type { AccessRefusal, Caller, Rights } from "../machine/caller.ts";
@@ -12,6 +13,7 @@ import type { LeaseId, Revision } from "../machine/types.ts";
 import type { LogIndex, MemberAddress, MembershipChange, NodeId, Role, Term } from "../raft/types.ts";
 import type { ChangeEnd } from "./members/membership-changes.ts";
 import type { TransferEnd } from "./members/transfers.ts";
+import type { OverloadLimit } from "./overload-limit.ts";
 import type { TransferProgress } from "./snapshots/snapshot-transfer.ts";
 
 export type { Origin } from "../machine/audit.ts";
@@ -81,7 +83,7 @@ export type Unavailable =
   /** The write may or may not happen, or have happened. */
   | { readonly kind: "outcomeUnknown" }
   /** Nothing was written: a queue is full, or a schema rests. `retryMs` is how long that will last, where it is known. */
-  | { readonly kind: "overloaded"; readonly limit: string; readonly max: number; readonly retryMs?: number }
+  | { readonly kind: "overloaded"; readonly limit: OverloadLimit; readonly max: number; readonly retryMs?: number }
   | { readonly kind: "shuttingDown" }
   /** Nothing was written: the command takes a cluster version that not every member supports yet. */
   | { readonly kind: "upgradeInProgress"; readonly needs: number; readonly clusterVersion: number }

@@ -76,7 +76,7 @@ const all: readonly Name[] = [...reads, ...writes, "keepAliveLease"];
 const leaseId = parseLeaseId("l1") ?? ("l1" as never);
 const faults: readonly { readonly fault: Fault; readonly of: readonly Name[] }[] = [
   { fault: { kind: "noLeader" }, of: all },
-  { fault: { kind: "overloaded", limit: "proposals", max: 9 }, of: all },
+  { fault: { kind: "overloaded", limit: "pendingProposalsMax", max: 9 }, of: all },
   { fault: { kind: "shuttingDown" }, of: all },
   { fault: { kind: "recovering" }, of: reads },
   { fault: { kind: "revisionNotReached", wanted: toRevision(9), actual: toRevision(1) }, of: ["getConfig"] },

@@ -68,7 +68,7 @@ const faults: readonly {
 }[] = [
   { fault: { kind: "noLeader" }, code: "no_leader", status: 503, samples: [...reads, ...plainReads, ...writes] },
   {
-    fault: { kind: "overloaded", limit: "proposals", max: 9 },
+    fault: { kind: "overloaded", limit: "pendingProposalsMax", max: 9 },
     code: "overloaded",
     status: 503,
     samples: [...reads, ...plainReads, ...writes],

@@ -99,9 +99,9 @@ test("scrapes that come together share one text, and a later one has its own", a
   const { api, stop } = await startApi();
   onTestFinished(stop);
   let looks = 0;
-  api.metrics.addGauge({ name: "looks", help: "How often it was read", value: () => ++looks });
+  api.metrics.add({ name: "keyhold_certificate_days_left", value: () => ++looks });
   await Promise.all([api.metrics.render(), api.metrics.render()]);
-  expect((await api.metrics.render()).text).toContain("\nlooks 2\n");
+  expect((await api.metrics.render()).text).toContain("\nkeyhold_certificate_days_left 2\n");
 });
 
 test("a part of a stream is with the kernel when its slice looks at the clock", async () => {

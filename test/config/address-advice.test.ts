@@ -15,7 +15,7 @@ test("other addresses in the settings than in the membership are said with the w
   const named = { ...settings, initialCluster: "given", members: [member(7101)] };
   expect(addressAdvice(named, member(7101))).toBe(undefined);
   expect(addressAdvice(named, member(8101))).toMatch(
-    /knows n1 at the peer address http:\/\/10.0.0.1:8101, and its settings \(initialCluster\) name .*:7101: .*start this node with the old ones, or/,
+    /knows n1 at the peer address http:\/\/10.0.0.1:8101, but initialCluster names .*:7101: .*member replace/,
   );
   // A port that is forwarded: what the settings name is what counts.
   expect(addressAdvice({ ...named, peerPort: 9, peerHost: "0.0.0.0" }, member(7101))).toBe(undefined);
@@ -30,7 +30,7 @@ test("each address is said with what does not work without it", () => {
   const noLeader = "may never find a leader";
   expect(addressAdvice({ ...settings, peerPort: 7102 }, member(7101))).toContain(noLeader);
   const api = addressAdvice({ ...settings, apiPort: 7009 }, member(7101));
-  expect(api).toContain("at the API address http://10.0.0.1:7001, and it listens on 10.0.0.1, port 7009: other nodes do not");
+  expect(api).toContain("at the API address http://10.0.0.1:7001, but it listens on 10.0.0.1, port 7009: other nodes cannot");
   expect(api).not.toContain(noLeader);
 });
 
@@ -53,8 +53,8 @@ for (const [host, port, url, missed] of [
 
 const two = [member(7101), { id: "n2", peerUrl: "http://10.0.0.2:7101", apiUrl: "http://10.0.0.2:7001" }];
 for (const [name, changed, advice] of [
-  ["loopback", { members: two, peerHost: "127.0.0.1" }, /at the peer address .* listens on 127.0.0.1, .*KEYHOLD_PEER_HOST/],
-  ["a loopback API", { members: two, apiHost: "127.0.0.1" }, /at the API address .*KEYHOLD_API_HOST/],
+  ["loopback", { members: two, peerHost: "127.0.0.1" }, /the peer address .* listens on 127.0.0.1, .*KEYHOLD_PEER_HOST/],
+  ["a loopback API", { members: two, apiHost: "127.0.0.1" }, /the API address .*KEYHOLD_API_HOST/],
   ["its address", { members: two }, undefined],
   ["every address", { members: two, peerHost: "0.0.0.0", apiHost: "::" }, undefined],
   ["loopback, alone", { members: [member(7101)], peerHost: "127.0.0.1" }, undefined],
@@ -74,11 +74,21 @@ for (const [name, changed, advice] of [
 
 test("it is said once, and not by the only member", () => {
   const warnings: string[] = [];
-  const check = addressWatch(settings, (advice) => warnings.push(advice));
+  const check = addressWatch({ ...settings, peerCertFile: "" }, (advice) => warnings.push(advice));
   check({ addresses: { n1: member(9) } });
   expect(warnings).toEqual([]);
   const both = { addresses: { n1: member(9), n2: member(7102) } };
   check(both);
   check(both);
   expect(warnings.length).toBe(1);
+});
+
+test("a node with a peer certificate warns once about stored http:// members, until they are replaced", () => {
+  const warnings: string[] = [];
+  const check = addressWatch({ ...settings, peerCertFile: "n1.crt" }, (warning) => warnings.push(warning));
+  const secure = (port: number) => ({ ...member(port), peerUrl: `https://10.0.0.1:${port}` });
+  check({ addresses: { n1: secure(7101), n2: member(7102) } });
+  check({ addresses: { n1: secure(7101), n2: member(7102) } });
+  check({ addresses: { n1: secure(7101), n3: secure(7103) } });
+  expect(warnings).toEqual([expect.stringMatching(/NOT ENCRYPTED.*: http:\/\/10.0.0.1:7102\./)]);
 });

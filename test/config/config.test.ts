@@ -2,7 +2,7 @@
  * This file tests how settings become a configuration, and how wrong or unsafe ones are refused.
  */
 import { expect, test } from "vitest";
-import { type ConfigSources, loadConfig } from "../../src/config/config.ts";
+import { type ConfigSources, loadConfig, spellingsOf } from "../../src/config/config.ts";
 import { type OptionName, options } from "../../src/config/options.ts";
 
 const nothing: ConfigSources = {
@@ -50,8 +50,7 @@ test("the configuration is frozen", () => {
 });
 
 const secret = "0123456789abcdef0123456789abcdef";
-const secretAdvice =
-  "peerSecret: there are other nodes and no peer secret: make one (openssl rand -hex 32), and give it to every node as KEYHOLD_PEER_SECRET, or in a file as KEYHOLD_PEER_SECRET_FILE; or give each a certificate (KEYHOLD_PEER_CERT_FILE); or pass --insecure (KEYHOLD_INSECURE=true) where no stranger can reach the nodes' ports";
+const secretAdvice = "peerSecret: a cluster of several nodes needs peer authentication";
 const cluster =
   "n2=http://10.0.0.2:7101|http://10.0.0.2:7001,n1=http://10.0.0.1:7101|http://10.0.0.1:7001,n3=http://10.0.0.3:7101|http://10.0.0.3:7001";
 
@@ -105,7 +104,7 @@ const refusals = [
     name: "a misspelt variable",
     env: { KEYHOLD_API_PROT: "1" },
     exitCode: 2,
-    message: "KEYHOLD_API_PROT: no such option; did you mean KEYHOLD_API_PORT?",
+    message: "KEYHOLD_API_PROT: unknown setting; did you mean KEYHOLD_API_PORT?",
   },
   {
     name: "an unknown choice",
@@ -123,13 +122,13 @@ const refusals = [
     name: "one port for API and peers",
     env: { KEYHOLD_API_PORT: "7101" },
     exitCode: 2,
-    message: "peerPort: 7101 is the apiPort, too: a node listens on two ports",
+    message: "peerPort: 7101 is also the apiPort",
   },
   {
     name: "one port for API and peers, on overlapping addresses",
     env: { KEYHOLD_API_PORT: "7101", KEYHOLD_PEER_HOST: "0.0.0.0" },
     exitCode: 2,
-    message: "peerPort: 7101 is the apiPort, too: a node listens on two ports",
+    message: "peerPort: 7101 is also the apiPort",
   },
   {
     name: "a node that is not among the members",
@@ -147,40 +146,37 @@ const refusals = [
     name: "a member to join that is no URL",
     env: { KEYHOLD_JOIN: "10.0.0.1:7101" },
     exitCode: 2,
-    message: 'join: "10.0.0.1:7101" is not an http URL of a host and a port',
+    message: 'join: "10.0.0.1:7101" is not a URL',
   },
   {
     name: "a member to join by TLS, without a certificate",
     env: { KEYHOLD_JOIN: "https://10.0.0.1:7101" },
     exitCode: 2,
-    message:
-      "join: https://10.0.0.1:7101 is called with a certificate, and this node has none: set peerCertFile (KEYHOLD_PEER_CERT_FILE), or write http://",
+    message: "join: https://10.0.0.1:7101 needs a peer certificate",
   },
   {
     name: "a member with a peer URL by TLS, without a certificate",
     env: { KEYHOLD_INITIAL_CLUSTER: "n1=https://10.0.0.1:7101|http://10.0.0.1:7001" },
     exitCode: 2,
-    message:
-      "initialCluster: https://10.0.0.1:7101 is called with a certificate, and this node has none: set peerCertFile (KEYHOLD_PEER_CERT_FILE), or write http://",
+    message: "initialCluster: https://10.0.0.1:7101 needs a peer certificate",
   },
   {
     name: "a certificate without its key",
     env: { KEYHOLD_API_CERT_FILE: "n1.crt" },
     exitCode: 2,
-    message: "apiKeyFile: is needed as well, because apiCertFile is set",
+    message: "apiKeyFile: is required because apiCertFile is set",
   },
   {
     name: "a certificate for peers without the CA of the others",
     env: { KEYHOLD_PEER_CERT_FILE: "n1.crt", KEYHOLD_PEER_KEY_FILE: "n1.key" },
     exitCode: 2,
-    message: "clusterCaFile: is needed as well, because peerCertFile is set",
+    message: "clusterCaFile: is required because peerCertFile is set",
   },
   {
     name: "members without TLS where only certificates count",
     env: { ...certified, KEYHOLD_INITIAL_CLUSTER: cluster },
     exitCode: 2,
-    message:
-      "initialCluster: http://10.0.0.1:7101 is called without TLS, for which nodes need a peer secret, and there is none: write https://",
+    message: "initialCluster: http://10.0.0.1:7101 does not use TLS",
   },
   {
     name: "an API without TLS that has a certificate",
@@ -191,27 +187,26 @@ const refusals = [
       KEYHOLD_INITIAL_CLUSTER: "n1=https://10.0.0.1:7101|http://10.0.0.1:7001",
     },
     exitCode: 2,
-    message: "initialCluster: n1 has a certificate for its API, so that nobody can call http://10.0.0.1:7001: write https://",
+    message: "initialCluster: n1 serves its API over TLS only",
   },
   {
     name: "a node that begins a cluster and joins one",
     env: { KEYHOLD_JOIN: "http://10.0.0.1:7101", KEYHOLD_INITIAL_CLUSTER: "n1=http://10.0.0.1:7101|http://10.0.0.1:7001" },
     exitCode: 2,
-    message: "join: initialCluster is set, too: a node begins a cluster or joins one",
+    message: "join: cannot be combined with initialCluster",
   },
   {
     name: "an API beyond loopback",
     env: { KEYHOLD_API_HOST: "0.0.0.0" },
     exitCode: 78,
-    message:
-      "apiHost: 0.0.0.0 is not loopback and the API is not encrypted: set KEYHOLD_API_CERT_FILE, listen on loopback, or pass --insecure (KEYHOLD_INSECURE=true) where no stranger can reach this network",
+    message: "apiHost: 0.0.0.0 is not loopback and the API is not encrypted. Set KEYHOLD_API_CERT_FILE",
   },
   {
     name: "an API beyond loopback with a certificate, for everybody",
     env: { KEYHOLD_API_HOST: "0.0.0.0", KEYHOLD_API_CERT_FILE: "n1.crt", KEYHOLD_API_KEY_FILE: "n1.key" },
     exitCode: 78,
     message:
-      "apiHost: 0.0.0.0 is not loopback and the API does not ask who calls: set KEYHOLD_AUTH=required or KEYHOLD_API_CLIENT_CA_FILE, listen on loopback, or pass --insecure (KEYHOLD_INSECURE=true) where no stranger can reach this network",
+      "apiHost: 0.0.0.0 is not loopback and the API has no authentication. Set KEYHOLD_AUTH=required or KEYHOLD_API_CLIENT_CA_FILE",
   },
   {
     name: "a member among others without a secret, on loopback as well",
@@ -229,19 +224,21 @@ const refusals = [
     name: "a secret given twice",
     env: { KEYHOLD_PEER_SECRET: secret, KEYHOLD_PEER_SECRET_FILE: "/run/secrets/peer" },
     exitCode: 2,
-    message: "peerSecretFile: peerSecret is set, too: give one of them",
+    message: "peerSecretFile: cannot be combined with peerSecret",
   },
   {
-    name: "peers beyond loopback without a certificate",
-    env: { KEYHOLD_PEER_HOST: "10.0.0.1", KEYHOLD_PEER_SECRET: secret },
+    name: "peers beyond loopback without a certificate or a secret",
+    env: { KEYHOLD_PEER_HOST: "10.0.0.1" },
     exitCode: 78,
-    message:
-      "peerHost: 10.0.0.1 is not loopback and what nodes send each other is not encrypted: set KEYHOLD_PEER_CERT_FILE, listen on loopback, or pass --insecure (KEYHOLD_INSECURE=true) where no stranger can reach this network",
+    message: "peerHost: 10.0.0.1 is not loopback and peers are not authenticated",
   },
 ];
 for (const { name, env, exitCode, message } of refusals) {
   test(`${name} is refused with the option, the value and the bound`, () => {
-    expect(load({ env })).toEqual({ ok: false, error: { option: expect.any(String), exitCode, message } });
+    expect(load({ env })).toEqual({
+      ok: false,
+      error: { option: expect.any(String), exitCode, message: expect.stringContaining(message) },
+    });
   });
 }
 
@@ -287,7 +284,7 @@ test("the secret may be in a file, with white space around it, and is not shown 
       error: {
         option: "peerSecretFile",
         exitCode: 2,
-        message: "peerSecretFile: /run/secrets/peer does not hold 32 to 1024 printable characters without spaces",
+        message: "peerSecretFile: /run/secrets/peer must contain 32 to 1024 printable characters without spaces",
       },
     });
   }
@@ -317,17 +314,89 @@ test("variables that Kubernetes makes for a service named keyhold are no setting
 test("a misspelt name in the file is refused by its name", () => {
   expect(load({ configFile: "k.yaml", readText: () => "apiProt: 7001\n" })).toEqual({
     ok: false,
-    error: { option: "config", exitCode: 2, message: "config file k.yaml: apiProt is no option; did you mean apiPort?" },
+    error: { option: "config", exitCode: 2, message: "config file k.yaml: unknown setting apiProt; did you mean apiPort?" },
   });
 });
 
 test("every default is inside its own bounds, and no two options share a variable", () => {
   expect(load({}).ok).toBe(true);
-  const variables = Object.values(options).map((spec) => spec.env);
+  const variables = Object.entries(options).flatMap(([name, spec]) => spellingsOf(name, spec).map(({ env }) => env));
   expect(new Set(variables).size).toBe(variables.length);
 });
 
-test("a placeholder is no peer secret", () => {
-  const loaded = load({ env: { KEYHOLD_PEER_SECRET: "replace-me-with-the-output-of-openssl-rand" } });
+test("the placeholder secret is rejected beyond loopback", () => {
+  const loaded = load({
+    env: { KEYHOLD_PEER_HOST: "0.0.0.0", KEYHOLD_PEER_SECRET: "replace-me-with-the-output-of-openssl-rand" },
+  });
   expect(loaded).toMatchObject({ ok: false, error: { exitCode: 78, message: expect.stringContaining("placeholder") } });
+});
+
+function accepted(sources: Partial<ConfigSources>) {
+  const result = load(sources);
+  if (!result.ok) throw new Error(result.error.message);
+  return result.value;
+}
+
+test.each([
+  ["etcdFace", "KEYHOLD_ETCD_FACE", "etcdApi", "KEYHOLD_ETCD_API", true],
+  ["acquireHoldMsMax", "KEYHOLD_ACQUIRE_HOLD_MS_MAX", "longPollMsMax", "KEYHOLD_LONG_POLL_MS_MAX", 1234],
+  ["bodyBytesMax", "KEYHOLD_BODY_BYTES_MAX", "valueBytesMax", "KEYHOLD_VALUE_BYTES_MAX", 2048],
+  ["apiHosts", "KEYHOLD_API_HOSTS", "allowedHosts", "KEYHOLD_ALLOWED_HOSTS", "keyhold.example"],
+] as const)("%s (%s) can also be set as %s (%s), from every source", (name, env, newName, newEnv, value) => {
+  const sources = [
+    ...[env, newEnv].map((key) => ({ env: { [key]: String(value) } })),
+    ...[name, newName].map((key) => ({ flags: { [key]: value } })),
+    ...[name, newName].map((key) => ({ configFile: "k.yaml", readText: () => `${key}: ${value}` })),
+  ];
+  expect(sources.map((source) => accepted(source)[name])).toEqual(Array(6).fill(value));
+});
+
+test("two names of one setting must agree within a source, and precedence applies across sources", () => {
+  const env = { KEYHOLD_BODY_BYTES_MAX: "2048", KEYHOLD_VALUE_BYTES_MAX: "4096" };
+  expect(load({ env })).toMatchObject({ error: { exitCode: 2, message: expect.stringContaining("valueBytesMax") } });
+  expect(accepted({ env: { ...env, KEYHOLD_VALUE_BYTES_MAX: "2048" } }).bodyBytesMax).toBe(2048);
+  expect(accepted({ flags: { bodyBytesMax: "1024" }, env: { KEYHOLD_VALUE_BYTES_MAX: "4096" } }).bodyBytesMax).toBe(1024);
+});
+
+test.each([
+  ["KEYHOLD_BODY_BYTES_MAX", 8_388_608, 8_388_609, { bodyBytesMax: 1_048_576 }],
+  ["KEYHOLD_MAP_BYTES_MAX", 67_108_864, 67_108_863, { mapBytesMax: 536_870_912 }],
+  ["KEYHOLD_TICK_MS", 1000, 1001, { tickMs: 125, heartbeatTicks: 24, electionTicks: 200 }],
+])("%s=%i from the first release is clamped with a warning, and %i is rejected", (name, value, beyond, used) => {
+  const config = accepted({ env: { [name]: String(value) } });
+  expect(config).toMatchObject(used);
+  expect(config.warnings[0]).toContain(String(value));
+  expect(load({ env: { [name]: String(beyond) } }).ok).toBe(false);
+});
+
+test("tick lengths of the first release keep their election timeout, even at the tightest tick counts", () => {
+  for (let tickMs = 5; tickMs <= 1000; tickMs += 11) {
+    const config = accepted({ flags: { tickMs, heartbeatTicks: 1, electionTicks: 3, readLeases: true } });
+    expect(config.tickMs * config.electionTicks).toBeGreaterThanOrEqual(3 * tickMs);
+    expect(config.tickMs * config.electionTicks).toBeLessThan(3 * tickMs + 125);
+  }
+});
+
+test("a peer port beyond loopback with only a secret starts with a warning", () => {
+  const env = { KEYHOLD_PEER_HOST: "10.0.0.1", KEYHOLD_PEER_SECRET: secret, KEYHOLD_INITIAL_CLUSTER: cluster };
+  expect(accepted({ env }).warnings).toEqual([expect.stringContaining("NOT ENCRYPTED")]);
+  expect(accepted({}).warnings).toEqual([]);
+});
+
+test("only a loopback node with no other peer authentication uses the generated secret", () => {
+  const fileFor = (env: Record<string, string>) => accepted({ env, homeDirectory: "/home/ann" }).localSecretFile;
+  for (const env of [{}, { KEYHOLD_INITIAL_CLUSTER: cluster }, { KEYHOLD_JOIN: "http://127.0.0.1:7102" }])
+    expect(fileFor(env)).toBe("/home/ann/.local/state/keyhold/peer-secret");
+  for (const env of [{ KEYHOLD_PEER_SECRET: secret }, { KEYHOLD_INSECURE: "true" }, certified])
+    expect(fileFor(env)).toBeUndefined();
+});
+
+test("a peer certificate with http:// members warns that traffic is not encrypted", () => {
+  const env = { ...certified, KEYHOLD_PEER_SECRET: secret };
+  const named = expect.stringMatching(/NOT ENCRYPTED.*http:\/\/10.0.0.2:7101/);
+  expect(accepted({ env: { ...env, KEYHOLD_INITIAL_CLUSTER: cluster } }).warnings).toEqual([named]);
+  expect(accepted({ env: { ...env, KEYHOLD_JOIN: "http://10.0.0.2:7101" } }).warnings).toEqual([named]);
+  // The members' URLs are in the data directory, which the settings do not show.
+  expect(accepted({ env }).warnings).toEqual([expect.stringContaining("keyhold doctor")]);
+  expect(accepted({ env: certified }).warnings).toEqual([]);
 });

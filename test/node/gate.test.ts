@@ -132,13 +132,13 @@ test("a write is counted until it is answered, however long its answer waits for
 
 describe("a gate", () => {
   test("bounds bytes as well, lets a first one in whatever its size, and counts a way out once", () => {
-    const gate = new Gate({ count: { limit: "many", max: 3 }, bytes: { limit: "heavy", max: 100 } });
+    const gate = new Gate({ count: { limit: "pendingReadsMax", max: 3 }, bytes: { limit: "pendingBytesMax", max: 100 } });
     const first = gate.enter(1_000);
-    expect(gate.enter(1)).toEqual({ ok: false, error: { kind: "overloaded", limit: "heavy", max: 100 } });
+    expect(gate.enter(1)).toEqual({ ok: false, error: { kind: "overloaded", limit: "pendingBytesMax", max: 100 } });
     if (first.ok) for (let i = 0; i < 2; i++) first.value();
     expect(gate.count).toBe(0);
     for (let i = 0; i < 3; i++) expect(gate.enter(30).ok).toBe(true);
-    expect(gate.enter(1)).toEqual({ ok: false, error: { kind: "overloaded", limit: "many", max: 3 } });
+    expect(gate.enter(1)).toEqual({ ok: false, error: { kind: "overloaded", limit: "pendingReadsMax", max: 3 } });
   });
 });
 

@@ -23,11 +23,7 @@ const nestingAroundValues = 3;
 export function bindBatchRoute(router: Router, context: ApiContext): void {
   const check = compileOperationCheck(context.contract);
   let carriedOut = 0;
-  context.metrics.addGauge({
-    name: "keyhold_batch_operations",
-    help: "Operations that came in batches, since the start",
-    value: () => carriedOut,
-  });
+  context.metrics.add({ name: "keyhold_batch_operations", value: () => carriedOut });
   router.bind(
     "runBatch",
     async (exchange) => {
@@ -150,8 +146,8 @@ export class BatchAnswers {
   #noRoom(): Answer {
     const { limits } = this.#context;
     const full = this.#mayBeLarge
-      ? { limit: "batchAnswerBytes", max: limits.pageBytesMax }
-      : { limit: "sendingBytes", max: limits.answers.sendingBytesMax };
+      ? { limit: "batchAnswerBytes" as const, max: limits.pageBytesMax }
+      : { limit: "sendingBytes" as const, max: limits.answers.sendingBytesMax };
     return err(serviceProblem({ kind: "overloaded", ...full }, 0));
   }
 }

@@ -16,6 +16,7 @@ import type { Caller } from "../../machine/caller.ts";
 import type { Checked, CommandBody, CommandName, Outcome } from "../../machine/command.ts";
 import type { RaftOptions, RaftStatus } from "../../raft/index.ts";
 import type { Effect, LogIndex, NodeId, Proposal, RefusalReason, Term } from "../../raft/types.ts";
+import type { OverloadLimit } from "../overload-limit.ts";
 import type { Urgency } from "../write-gates.ts";
 
 /** How a proposal ended; all but `applied` and `outcomeUnknown` mean that it was definitely not carried out. */
@@ -23,7 +24,7 @@ export type ProposalEnd =
   | { readonly kind: "applied"; readonly outcome: Outcome }
   | { readonly kind: "noLeader" }
   | { readonly kind: "outcomeUnknown" }
-  | { readonly kind: "overloaded"; readonly limit: string; readonly max: number; readonly retryMs?: number }
+  | { readonly kind: "overloaded"; readonly limit: OverloadLimit; readonly max: number; readonly retryMs?: number }
   | { readonly kind: "shuttingDown" }
   /** Nothing was proposed: not every member knows this command yet. */
   | { readonly kind: "upgradeInProgress"; readonly needs: number; readonly clusterVersion: number };

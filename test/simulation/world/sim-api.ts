@@ -56,7 +56,7 @@ export const simApiLimits: ApiLimits = {
 
 const nothing = (): void => undefined;
 const noMetrics: Metrics = {
-  addGauge: nothing,
+  add: nothing,
   observeRequest: nothing,
   render: () => Promise.resolve({ contentType: "text/plain", text: "" }),
 };

@@ -1,0 +1,95 @@
+/** The name, type and help text of every metric. `/metrics` and docs/reference/metrics.md are both built from this table. */
+
+/** A counter is exported as `NAME_total`, and also as a gauge under its plain name, which existing dashboards use. */
+export type MetricSpec = { readonly type: "gauge" | "counter"; readonly help: string };
+
+const gauge = (help: string): MetricSpec => ({ type: "gauge", help });
+const counter = (help: string): MetricSpec => ({ type: "counter", help });
+
+/** The only histogram. */
+export const requestDuration = {
+  name: "keyhold_http_request_duration_seconds",
+  help: "Time from the request headers to the response, by method, route template and status",
+} as const;
+
+/** The metrics that are read at each scrape, by topic. */
+export const metricGroups = {
+  "Requests and clients": {
+    keyhold_batch_operations: counter("Operations received in batches"),
+    keyhold_connections: gauge("Open client connections"),
+    keyhold_connections_dropped: counter("Client connections closed without a response"),
+    keyhold_tls_waiting: gauge("Client connections that have not completed the TLS handshake"),
+    keyhold_tls_refused: counter("Client connections rejected for plain HTTP, a bad certificate or a failed handshake"),
+    keyhold_pending_proposals: gauge("Writes in flight on this node; a rising value means overload or a missing quorum"),
+    keyhold_pending_reads: gauge("Reads in flight on this node"),
+    keyhold_requests_shed: counter("Requests rejected by load shedding"),
+    keyhold_answers_unsent_bytes: gauge("Bytes of REST responses buffered for clients that have not read them"),
+    keyhold_answers_cut: counter("Connections closed because the client did not read its response"),
+    keyhold_bodies_unfinished_bytes: gauge("Bytes buffered for incomplete request bodies"),
+    keyhold_bodies_ended: counter("Incomplete requests aborted because buffered bodies reached their memory limit"),
+    keyhold_intake_connections: gauge("Client connections paused by the read throttle"),
+    keyhold_intake_bytes: gauge("Bytes received on paused connections and not yet parsed"),
+    keyhold_intake_cut: counter("Paused connections closed because the read throttle reached its memory limit"),
+  },
+  Watches: {
+    keyhold_watches: gauge("Open watches"),
+    keyhold_watch_sockets: gauge("Connected Socket.IO clients"),
+    keyhold_watch_sending_bytes: gauge("Bytes buffered for Socket.IO clients that have not read them"),
+    keyhold_watch_backlog_bytes: gauge("Bytes received from Socket.IO clients and not yet handled"),
+  },
+  Raft: {
+    keyhold_raft_has_leader: gauge("1 if this node knows a leader"),
+    keyhold_raft_is_leader: gauge("1 if this node is the leader"),
+    keyhold_raft_term: gauge("Current term; frequent increases mean unstable leadership"),
+    keyhold_raft_commit_index: gauge("Highest log index known to be committed"),
+    keyhold_raft_applied_index: gauge("Highest log index applied to the state"),
+    keyhold_raft_log_first_index: gauge("First index in the log"),
+    keyhold_raft_log_last_index: gauge("Last index in the log"),
+    keyhold_members: gauge("Cluster members, including learners"),
+    keyhold_cluster_version: gauge("Highest command version that every member supports"),
+    keyhold_entries_skipped: counter("Committed entries skipped because they contained no valid command"),
+    keyhold_snapshots_sending: gauge("Snapshots being sent to other nodes"),
+    keyhold_snapshot_sent_bytes: gauge("Bytes sent so far of the outgoing snapshots"),
+    keyhold_snapshot_received_bytes: gauge("Bytes received so far of the incoming snapshot"),
+  },
+  Storage: {
+    keyhold_revision: gauge("Latest revision applied on this node"),
+    keyhold_compact_revision: gauge("Oldest revision that can still be read"),
+    keyhold_state_bytes: gauge("Size of the state, as counted toward the quota"),
+    keyhold_state_bytes_max: gauge("Storage quota; writes beyond it are rejected"),
+    keyhold_storage_bytes: gauge("Size of the data file"),
+    keyhold_storage_used_bytes: gauge("Bytes in use in the data file"),
+    keyhold_storage_bytes_max: gauge("Size to which the data file may grow"),
+    keyhold_log_writes: counter("Synced writes to the Raft log"),
+    keyhold_log_write_seconds: counter("Time spent writing and syncing the log; divide by log writes for the mean latency"),
+    keyhold_log_entries: counter("Entries written to the log; divide by log writes for the mean batch size"),
+    keyhold_state_writes: counter("Write transactions on the data file"),
+    keyhold_state_rows: counter("Rows written to the data file"),
+    keyhold_quarantined: gauge("1 while this node recovers lost log entries and does not vote"),
+  },
+  Peers: {
+    keyhold_peers_connected: gauge("Peers to which this node has an open stream"),
+    keyhold_peers_receiving: gauge("Peers from which this node has an open stream"),
+    keyhold_peer_sent_bytes: counter("Bytes sent to peers"),
+    keyhold_peer_buffered_bytes: gauge("Bytes waiting to be sent to peers"),
+    keyhold_peer_dropped_frames: counter("Messages to peers that were dropped"),
+    keyhold_peer_refused: counter("Requests rejected on the peer port"),
+    keyhold_peer_crowded_out: counter("Unauthenticated connections closed on the peer port"),
+    keyhold_peer_messages_refused: counter("Raft messages from peers that failed validation"),
+    keyhold_certificate_days_left: gauge("Days until the first of this node's certificates expires; NaN without TLS"),
+  },
+  "Event loop": {
+    nodejs_eventloop_lag_p50_seconds: gauge("Median delay of Raft ticks since the last scrape"),
+    nodejs_eventloop_lag_p90_seconds: gauge("90th percentile delay of Raft ticks since the last scrape"),
+    nodejs_eventloop_lag_p99_seconds: gauge("99th percentile delay of Raft ticks since the last scrape"),
+    nodejs_eventloop_lag_max_seconds: gauge("Longest delay of Raft ticks since the last scrape"),
+  },
+} as const;
+
+type Groups = typeof metricGroups;
+
+/** The name of a metric in the table. */
+export type MetricName = { [Group in keyof Groups]: keyof Groups[Group] }[keyof Groups];
+
+/** The table without its groups. */
+export const metricSpecs: Readonly<Record<MetricName, MetricSpec>> = Object.assign({}, ...Object.values(metricGroups));

@@ -1,0 +1,76 @@
+import { defaultApiLimits as api } from "../../api/context.ts";
+import { jsonDepthMax } from "../../api/contract/json-text.ts";
+import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
+import { batchBytesMax } from "../../api/rest/bulk-turns.ts";
+import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-requests.ts";
+import * as machine from "../../src/machine/limits.ts";
+import { membersMax } from "../../src/raft/ceilings.ts";
+import { bytes, count, duration, table } from "./markdown.ts";
+
+const groups: Record<string, Record<string, string>> = {
+  Requests: {
+    Value: bytes(machine.valueBytesMax),
+    "JSON nesting depth": count(jsonDepthMax),
+    "Key or lock name": bytes(machine.nameBytesMax),
+    "Owner or content type": bytes(machine.labelBytesMax),
+    Comment: bytes(machine.commentBytesMax),
+    "`Idempotency-Key`": bytes(machine.requestIdBytesMax),
+    Batch: `${batchOperationsMax} operations, ${bytes(batchBytesMax)}`,
+    Transaction: `${machine.conditionsMax} conditions, ${machine.transactionWritesMax} writes, ${bytes(batchBytesMax)}`,
+    "Any other request body": bytes(api.bodyBytesMax),
+    "Request headers": `${api.headersMax}, ${bytes(api.headerBytesMax)} in total`,
+    "Time to send the headers, and the body": `${duration(api.headersTimeoutMs)}, ${duration(api.bodyTimeoutMs)}`,
+  },
+  "Locks and leases": {
+    "Lease TTL": `${duration(machine.leaseTtlMsMin)} to ${duration(machine.leaseTtlMsMax)}`,
+    "Wait for a lock": duration(machine.waitMsMax),
+    "Lock delay": duration(machine.lockDelayMsMax),
+    "Leases, including those of waiters": count(machine.leasesMax),
+    "Keys, holds and waits on one lease": count(machine.holdingsPerLeaseMax),
+    "Holders of one lock": count(machine.holdersMax),
+    "Waiters for one lock": count(machine.queueLengthMax),
+    "Locks acquired together": count(machine.locksTogetherMax),
+    "Reentrant acquires of one hold": count(machine.holdCountMax),
+  },
+  Cluster: {
+    Members: count(membersMax),
+    History: `${count(machine.revisionsKeptMax)} revisions, ${bytes(machine.historyBytesMax)} of superseded values`,
+    "Requests remembered for idempotency": `${count(machine.requestsMax)}, for ${duration(machine.requestAgeMsMax)}`,
+    Schemas: `${machine.schemasMax}, ${bytes(machine.schemaBytesMax)} each`,
+    Policies: count(machine.policiesMax),
+    "Active rollouts": `${machine.rolloutsMax}, each with ${machine.rolloutStepsMax} steps and a value of ${bytes(machine.rolloutBytesMax)}`,
+    Roles: `${count(machine.rolesMax)}, each with ${machine.grantsPerRoleMax} grants`,
+    Principals: `${count(machine.principalsMax)}, each with ${machine.rolesPerPrincipalMax} roles`,
+    Tokens: count(machine.tokensMax),
+  },
+  Watches: {
+    "Targets of one watch": count(targetsMax),
+    "Targets after prefixes are narrowed to the caller's grants": count(narrowedTargetsMax),
+    "Unacknowledged messages of one watch": count(api.watch.windowPackets),
+    "Unacknowledged events of one Socket.IO client": bytes(api.watch.windowBytes),
+    "Message from a Socket.IO client": bytes(api.watch.messageBytesMax),
+  },
+  "Each node": {
+    "Client connections": count(api.connectionsMax),
+    "Socket.IO clients": count(api.watch.socketsMax),
+    "Waiting lock acquires": count(api.waitersMax),
+    "Buffered output for all Socket.IO clients": bytes(api.watch.sendingBytesMax),
+    "Buffered REST responses": bytes(api.answers.sendingBytesMax),
+    "Incomplete request bodies": bytes(api.bodies.unfinishedBytesMax),
+  },
+};
+
+export const limitsPage: string = `# Limits
+
+These limits are fixed. Rate limits, queue sizes and the storage quota are [settings](settings.md).
+
+${Object.entries(groups)
+  .map(([title, limits]) => `## ${title}\n\n${table(["Limit", "Value"], Object.entries(limits))}`)
+  .join("\n\n")}
+
+## Slow clients
+
+A node serves the requests of one connection in order, and reads snapshots page by page as the client consumes them. It disconnects a REST
+client that reads nothing for ${duration(api.answers.slowReaderMs)}, or for ${duration(api.answers.slowReaderContendedMs)} when other clients are waiting for buffer space. For Socket.IO clients the times are
+${duration(api.watch.slowConsumerMs)} and ${duration(api.watch.slowConsumerContendedMs)}.
+`;

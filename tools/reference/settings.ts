@@ -1,0 +1,60 @@
+import { commandVariables } from "../../src/config/command-variables.ts";
+import { options } from "../../src/config/options.ts";
+import type { OptionSpec } from "../../src/config/values.ts";
+import { bytes, code, count, table } from "./markdown.ts";
+
+const specs = Object.values<OptionSpec>(options);
+
+function range(spec: OptionSpec): string {
+  switch (spec.kind) {
+    case "integer": {
+      const format = spec.unit === "bytes" ? bytes : spec.unit === "port" ? String : count;
+      const span = ({ min, max }: typeof spec) => `${format(min)} to ${format(max)}`;
+      return spec.clamped === undefined ? span(spec) : `${span(spec)} (${span({ ...spec, ...spec.clamped })} is clamped)`;
+    }
+    case "boolean":
+      return "`true`, `false`";
+    case "choice":
+      return spec.choices.map(code).join(", ");
+    default:
+      return spec.bound.replace(/^empty, (or )?/, "").replace(/https?:\/\/host:port|id=\S+Url/g, code);
+  }
+}
+
+function row(spec: OptionSpec): readonly string[] {
+  const shown = spec.kind === "integer" && spec.unit === "bytes" ? bytes(spec.default) : code(spec.default);
+  return [code((spec.preferred ?? spec).env), spec.default === "" ? "" : shown, range(spec), spec.description];
+}
+
+export const settingsPage: string = `# Settings
+
+\`keyhold server\` takes each setting from a flag, an environment variable, a config file or the default, in that order of precedence.
+\`KEYHOLD_NODE_ID\` is \`--node-id\` as a flag and \`nodeId\` in a file, and so on. \`--config\` or \`KEYHOLD_CONFIG\` names the file, in YAML
+or JSON. Write sizes in bytes and durations in milliseconds, without a unit. The peer secret has no flag, because \`ps\` shows flags.
+
+An invalid or unknown setting stops the start with [exit code](exit-codes.md) 2, and an unsafe one with 78.
+
+- \`keyhold config check\` validates the settings and prints warnings. It opens no port and no data directory, so only a start
+  finds a port in use or a directory that is unusable.
+- \`keyhold config print\` shows every value and its source.
+
+## Node settings
+
+${table(["Variable", "Default", "Values", "Description"], specs.map(row))}
+
+## Earlier names
+
+These names still work, also as flags and in files. \`keyhold config print\` lists the settings under them.
+
+${table(
+  ["Earlier name", "Setting"],
+  specs.flatMap(({ env, preferred }) => (preferred === undefined ? [] : [[code(env), code(preferred.env)]])),
+)}
+
+## CLI variables
+
+${table(
+  ["Variable", "Description"],
+  Object.entries(commandVariables).map(([name, description]) => [code(name), description]),
+)}
+`;
