@@ -56,6 +56,7 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
   /** What was asked of the socket before there was one, in that order. */
   let asked: ((socket: Socket) => void)[] = [];
   let socket: Socket | undefined;
+  let connection: Connection | undefined;
   let isClosed = false;
   let failed: (detail: string, refused?: "unauthenticated") => void = () => {};
   const withSocket = (ask: (socket: Socket) => void) => {
@@ -66,6 +67,7 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
     ({ io }) => {
       if (isClosed) return;
       socket = connect(io, options);
+      connection = connectionOf(socket);
       for (const ask of asked) ask(socket);
       asked = [];
     },
@@ -92,8 +94,22 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
       isClosed = true;
       socket?.removeAllListeners();
       socket?.disconnect();
+      if (connection?.terminate === undefined) connection?.close();
+      else connection.terminate();
     },
   };
+}
+
+/** A WebSocket. `terminate` exists in Node.js only. */
+type Connection = { readonly close: () => void; readonly terminate?: () => void };
+
+/**
+ * The WebSocket beneath a socket that has just been opened. We close it ourselves, because `disconnect()` depends on the node: it waits
+ * forever for an unfinished handshake (engine.io-client 6.6.9), and 30 seconds for the reply to a close frame. Meanwhile the connection
+ * keeps the process alive.
+ */
+function connectionOf({ io: manager }: Socket): Connection | undefined {
+  return (manager.engine.transport as unknown as { readonly ws?: Connection } | undefined)?.ws;
 }
 
 function connect(io: typeof import("socket.io-client").io, options: WatchSocketOptions): Socket {
