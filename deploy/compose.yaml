@@ -1,8 +1,9 @@
-# Three nodes on one machine, which use TLS among each other and with clients:
+# A three-node cluster on one machine, with TLS for peer and client traffic:
 #   docker compose -f deploy/compose.yaml up --build
 #   docker compose -f deploy/compose.yaml cp n1:/certs/ca.crt . && curl --cacert ca.crt https://localhost:7001/readyz
-# Callers need a token. The log says which node has written that of the first admin:
+# Authentication is on. One node writes the first admin token to its data directory, and its log says so:
 #   docker compose -f deploy/compose.yaml exec n1 cat /var/lib/keyhold/admin-token
+# See docs/operations/deployment.md and docs/operations/security.md.
 
 x-node: &node
   image: keyhold
@@ -31,7 +32,7 @@ x-environment: &environment
     n3=https://n3:7101|https://n3:7001
 
 services:
-  # Makes a CA once, and new certificates at each start. Clusters on several machines get theirs from elsewhere.
+  # Creates a CA once, and new node certificates at every start. On several machines, distribute certificates yourself.
   certs:
     <<: *node
     restart: "no"

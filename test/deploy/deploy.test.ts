@@ -165,6 +165,11 @@ describe("systemd", () => {
     expect(seconds * 1000).toBeGreaterThan(options.shutdownGraceMs.default);
   });
 
+  test("the unit restarts a node after a failure, but not after exit code 0, 2 or 78", () => {
+    const settings = read("deploy/systemd/keyhold.service").match(/^Restart(PreventExitStatus)?=.*/gm);
+    expect(settings).toEqual(["Restart=on-failure", "RestartPreventExitStatus=2 78"]);
+  });
+
   const found = spawnSync("systemd-analyze", ["--version"]).status === 0;
   test.skipIf(!found && process.env["CI"] !== "true")("systemd accepts the unit without a warning", () => {
     const path = new URL("../../deploy/systemd/keyhold.service", import.meta.url).pathname;
