@@ -34,11 +34,9 @@ vitest := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" $(bin)/vit
 installed := node_modules/.package-lock.json
 # The versions of Node.js that tests run on; of each, npm installs only the one for this machine, if there is one.
 pinned := test/versions/node_modules/.package-lock.json
-sources := $(shell find api src openapi \( -name node_modules -o -name dist \) -prune -o -name '*.ts' -print)
-pages := $(wildcard api/ui/*)
 
 .PHONY: test-integration test-long test-versions test-load test-power test-mutants test-soak build-tools
-.PHONY: help run cluster test check types contract lint unused sbom signatures versions fix generate build declarations bench simulate soak access fuzz clean packages node
+.PHONY: help run cluster test check types contract lint unused sbom signatures versions fix generate build bench simulate soak access fuzz clean packages node
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {  printf "  make %-17s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -110,24 +108,9 @@ generate: $(installed) ## Generate openapi/generated from the spec, and docs/ref
 	@$(bin)/tsx openapi/generate.ts
 	@$(bin)/tsx tools/reference/generate.ts
 
-build: dist/.built dist/ui/ui.html ## Compile to dist/
-
-# Types are looked at by `check`; leaving that out here is what makes a first `make run` quick.
-dist/.built: $(installed) tsconfig.json $(sources) deploy/bundle.mjs
-	@echo "Compiling ..."
-	@$(tsc) -p . --noCheck --declaration false --incremental false
-	@node deploy/bundle.mjs
-	@touch $@
-
-# Only what other programs import needs types, and that file needs none of another one.
-declarations: $(installed)
-	@$(tsc) src/composition/test-cluster.ts --ignoreConfig --noResolve --noCheck --declaration --emitDeclarationOnly \
-	  --module nodenext --target es2022 --lib es2022,esnext.disposable --rootDir . --outDir dist
-
-dist/ui/ui.html: $(installed) $(pages) openapi/keyhold.yaml $(wildcard openapi/client/*.ts openapi/node/*.ts openapi/redis/*.ts) \
-  src/cli/cluster/grants.ts src/cli/documents/three-way.ts src/composition/test-cluster.ts
-	@$(bin)/tsx api/ui/build.ts dist/ui
-	@touch $@
+# The script skips whatever is up to date, which is everything right after the installation: npm runs it too.
+build: $(installed) ## Compile the server and the web UI to dist/, and the SDK to openapi/dist/
+	@node deploy/build.mjs
 
 build-tools: build ## Compile the benchmarks and the power-cut test to dist/test
 	@$(tsc) -p test --noCheck
@@ -155,7 +138,7 @@ packages: ## Install the Debian packages that the integration tests need (as roo
 	@.ci/packages
 
 $(installed): package-lock.json | node
-	@echo "Installing dependencies (some 330 MB; the first time takes minutes) ..."
+	@echo "Installing dependencies (about 330 MB) and building ..."
 	@npm ci --no-audit --no-fund --loglevel=error
 	@touch $@
 

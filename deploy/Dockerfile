@@ -1,22 +1,25 @@
-# The image of one Keyhold node. Build it from the top of the repository: docker build -f deploy/Dockerfile -t keyhold .
+# The image of one Keyhold node. Build it from the repository root:
+#   docker build -f deploy/Dockerfile -t keyhold .
+# See docs/operations/deployment.md, and docs/operations/security.md for TLS and authentication.
 
 FROM node:24-bookworm-slim AS build
 WORKDIR /keyhold
 COPY package.json package-lock.json ./
 COPY openapi/package.json openapi/
-RUN npm ci --no-audit --no-fund
+# Without scripts, because `prepare` would build before the sources are here. The native modules come prebuilt.
+RUN npm ci --ignore-scripts --no-audit --no-fund
 COPY tsconfig.json ./
 COPY api api
 COPY openapi openapi
 COPY src src
-COPY deploy/bundle.mjs deploy/
-RUN npx tsc -p . --declaration false --incremental false && npx tsx api/ui/build.ts dist/ui && node deploy/bundle.mjs
+COPY deploy/build.mjs deploy/bundle.mjs deploy/testing.cjs deploy/
+RUN node deploy/build.mjs server ui
 
 FROM node:24-bookworm-slim AS runtime
 WORKDIR /keyhold
 COPY package.json package-lock.json ./
 COPY openapi/package.json openapi/
-RUN npm ci --omit=dev --no-audit --no-fund && npm cache clean --force \
+RUN npm ci --omit=dev --ignore-scripts --no-audit --no-fund && npm cache clean --force \
   && mkdir -p /var/lib/keyhold && chown node:node /var/lib/keyhold && chmod 700 /var/lib/keyhold
 COPY --from=build /keyhold/dist dist
 ENV NODE_ENV=production \

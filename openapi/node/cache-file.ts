@@ -22,7 +22,8 @@ export function cacheFile(path: string): LiveCache {
       try {
         return await readFile(path, "utf8");
       } catch (error) {
-        if (error instanceof Error && "code" in error && error.code === "ENOENT") return null;
+        // Not `instanceof Error`: that is false for Node's own errors inside Jest's sandbox.
+        if ((error as { readonly code?: unknown }).code === "ENOENT") return null;
         throw error;
       }
     },

@@ -1,6 +1,6 @@
 /**
- * This file is `keyhold/testing`: a cluster for the unit tests of programs that use Keyhold. It is one real node, in the process of the test,
- * with its data in a folder that goes with it.
+ * `keyhold/testing`: a cluster for the tests of programs that use Keyhold. It is one real node in the test's own process, with a temporary
+ * data directory. Installed packages reach it through `deploy/testing.cjs`.
  */
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
@@ -11,19 +11,19 @@ import { type RunningNode, startNode } from "./start-node.ts";
 
 /** Options of `createTestCluster`. */
 export type TestClusterOptions = {
-  /** Where the folder for its data is made; default: the system's folder for temporary files. A disk in memory, such as `/dev/shm`, is faster. */
+  /** Where to create the data directory. Default: the system's temporary directory. A RAM disk, such as `/dev/shm`, is faster. */
   readonly parentFolder?: string;
-  /** Called with each line that the node would log, as JSON. Default: nothing is logged. */
+  /** Receives each log line of the node, as JSON. Default: nothing is logged. */
   readonly log?: (line: string) => void;
 };
 
-/** A running cluster of one node. */
+/** A running single-node cluster. */
 export type TestCluster = {
-  /** For `createClient`: the address of the node, on a free port of the loopback interface. */
+  /** The node's URL, on a free loopback port. Pass it to `createClient`. */
   readonly endpoints: readonly string[];
-  /** Stops the node and removes its data. Settles when both are gone; a second call does nothing more. */
+  /** Stops the node and deletes its data directory. It is safe to call twice. */
   readonly stop: () => Promise<void>;
-  /** As `stop`. */
+  /** Calls `stop`, for `await using`. */
   readonly [Symbol.asyncDispose]: () => Promise<void>;
 };
 
@@ -32,8 +32,8 @@ const mebibyte = 1024 * 1024;
 const portsMax = 10;
 
 /**
- * Starts an empty cluster, and settles when it serves. It is the service itself, and not an imitation: leases end, locks queue, watches resume.
- * So it needs real timers: a test that fakes the clock must leave `setTimeout`, `setInterval`, `setImmediate` and `performance` as they are.
+ * Starts an empty cluster, and resolves when it accepts requests. It is the real server, not a mock: leases expire, locks queue and watches
+ * resume. It needs real timers, so a test must not fake `setTimeout`, `setInterval`, `setImmediate` or `performance`.
  *
  * @example
  * ```ts
@@ -54,7 +54,7 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
   };
   try {
     node = await startOnFreePort(folder, options);
-    // It is answered when there is a leader.
+    // The response comes once the node is the leader.
     await (await fetch(`${node.apiUrl}/v1/config?limit=1`)).arrayBuffer();
   } catch (error) {
     await stop();
@@ -66,14 +66,14 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
 async function startOnFreePort(dataDir: string, { log }: TestClusterOptions): Promise<RunningNode> {
   const write = (level: string) => (fields: object, message: string) => log?.(JSON.stringify({ level, ...fields, message }));
   const logger = { debug: write("debug"), info: write("info"), warn: write("warn"), error: write("error") };
-  // Nobody can go on with the node, so the test must not.
+  // The node cannot continue, so fail the test with an uncaught exception.
   const end = (reason: unknown) => {
     setImmediate(() => {
       throw reason;
     });
   };
   for (let tries = 1; ; tries++) {
-    // Alone it elects itself at once, whatever its timeout; but it steps down when its disk takes longer than that. No file is larger than a test needs.
+    // A single node elects itself immediately. The long election timeout keeps a slow disk from making it step down.
     const flags = {
       ...{ dataDir, apiPort: 0, peerPort: await freePort(), tickMs: 10, electionTicks: 200, heartbeatTicks: 1 },
       ...{ mapBytesMax: 512 * mebibyte, logSegmentBytes: mebibyte, shutdownGraceMs: 500 },

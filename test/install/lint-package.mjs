@@ -1,6 +1,5 @@
 /**
- * This file lets publint and attw (arethetypeswrong) look at packed packages, and prints a line for each thing that they find wrong. It is a
- * process of its own, which loads a compiler for that: node test/cli/lint-package.mjs FILE.tgz...
+ * Checks tarballs with publint and arethetypeswrong, and prints one line per problem: node test/install/lint-package.mjs FILE.tgz...
  */
 import { readFileSync } from "node:fs";
 import { checkPackage, createPackageFromTarballData } from "@arethetypeswrong/core";
@@ -15,12 +14,7 @@ for (const file of process.argv.slice(2)) {
   const found = [
     ...messages.map((message) => formatMessage(message, pkg, { color: false }) ?? message.code),
     ...(types === false ? ["it has no types"] : []),
-    ...problems.filter(isForModules).map((problem) => JSON.stringify(problem)),
+    ...problems.filter(({ entrypoint }) => entrypoint !== "./keyhold.yaml").map((problem) => JSON.stringify(problem)),
   ];
   for (const line of found) process.stdout.write(`${pkg.name}: ${line}\n`);
-}
-
-/** The packages are ES modules, so other ways to import them are not looked at; and the contract is a document. */
-function isForModules({ entrypoint, resolutionKind }) {
-  return entrypoint !== "./keyhold.yaml" && !["node10", "node16-cjs"].includes(resolutionKind);
 }

@@ -1,0 +1,93 @@
+/**
+ * Builds Keyhold into `dist/`, and the SDK package into `openapi/dist/`: node deploy/build.mjs [server] [sdk] [ui]
+ *
+ * It needs only Node.js and the development dependencies, because npm also runs it for an install from a git URL, where make may be
+ * missing. A part whose inputs have not changed is skipped. Types are not checked here; `make check` does that.
+ */
+import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+process.chdir(fileURLToPath(new URL("..", import.meta.url)));
+
+const sdkSources = ["openapi/client", "openapi/generated", "openapi/node", "openapi/redis"];
+const sharedInputs = ["package-lock.json", "tsconfig.json", "deploy/build.mjs", ...sdkSources];
+
+const parts = {
+  server: {
+    inputs: ["api", "src", "deploy/bundle.mjs", "deploy/testing.cjs"],
+    outputs: ["dist/api", "dist/src", "dist/openapi", "dist/bin", "dist/testing"],
+    async build() {
+      await tsc("-p . --declaration false --incremental false");
+      await node("deploy/bundle.mjs");
+      // The public types of `keyhold/testing` refer to no other file.
+      await tsc(
+        "src/composition/test-cluster.ts --ignoreConfig --noResolve --declaration --emitDeclarationOnly --rootDir . --outDir dist",
+      );
+      cpSync("dist/src/composition/test-cluster.d.ts", "dist/testing/index.d.cts");
+      cpSync("deploy/testing.cjs", "dist/testing/index.cjs");
+    },
+  },
+  sdk: {
+    inputs: ["openapi/tsconfig.build.json"],
+    outputs: ["openapi/dist", "dist/sdk"],
+    async build() {
+      await tsc("-p openapi/tsconfig.build.json");
+      await tsc(
+        "-p openapi/tsconfig.build.json --module commonjs --moduleResolution bundler --verbatimModuleSyntax false --outDir openapi/dist/cjs",
+      );
+      writeFileSync("openapi/dist/cjs/package.json", '{ "type": "commonjs" }\n');
+      // npm cannot install a workspace from a git URL, so the main package carries the SDK too, as `keyhold/client`.
+      cpSync("openapi/dist", "dist/sdk", { recursive: true });
+    },
+  },
+  ui: {
+    inputs: ["api/ui", "src/cli/cluster/grants.ts", "src/cli/documents/three-way.ts", "src/composition/test-cluster.ts"],
+    outputs: ["dist/ui"],
+    build: () => node("--import tsx api/ui/build.ts dist/ui"),
+  },
+};
+
+async function node(args) {
+  const [code] = await once(spawn(process.execPath, args.split(" "), { stdio: "inherit" }), "exit");
+  if (code !== 0) throw new Error(`The build failed at: node ${args}`);
+}
+
+function tsc(args) {
+  return node(`node_modules/typescript-native/bin/tsc ${args} --noCheck`);
+}
+
+function filesIn(path) {
+  if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return existsSync(path) ? [path] : [];
+  return readdirSync(path).flatMap((name) => filesIn(join(path, name)));
+}
+
+/** Hashes contents, because npm and git change modification times. */
+function fingerprint(paths) {
+  const hash = createHash("sha256");
+  for (const file of paths.flatMap(filesIn).sort()) hash.update(`${file}\0`).update(readFileSync(file));
+  return hash.digest("hex");
+}
+
+async function update(name) {
+  if (!Object.hasOwn(parts, name)) throw new Error(`Unknown part "${name}". Choose from: ${Object.keys(parts).join(", ")}.`);
+  const { inputs, outputs, build } = parts[name];
+  const stamp = `dist/.built-${name}`;
+  const current = fingerprint([...sharedInputs, ...inputs]);
+  if ([stamp, ...outputs].every(existsSync) && readFileSync(stamp, "utf8") === current) return;
+  process.stderr.write(`Building ${name} ...\n`);
+  for (const path of [stamp, ...outputs]) rmSync(path, { recursive: true, force: true });
+  await build();
+  mkdirSync("dist", { recursive: true });
+  writeFileSync(stamp, current);
+}
+
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(parts);
+for (const result of await Promise.allSettled(names.map(update))) {
+  if (result.status === "fulfilled") continue;
+  process.stderr.write(`${result.reason.message}\n`);
+  process.exitCode = 1;
+}

@@ -1,0 +1,18 @@
+/**
+ * The entry point of `keyhold/testing`, for both `import` and `require`.
+ *
+ * Jest runs modules in a sandbox with its own loader and globals. The server cannot run there: it consists of ES modules, and errors
+ * from Node.js fail `instanceof Error`. So the server is loaded by Node's own loader, in the main context of the same process.
+ */
+const { runInThisContext } = require("node:vm");
+
+const server = "../src/composition/test-cluster.js";
+
+exports.createTestCluster = async function createTestCluster(options) {
+  const host = runInThisContext("process");
+  // Node.js 21 and 22.0 to 22.11 cannot require an ES module.
+  const loaded = host.features.require_module
+    ? host.getBuiltinModule("node:module").createRequire(__filename)(server)
+    : await import(server);
+  return loaded.createTestCluster(options);
+};
