@@ -25,16 +25,16 @@ export function AccessView() {
       {self?.ok && (
         <p class="soft">
           {self.value.principal === null
-            ? "This node does not ask who calls. What is set here counts once it runs with KEYHOLD_AUTH=required."
-            : `You are ${self.value.principal}, with the roles: ${self.value.roles.join(", ") || "none"}.`}
+            ? "Authentication is off on this node. These settings take effect when it runs with KEYHOLD_AUTH=required."
+            : `Signed in as ${self.value.principal}. Roles: ${self.value.roles.join(", ") || "none"}.`}
         </p>
       )}
       <Roles />
       <Principals />
       <Tokens />
       <Listing
-        title="Audit trail"
-        heads={["Number", "At", "By", "Action", "Target", "About", "From"]}
+        title="Audit log"
+        heads={["Number", "Time", "Principal", "Action", "Target", "Details", "Address"]}
         read={identity.audit}
         cellsOf={({ number, at, principal, action, target, about, address }) => [
           String(number),
@@ -47,7 +47,7 @@ export function AccessView() {
         ]}
       />
       <Ways
-        title="The same with"
+        title="Do the same with"
         ways={[
           { name: "keyhold", text: "keyhold token create invoices --role billing --expires 30d" },
           { name: "SDK", text: 'await client.identity.createToken({ principal: "invoices" });' },
@@ -72,7 +72,7 @@ function Roles() {
       heads={["Role", "Grants"]}
       read={identity.roles}
       cellsOf={({ name, grants }) => [name, grants.map(grantText).join(" ")]}
-      removal={{ action: "Delete", warning: "A role can be deleted when no principal has it.", run: identity.deleteRole }}
+      removal={{ action: "Delete", warning: "You can delete a role only if no principal has it.", run: identity.deleteRole }}
       form={{ action: "Set role", fields: { Name: "billing", Grants: "read,write:config:billing/*" }, run: set }}
     />
   );
@@ -86,7 +86,11 @@ function Principals() {
       heads={["Principal", "Roles"]}
       read={identity.principals}
       cellsOf={({ name, roles }) => [name, roles.join(", ")]}
-      removal={{ action: "Delete", warning: "Its tokens and its watches end at once.", run: identity.deletePrincipal }}
+      removal={{
+        action: "Delete",
+        warning: "Its tokens are revoked and its watches are closed immediately.",
+        run: identity.deletePrincipal,
+      }}
       form={{ action: "Set principal", fields: { Name: "invoices", Roles: "billing" }, run: set }}
     />
   );
@@ -95,7 +99,7 @@ function Principals() {
 function Tokens() {
   const [secret, setSecret] = useState<string>();
   const create = async ([principal = "", days = ""]: readonly string[]) => {
-    if (!/^[1-9]\d*$/.test(days)) return err({ detail: "Days are a whole number, 1 or more." });
+    if (!/^[1-9]\d*$/.test(days)) return err({ detail: "Enter a whole number of days, 1 or more." });
     const created = await identity.createToken({ principal, expiresInMs: Number(days) * dayMs });
     setSecret(created.ok ? created.value.token : undefined);
     return created;
@@ -104,16 +108,20 @@ function Tokens() {
     <>
       <Listing
         title="Tokens"
-        heads={["Id", "Principal", "Label", "Expires"]}
+        heads={["ID", "Principal", "Label", "Expires"]}
         read={identity.tokens}
         cellsOf={({ id, principal, label, expiresAt }) => [id, principal, label ?? "-", expiresAt ?? "never"]}
-        removal={{ action: "Revoke", warning: "It ends on all nodes at once, with its watches.", run: identity.revokeToken }}
+        removal={{
+          action: "Revoke",
+          warning: "All nodes reject the token immediately and close its watches.",
+          run: identity.revokeToken,
+        }}
         form={{ action: "Create token", fields: { Principal: "invoices", "Days valid": "30" }, run: create }}
       />
       <p role="status">
         {secret !== undefined && (
           <>
-            Copy it now, it is shown only once: <code data-testid="secret">{secret}</code>
+            Copy the token now. It is shown only once: <code data-testid="secret">{secret}</code>
           </>
         )}
       </p>

@@ -23,14 +23,14 @@ export function ClusterView() {
         </div>
       </section>
       <Nodes />
-      <section class="sparklines" aria-label="What this node does">
+      <section class="sparklines" aria-label="Metrics of this node">
         <Sparkline name="Changes" unit="/s" values={rates.map((rate) => rate.changesPerSecond)} />
-        <Sparkline name="Time of a write" unit="ms" values={rates.map((rate) => rate.writeMs)} />
-        <Sparkline name="Sync to disk" unit="ms" values={rates.map((rate) => rate.diskMs)} />
-        <Sparkline name="Event loop, p99" unit="ms" values={rates.map((rate) => rate.eventLoopMs)} />
+        <Sparkline name="Write latency" unit="ms" values={rates.map((rate) => rate.writeMs)} />
+        <Sparkline name="Disk sync latency" unit="ms" values={rates.map((rate) => rate.diskMs)} />
+        <Sparkline name="Event loop lag, p99" unit="ms" values={rates.map((rate) => rate.eventLoopMs)} />
       </section>
       <Ways
-        title="The same with"
+        title="Do the same with"
         ways={[
           { name: "keyhold", text: "keyhold status --watch" },
           { name: "curl", text: `curl ${location.origin}/v1/cluster/nodes` },
@@ -48,7 +48,7 @@ function Nodes() {
       <table class="nodes">
         <thead>
           <tr>
-            {["Node", "Role", "Term", "Committed", "Applied", "Lag", "Store", "Version"].map((head) => (
+            {["Node", "Role", "Term", "Committed", "Applied", "Lag", "Storage", "Version"].map((head) => (
               <th scope="col" key={head}>
                 {head}
               </th>
@@ -81,7 +81,7 @@ function NodeRow({ node, last }: { readonly node: NodeView; readonly last: numbe
           <span class="role">{role}</span>
         </td>
         <td colSpan={6} class="soft">
-          nothing is heard from {apiUrl}
+          no response from {apiUrl}
         </td>
       </tr>
     );
@@ -101,17 +101,17 @@ function NodeRow({ node, last }: { readonly node: NodeView; readonly last: numbe
       <td data-label="Lag" class={lag > 1000 ? "late" : ""}>
         {count(lag)}
       </td>
-      <td data-label="Store">
-        <meter min={0} max={1} high={0.8} value={stateBytes / stateBytesMax} aria-label={`Store of ${id}`} /> {size(stateBytes)}{" "}
-        <span class="soft">of {size(stateBytesMax)}</span>
+      <td data-label="Storage">
+        <meter min={0} max={1} high={0.8} value={stateBytes / stateBytesMax} aria-label={`Storage used by ${id}`} />{" "}
+        {size(stateBytes)} <span class="soft">of {size(stateBytesMax)}</span>
       </td>
-      <td data-label="Version">{version ?? "none yet"}</td>
+      <td data-label="Version">{version ?? "unknown"}</td>
     </tr>
   );
 }
 
 function roleOf({ kind, status }: NodeView): string {
-  if (status === null) return "away";
+  if (status === null) return "unreachable";
   if (status.quarantined) return "recovering";
   if (status.role === "leader") return "leader";
   if (kind !== "voter") return kind;

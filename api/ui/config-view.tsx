@@ -50,7 +50,7 @@ export function ConfigView() {
         {isNew ? (
           <NewEntry onDone={(key) => (key === undefined ? setNew(false) : goTo("config", key))} />
         ) : chosen === "" ? (
-          keys.value.size > 0 && <Empty>Choose a key to see its value, its versions and who wrote it.</Empty>
+          keys.value.size > 0 && <Empty>Select a key to see its value and history.</Empty>
         ) : (
           <EntryView name={chosen} key={chosen} />
         )}
@@ -61,15 +61,15 @@ export function ConfigView() {
 
 function KeyList({ search }: { readonly search: string }) {
   const all = [...keys.value.values()];
-  if (keysState.value === "loading") return <p class="soft note">Reading keys ...</p>;
-  if (all.length === 0) return <Empty command="keyhold put app/theme dark">There is no key yet. Write the first one:</Empty>;
+  if (keysState.value === "loading") return <p class="soft note">Loading keys ...</p>;
+  if (all.length === 0) return <Empty command="keyhold put app/theme dark">No keys yet. Create the first one:</Empty>;
   const found = search === "" ? all : all.filter(({ key }) => key.toLowerCase().includes(search.toLowerCase()));
   return (
     <nav aria-label="Keys">
       {keysState.value === "partial" && (
         <p class="soft note">
-          The first {count(all.length)} keys{heldPrefix.value === "" ? "" : ` under ${heldPrefix.value}`}. Type a prefix and press
-          Enter for others.
+          Showing the first {count(all.length)} keys{heldPrefix.value === "" ? "" : ` under ${heldPrefix.value}`}. Type a prefix
+          and press Enter to load others.
         </p>
       )}
       {search === "" ? <Branches branches={treeOf(all)} isOpen={all.length <= 40} /> : <Found items={found} />}

@@ -35,8 +35,8 @@ function RolloutOf({ name, revision }: Shown) {
   return (
     <section aria-label="Rollout">
       <p>
-        Step {step + 1} of {steps.length} of a rollout: {percent} % of all clients
-        {labels.length > 0 && `, and those with ${labels.join(" and ")},`} use this value
+        Rollout step {step + 1} of {steps.length}: {percent} % of all clients
+        {labels.length > 0 && `, and clients labelled ${labels.join(" and ")},`} use this value
         {healthKey !== null && `, as long as ${healthKey} is true`}.
       </p>
       <pre class="value">{JSON.stringify(rollout.value, null, 2)}</pre>
@@ -64,7 +64,7 @@ function Staged({ name, revision }: Shown) {
   return (
     <section aria-label="Staged change">
       <p>
-        This change of <code>{key}</code> waits for somebody other than its author. Delete it to reject it.
+        This change to <code>{key}</code> needs approval from a principal other than its author. Delete it to reject it.
       </p>
       <button type="button" onClick={() => void approve()}>
         Approve

@@ -69,7 +69,7 @@ export function Editor(props: {
         />
       )}
       <label class="field">
-        Value{wantsJson ? ", as JSON" : ""}
+        Value{wantsJson ? " (JSON)" : ""}
         <textarea
           value={text}
           onInput={(event) => setText(event.currentTarget.value)}
@@ -79,7 +79,7 @@ export function Editor(props: {
         />
       </label>
       <label class="field">
-        Reason, for the others
+        Comment (optional)
         <input value={comment} onInput={(event) => setComment(event.currentTarget.value)} maxLength={300} />
       </label>
       <Problem text={problem} />
@@ -90,7 +90,7 @@ export function Editor(props: {
         <button type="button" onClick={() => onDone(false)}>
           Cancel
         </button>
-        {isWrong && text !== "" && <span class="soft">This is no JSON yet.</span>}
+        {isWrong && text !== "" && <span class="soft">The value is not valid JSON.</span>}
       </div>
     </form>
   );
@@ -110,26 +110,26 @@ function ConflictView(props: {
   const canMerge = [base?.text, nowText, yours].every((text) => text !== undefined && isJson(text));
   return (
     <section class="conflict" role="alert" data-testid="conflict">
-      <h2>Somebody else was faster</h2>
+      <h2>Edit conflict</h2>
       <p>
         {theirs === undefined
-          ? "The key was deleted since you began."
-          : `Revision ${theirs.revision} came after the one that you began with. Nothing of yours was written.`}
+          ? "The key was deleted while you were editing. Your change was not saved."
+          : `The key changed at revision ${theirs.revision} while you were editing. Your change was not saved.`}
       </p>
       <div class="scroll">
         <table>
           <thead>
             <tr>
-              <th scope="col">Where</th>
-              <th scope="col">When you began</th>
-              <th scope="col">Theirs, now</th>
+              <th scope="col">Path</th>
+              <th scope="col">Original</th>
+              <th scope="col">Current</th>
               <th scope="col">Yours</th>
             </tr>
           </thead>
           <tbody>
             {changes.map(({ path, isConflict, ...versions }) => (
               <tr class={isConflict ? "both" : ""} key={path}>
-                <th scope="row">{path === "" ? "the value" : path}</th>
+                <th scope="row">{path === "" ? "whole value" : path}</th>
                 <td>{shown(versions.base)}</td>
                 <td>{shown(versions.theirs)}</td>
                 <td>{shown(versions.yours)}</td>
@@ -141,15 +141,15 @@ function ConflictView(props: {
       <div class="actions">
         {canMerge && (
           <button type="button" class="primary" onClick={() => onTake(pretty(exactJson.stringify(merged(versions))))}>
-            Put my changes into theirs
+            Merge my changes
           </button>
         )}
         <button type="button" onClick={() => onTake(undefined)}>
-          Go on with mine
+          Keep my value
         </button>
         {nowText !== undefined && (
           <button type="button" onClick={() => onTake(theirs?.isJson === true ? pretty(nowText) : nowText)}>
-            Begin again with theirs
+            Discard my changes
           </button>
         )}
       </div>
@@ -162,5 +162,5 @@ function parsed(text: string | undefined): unknown {
 }
 
 function shown(value: unknown): string {
-  return value === undefined ? "nothing" : exactJson.stringify(value);
+  return value === undefined ? "not set" : exactJson.stringify(value);
 }

@@ -43,7 +43,7 @@ export function EntryView({ name }: { readonly name: string }) {
     if (removed.ok) goTo("config");
     else
       setProblem(
-        `It ${isUnknown(removed.error) ? "may or may not have been" : "was not"} deleted: ${removed.error.code === "revision_mismatch" ? "somebody has changed it" : removed.error.code}.`,
+        `The key ${isUnknown(removed.error) ? "may or may not have been" : "was not"} deleted: ${removed.error.code === "revision_mismatch" ? "it changed after you loaded it" : removed.error.code}.`,
       );
   };
 
@@ -51,7 +51,7 @@ export function EntryView({ name }: { readonly name: string }) {
     <article>
       <header>
         <a href={linkTo("config")} class="back">
-          all keys
+          All keys
         </a>
         <h1 class="key">{name}</h1>
         {stored !== undefined && mode === "view" && (
@@ -77,7 +77,7 @@ export function EntryView({ name }: { readonly name: string }) {
       {info !== undefined && <Facts info={info} />}
       {mode !== "edit" && <History name={name} revision={stored?.revision} onWritten={() => setRollbacks(rollbacks + 1)} />}
       <Ways
-        title="The same with"
+        title="Do the same with"
         ways={[
           { name: "keyhold", text: `keyhold get ${quoted(name)}` },
           { name: "curl", text: `curl ${quoted(`${base}/v1/config/${keyPath(name)}`)}` },
@@ -87,7 +87,7 @@ export function EntryView({ name }: { readonly name: string }) {
       {mode === "delete" && (
         <Confirm title="Delete this key?" action="Delete" onConfirm={() => void remove()} onCancel={() => setMode("view")}>
           <p>
-            <code>{name}</code> goes with its value. Programs that watch it are told at once.
+            This deletes <code>{name}</code> and its value. Clients that watch it are notified immediately.
           </p>
         </Confirm>
       )}
@@ -126,7 +126,7 @@ function Value({ name, stored }: { readonly name: string; readonly stored: Store
   if (text === undefined) {
     return (
       <p class="value">
-        {size(bytes)} of {contentType}. <a href={`${base}/v1/config/${keyPath(name)}?raw=true`}>Open them</a>
+        {size(bytes)} of {contentType}. <a href={`${base}/v1/config/${keyPath(name)}?raw=true`}>Open the raw value</a>
       </p>
     );
   }
@@ -146,11 +146,11 @@ function Value({ name, stored }: { readonly name: string; readonly stored: Store
 function Facts({ info }: { readonly info: NonNullable<ReturnType<typeof keys.value.get>> }) {
   const { version, modRevision, createRevision, updatedAt, author, comment, leaseId, contentType } = info;
   const facts: readonly (readonly [string, string])[] = [
-    ["Written", `${moment(updatedAt)}${author === null ? "" : ` by ${author}`}`],
-    ...(comment === null ? [] : [["Because", comment] as const]),
-    ["Version", `${count(version)} at revision ${count(modRevision)}, created at ${count(createRevision)}`],
-    ["Type", contentType],
-    ...(leaseId === null ? [] : [["Ends with", `lease ${leaseId}`] as const]),
+    ["Updated", `${moment(updatedAt)}${author === null ? "" : ` by ${author}`}`],
+    ...(comment === null ? [] : [["Comment", comment] as const]),
+    ["Version", `${count(version)} at revision ${count(modRevision)}, created at revision ${count(createRevision)}`],
+    ["Content type", contentType],
+    ...(leaseId === null ? [] : [["Lease", leaseId] as const]),
   ];
   return (
     <dl>

@@ -25,25 +25,23 @@ export function healthOf(nodes: readonly NodeView[]): Health {
   const able = voters.filter(({ status }) => status !== null && !status.quarantined);
   const missing = listed(voters.filter((node) => !able.includes(node)).map(({ id }) => id));
   const spare = able.length - (Math.floor(voters.length / 2) + 1);
-  const answer = able.length === 1 ? "answers" : "answer";
-  const count = `${able.length} of ${voters.length} voters ${answer}`;
+  const count = `${able.length} of ${voters.length} voters ${able.length === 1 ? "is" : "are"} available`;
   if (spare < 0) {
-    return { tone: "bad", headline: "There is no majority", advice: `${count}, so nothing can be written. Start ${missing}.` };
+    return { tone: "bad", headline: "No quorum", advice: `${count}, so the cluster cannot accept writes. Start ${missing}.` };
   }
   const leader = leaderOf(nodes);
-  if (leader === undefined) return { tone: "warn", headline: "A leader is being elected", advice: `${count}.` };
-  const leads = `${leader.id} leads in term ${leader.status?.term ?? 0}.`;
+  if (leader === undefined) return { tone: "warn", headline: "Leader election in progress", advice: `${count}.` };
+  const leads = `${leader.id} is the leader in term ${leader.status?.term ?? 0}.`;
   if (voters.length === 1) {
-    return { tone: "good", headline: "One node, and it answers", advice: `${leads} Three nodes would survive the loss of one.` };
+    return { tone: "good", headline: "The only node is available", advice: `${leads} Use three nodes to tolerate a failure.` };
   }
   if (spare === 0) {
-    const help = missing === "" ? "Add a node: three survive the loss of one." : `Start ${missing}, or replace it.`;
+    const help = missing === "" ? "Add a third voter to tolerate a failure." : `Start ${missing}, or replace it.`;
     return { tone: "warn", headline: "One more failure loses the quorum", advice: `${count}. ${leads} ${help}` };
   }
-  const survives = spare === 1 ? "one failure is survived" : `${spare} failures are survived`;
-  if (missing !== "")
-    return { tone: "warn", headline: `${count}`, advice: `Still ${survives}. ${leads} ${missing} should be started.` };
-  return { tone: "good", headline: `All ${voters.length} voters answer`, advice: `So ${survives}. ${leads}` };
+  const tolerates = spare === 1 ? "The cluster tolerates one failure." : `The cluster tolerates ${spare} failures.`;
+  if (missing !== "") return { tone: "warn", headline: `${count}`, advice: `${tolerates} ${leads} Start ${missing}.` };
+  return { tone: "good", headline: `All ${voters.length} voters are available`, advice: `${tolerates} ${leads}` };
 }
 
 function listed(names: readonly string[]): string {

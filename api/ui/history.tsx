@@ -30,7 +30,7 @@ export function History(props: { readonly name: string; readonly revision: numbe
   return (
     <section class="history" aria-label="History">
       <h2>History</h2>
-      {page?.ok === false && <Problem text={`The history cannot be read: ${page.error.detail}`} />}
+      {page?.ok === false && <Problem text={`Cannot load the history: ${page.error.detail}`} />}
       <ol>
         {items.map((version) => (
           <Line
@@ -89,7 +89,7 @@ function Line(props: {
         {comment !== null && <p class="soft">{comment}</p>}
       </div>
       {endRevision === null ? (
-        <span class="soft">present</span>
+        <span class="soft">current</span>
       ) : (
         <button
           type="button"
@@ -117,9 +117,9 @@ function Comparison({ version, onWritten }: { readonly version: ConfigVersion; r
   // It stands below the list, which may fill the screen.
   useEffect(() => section.current?.focus(), [diff]);
   if (diff === undefined) return null;
-  if (!diff.ok) return <Problem text={`It cannot be compared: ${diff.error.detail}`} />;
+  if (!diff.ok) return <Problem text={`Cannot compare the versions: ${diff.error.detail}`} />;
   const { from, to } = diff.value;
-  if (from === null) return <Problem text="This version is no longer kept." />;
+  if (from === null) return <Problem text="This version is no longer in the history." />;
 
   const rollBack = async (comment: string) => {
     setAsked(undefined);
@@ -127,12 +127,12 @@ function Comparison({ version, onWritten }: { readonly version: ConfigVersion; r
     const written = await client.config.rollback(key, { toRevision: modRevision, expect, ...(comment && { comment }) });
     if (written.ok) return onWritten();
     if (written.error.code !== "revision_mismatch") return setProblem(failedWrite(written.error));
-    setProblem("Nothing was written: somebody has changed the key since you compared. Look at the new difference first.");
+    setProblem("Nothing was written: the key changed after you compared it. Review the new diff first.");
     setMismatches(mismatches + 1);
   };
 
   return (
-    <section class="comparison" aria-label="Difference" tabIndex={-1} ref={section}>
+    <section class="comparison" aria-label="Diff" tabIndex={-1} ref={section}>
       <Problem text={problem} />
       <Changes diff={diff.value} version={version} />
       <button type="button" onClick={() => setAsked(diff)}>
@@ -147,23 +147,23 @@ function Comparison({ version, onWritten }: { readonly version: ConfigVersion; r
 
 function Changes(props: { readonly diff: Extract<Diff, { readonly ok: true }>["value"]; readonly version: ConfigVersion }) {
   const { diff, version } = props;
-  if (diff.changes.length === 0) return <p>Version {count(version.version)} has the same value as the present one.</p>;
+  if (diff.changes.length === 0) return <p>Version {count(version.version)} has the same value as the current version.</p>;
   return (
     <table>
       <thead>
         <tr>
-          <th scope="col">Where</th>
+          <th scope="col">Path</th>
           <th scope="col">
             Version {count(version.version)}
             {version.value instanceof Uint8Array && ", in base64"}
           </th>
-          <th scope="col">{diff.to === null ? "Now, deleted" : `Now, at revision ${count(diff.to)}`}</th>
+          <th scope="col">{diff.to === null ? "Current (deleted)" : `Current (revision ${count(diff.to)})`}</th>
         </tr>
       </thead>
       <tbody>
         {diff.changes.map(({ path, before, value }) => (
           <tr key={path}>
-            <th scope="row">{path === "" ? "the value" : path}</th>
+            <th scope="row">{path === "" ? "whole value" : path}</th>
             <td>{shown(before)}</td>
             <td>{shown(value)}</td>
           </tr>
@@ -183,11 +183,11 @@ function RollBack(props: {
   return (
     <Confirm title="Roll back this key?" action="Roll back" onConfirm={() => onConfirm(comment)} onCancel={onCancel}>
       <p>
-        <code>{version.key}</code> gets the value of version {count(version.version)} again, as a new version. Programs that watch
-        it are told at once. Afterwards the key is on no lease and has no rollout.
+        This writes the value of version {count(version.version)} to <code>{version.key}</code> as a new version. Clients that
+        watch the key are notified immediately. The key is detached from its lease, and any rollout is cancelled.
       </p>
       <label class="field">
-        Reason, for the others
+        Comment (optional)
         <input value={comment} maxLength={300} onInput={(event) => setComment(event.currentTarget.value)} />
       </label>
     </Confirm>
@@ -196,6 +196,6 @@ function RollBack(props: {
 
 /** Text of several lines keeps them; as JSON it would be one. */
 function shown(value: unknown) {
-  if (value === undefined) return <span class="soft">nothing</span>;
+  if (value === undefined) return <span class="soft">not set</span>;
   return typeof value === "string" && value.includes("\n") ? value : exactJson.stringify(value);
 }

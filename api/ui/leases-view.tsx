@@ -25,7 +25,9 @@ export function LeasesView() {
         <h1>Leases</h1>
       </header>
       {heard !== undefined && leases.length === 0 ? (
-        <Empty command="keyhold lease grant --ttl 1m">There is no lease. Keys and locks that are tied to one end with it:</Empty>
+        <Empty command="keyhold lease grant --ttl 1m">
+          No leases. When a lease expires, its keys are deleted and its locks are released. Grant one:
+        </Empty>
       ) : (
         <div class="scroll">
           <table>
@@ -33,19 +35,21 @@ export function LeasesView() {
               <tr>
                 <th scope="col">Lease</th>
                 <th scope="col">Owner</th>
-                <th scope="col">Ends, unless renewed</th>
-                <th scope="col">With it</th>
+                <th scope="col">Expires in</th>
+                <th scope="col">Attached</th>
               </tr>
             </thead>
             <tbody>
               {heard !== undefined && leases.map((lease) => <LeaseRow lease={lease} heard={heard} key={lease.leaseId} />)}
             </tbody>
           </table>
-          {heard !== undefined && heard.value.cursor !== null && <p class="soft note">The oldest {count(leasesMax)} leases.</p>}
+          {heard !== undefined && heard.value.cursor !== null && (
+            <p class="soft note">Showing the oldest {count(leasesMax)} leases.</p>
+          )}
         </div>
       )}
       <Ways
-        title="The same with"
+        title="Do the same with"
         ways={[
           { name: "keyhold", text: "keyhold lease ls" },
           { name: "curl", text: `curl ${base}/v1/leases` },
@@ -62,11 +66,11 @@ function LeaseRow({ lease, heard }: { readonly lease: Lease; readonly heard: Hea
     <tr>
       <th scope="row">{leaseId}</th>
       <td data-label="Owner">{owner ?? <span class="soft">unnamed</span>}</td>
-      <td data-label="Ends">
+      <td data-label="Expires in">
         <Remaining remainingMs={remainingMs} ttlMs={ttlMs} heardAtMs={heard.atMs} />
       </td>
-      <td data-label="With it">
-        {holdings.length === 0 && <span class="soft">nothing</span>}
+      <td data-label="Attached">
+        {holdings.length === 0 && <span class="soft">none</span>}
         {holdings.slice(0, holdingsShown).map((holding) =>
           holding.kind === "config" ? (
             <a class="held" href={linkTo("config", holding.key)} key={holding.key}>
@@ -74,7 +78,7 @@ function LeaseRow({ lease, heard }: { readonly lease: Lease; readonly heard: Hea
             </a>
           ) : (
             <span class="held" key={holding.name}>
-              {holding.kind === "lock" ? "lock" : "place in the queue of"} {holding.name}
+              {holding.kind === "lock" ? "lock" : "queued for"} {holding.name}
             </span>
           ),
         )}

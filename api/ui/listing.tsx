@@ -67,7 +67,7 @@ type Table = {
 };
 
 function Rows({ heads, rows, removal, tell }: Table & Telling) {
-  if (rows.length === 0) return <p class="soft">There are none.</p>;
+  if (rows.length === 0) return <p class="soft">None yet.</p>;
   return (
     <div class="scroll">
       <table>

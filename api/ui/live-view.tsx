@@ -46,18 +46,18 @@ export function LiveView() {
         <input
           type="search"
           id="search"
-          placeholder="Names that begin with"
-          aria-label="Names that begin with"
+          placeholder="Filter by prefix"
+          aria-label="Filter by prefix"
           value={prefix}
           onChange={(event) => setPrefix(event.currentTarget.value)}
         />
         <button type="button" aria-pressed={isPaused} onClick={() => setPaused(!isPaused)}>
-          {isPaused ? "Go on" : "Pause"}
+          {isPaused ? "Resume" : "Pause"}
         </button>
       </header>
       {lines.length === 0 ? (
         <Empty command={`keyhold put ${quoted(`${prefix}theme`)} dark`}>
-          {state === "connecting" ? "Connecting ..." : "Every change from now on appears here. Make one:"}
+          {state === "connecting" ? "Connecting ..." : "New changes appear here as they are committed. Try one:"}
         </Empty>
       ) : (
         <ol class="live" data-testid="live">
@@ -71,14 +71,14 @@ export function LiveView() {
         </ol>
       )}
       <Ways
-        title="The same with"
+        title="Do the same with"
         ways={[
           { name: "keyhold", text: `keyhold watch ${quoted(prefix)}`.replace(/ ''$/, "") },
           {
             name: "SDK",
             text: `for await (const item of client.watch({ prefix: ${JSON.stringify(prefix)}, from: "now" })) console.log(item);`,
           },
-          { name: "curl", text: `curl ${quoted(`${base}/v1/config?prefix=${encodeURIComponent(prefix)}`)}  # what is there now` },
+          { name: "curl", text: `curl ${quoted(`${base}/v1/config?prefix=${encodeURIComponent(prefix)}`)}  # current values` },
         ]}
       />
     </section>
@@ -99,23 +99,23 @@ function wordsOf(event: WatchEvent): readonly [verb: string, subject: string, re
     case "configPut":
       return ["put", event.key, shown(event.value)];
     case "configDeleted":
-      return ["deleted", event.key, event.reason === "leaseEnded" ? "with its lease" : ""];
+      return ["deleted", event.key, event.reason === "leaseEnded" ? "because its lease expired or was revoked" : ""];
     case "lockGranted":
       return ["locked", event.name, `by ${event.owner ?? event.leaseId}, fence ${event.fence}`];
     case "lockReleased":
       return [
         event.reason === "broken" ? "broken" : "released",
         event.name,
-        event.reason === "leaseEnded" ? "with its lease" : "",
+        event.reason === "leaseEnded" ? "because its lease expired or was revoked" : "",
       ];
     case "lockReleaseAsked":
-      return ["asked for", event.name, event.by === null ? "" : `by ${event.by}`];
+      return ["release requested", event.name, event.by === null ? "" : `by ${event.by}`];
     case "lockUpdated":
-      return ["still holds", event.name, `as ${event.owner ?? event.leaseId}, fence ${event.fence}`];
+      return ["updated", event.name, `held by ${event.owner ?? event.leaseId}, fence ${event.fence}`];
     case "lockQueued":
-      return ["waits for", event.name, event.owner ?? event.leaseId];
+      return ["queued for", event.name, event.owner ?? event.leaseId];
     case "lockDequeued":
-      return ["waits no more for", event.name, `ticket ${event.ticket}`];
+      return ["left the queue for", event.name, `ticket ${event.ticket}`];
     case "memberAdded":
       return ["added", event.id, event.learner ? "as a learner" : ""];
     case "memberPromoted":
@@ -123,9 +123,9 @@ function wordsOf(event: WatchEvent): readonly [verb: string, subject: string, re
     case "memberRemoved":
       return ["removed", event.id, ""];
     case "leaseGranted":
-      return ["granted", event.leaseId, event.owner === null ? "" : `to ${event.owner}`];
+      return ["lease granted", event.leaseId, event.owner === null ? "" : `to ${event.owner}`];
     case "leaseEnded":
-      return ["ended", event.leaseId, event.reason];
+      return ["lease ended", event.leaseId, event.reason];
     default:
       return wordsOfUnknown(event satisfies never);
   }

@@ -26,7 +26,7 @@ export function LocksView() {
     setProblem(
       broken.ok
         ? undefined
-        : `${name} ${isUnknown(broken.error) ? "may or may not have been" : "was not"} broken: ${broken.error.code}.`,
+        : `The lock ${name} ${isUnknown(broken.error) ? "may or may not have been" : "was not"} broken: ${broken.error.code}.`,
     );
   };
   const locks = heard?.value.items ?? [];
@@ -37,8 +37,8 @@ export function LocksView() {
         <input
           type="search"
           id="search"
-          placeholder="Names that begin with"
-          aria-label="Names that begin with"
+          placeholder="Filter by prefix"
+          aria-label="Filter by prefix"
           value={search}
           onInput={(event) => setSearch(event.currentTarget.value)}
         />
@@ -46,7 +46,7 @@ export function LocksView() {
       <Problem text={problem} />
       {heard !== undefined && locks.length === 0 ? (
         <Empty command="keyhold lock run reports/nightly -- node report.js">
-          {search === "" ? "Nobody holds a lock. Run something under one:" : "No lock that is held begins so."}
+          {search === "" ? "No locks are held. Run a command under a lock:" : "No held lock has this prefix."}
         </Empty>
       ) : (
         <div class="scroll">
@@ -56,10 +56,10 @@ export function LocksView() {
                 <th scope="col">Lock</th>
                 <th scope="col">Holder</th>
                 <th scope="col">Fence</th>
-                <th scope="col">Ends, unless renewed</th>
-                <th scope="col">Waiting</th>
+                <th scope="col">Expires in</th>
+                <th scope="col">Waiters</th>
                 <th scope="col">
-                  <span class="hidden">Ask for it, or break it</span>
+                  <span class="hidden">Actions</span>
                 </th>
               </tr>
             </thead>
@@ -69,18 +69,18 @@ export function LocksView() {
             </tbody>
           </table>
           {heard !== undefined && heard.value.cursor !== null && (
-            <p class="soft note">The first {count(locksMax)} locks. Type how a name begins to see others.</p>
+            <p class="soft note">Showing the first {count(locksMax)} locks. Filter by prefix to see others.</p>
           )}
         </div>
       )}
       {/* The cluster does not record what a lock was taken for, so the page cannot mark elections or groups. */}
       <p class="soft note">
-        Elections and groups are locks too. In an election the holder is the leader, shown by its value, and those who wait are
-        the other candidates. The members of a group hold the locks below its name: search for <code>workers/</code> to see those
-        of <code>workers</code>, each with its value as the holder.
+        Elections and groups are locks too. In an election the holder is the leader, shown by its value, and the waiters are the
+        other candidates. Each member of a group holds a lock under the group's name: filter by <code>workers/</code> to see the
+        members of <code>workers</code>, each with its value as the holder.
       </p>
       <Ways
-        title="The same with"
+        title="Do the same with"
         ways={[
           { name: "keyhold", text: `keyhold lock ls ${quoted(search)}`.replace(/ ''$/, "") },
           { name: "curl", text: `curl ${quoted(`${base}/v1/locks?prefix=${encodeURIComponent(search)}`)}` },
@@ -99,17 +99,17 @@ function Break(props: { readonly name: string; readonly onBreak: (reason: string
   return (
     <Confirm
       title="Break this lock?"
-      action="Break it"
+      action="Break lock"
       name={props.name}
       onConfirm={() => props.onBreak(reason)}
       onCancel={props.onCancel}
     >
       <p>
-        The next in the queue gets it at once. The present holder may go on until its next renewal, and only the fence keeps it
-        from doing harm then.
+        The next waiter gets the lock immediately. The current holder may keep working until its next renewal. Until then, only a
+        check of the fencing token stops its writes.
       </p>
       <label class="field">
-        Reason, for the audit trail
+        Reason, for the audit log
         <input value={reason} maxLength={256} onInput={(event) => setReason(event.currentTarget.value)} />
       </label>
     </Confirm>
@@ -126,9 +126,7 @@ function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; r
       <tr data-testid={`lock-${name}`}>
         <th scope="row">{name}</th>
         <td data-label="Holder">
-          {holder === undefined && (
-            <span class="soft">{lock.delayMs === undefined ? "nobody" : "nobody, during its lock-delay"}</span>
-          )}
+          {holder === undefined && <span class="soft">{lock.delayMs === undefined ? "none" : "none (lock-delay)"}</span>}
           {holders.map(({ fence, grantedAt, owner, leaseId }) => (
             <div key={fence} title={`since ${moment(grantedAt)}`}>
               {owner ?? leaseId}
@@ -140,7 +138,7 @@ function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; r
             <div key={fence}>{fence}</div>
           ))}
         </td>
-        <td data-label="Ends">
+        <td data-label="Expires in">
           {holders.map(({ fence, remainingMs, ttlMs }) => (
             <div key={fence}>
               <Remaining remainingMs={remainingMs} ttlMs={ttlMs} heardAtMs={heard.atMs} />
@@ -148,9 +146,9 @@ function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; r
           ))}
           {holder === undefined && lock.delayMs !== undefined && <Remaining remainingMs={lock.delayMs} heardAtMs={heard.atMs} />}
         </td>
-        <td data-label="Waiting">
+        <td data-label="Waiters">
           {queueLength === 0 ? (
-            <span class="soft">nobody</span>
+            <span class="soft">none</span>
           ) : (
             <button type="button" class="plain" aria-expanded={isUnfolded} onClick={() => setUnfolded(!isUnfolded)}>
               {count(queueLength)}
@@ -180,15 +178,15 @@ function LockRow(props: { readonly lock: Lock; readonly heard: Heard<unknown>; r
 /** The polite way: holders hear of it at their next renewal. */
 function Ask({ lock: { name, holders } }: { readonly lock: Lock }) {
   const [problem, setProblem] = useState<string>();
-  if (holders.every(({ releaseAsked }) => releaseAsked !== undefined)) return <span class="soft">asked to let go</span>;
+  if (holders.every(({ releaseAsked }) => releaseAsked !== undefined)) return <span class="soft">release requested</span>;
   const ask = async () => {
     const asked = await client.locks.askForRelease(name);
-    setProblem(asked.ok ? undefined : `Nobody was asked: ${asked.error.code}.`);
+    setProblem(asked.ok ? undefined : `The release request failed: ${asked.error.code}.`);
   };
   return (
     <>
-      <button type="button" class="plain quiet" aria-label={`Ask for ${name}`} onClick={() => void ask()}>
-        ask
+      <button type="button" class="plain quiet" aria-label={`Request release of ${name}`} onClick={() => void ask()}>
+        request release
       </button>
       <Problem text={problem} />
     </>
@@ -205,7 +203,7 @@ function Queue({ name }: { readonly name: string }) {
     <ol>
       {heard?.value.queue.map(({ ticket, owner, leaseId, remainingMs }) => (
         <li key={ticket}>
-          {owner ?? leaseId} <span class="soft">ticket {ticket}, waits for another </span>
+          {owner ?? leaseId} <span class="soft">ticket {ticket}, times out in </span>
           <Remaining remainingMs={remainingMs} heardAtMs={heard.atMs} />
         </li>
       ))}

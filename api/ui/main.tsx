@@ -35,7 +35,7 @@ function Page() {
   return (
     <>
       <button type="button" class="skip" onClick={() => document.getElementById("main")?.focus()}>
-        Skip to the content
+        Skip to content
       </button>
       <header class="top">
         <span class="brand">
@@ -43,7 +43,7 @@ function Page() {
         </span>
         <nav aria-label="Views">
           {views.map((name, index) => (
-            <a href={linkTo(name)} aria-current={name === view ? "page" : undefined} title={`Key ${index + 1}`} key={name}>
+            <a href={linkTo(name)} aria-current={name === view ? "page" : undefined} title={`Shortcut: ${index + 1}`} key={name}>
               {parts[name].title}
             </a>
           ))}
@@ -57,7 +57,7 @@ function Page() {
         </nav>
         {nodes.value.length > 0 && (
           <a class={`state ${isReached.value ? tone : "bad"}`} href={linkTo("cluster")}>
-            {isReached.value ? headline : "This node does not answer"}
+            {isReached.value ? headline : "This node is unreachable"}
           </a>
         )}
       </header>
@@ -78,8 +78,8 @@ function Content() {
   const { View } = parts[view];
   if (access.value === "asked") return <SignIn />;
   if (access.value === "hidden" && view === "cluster")
-    return <Empty>No role of yours shows the cluster. Choose another view.</Empty>;
-  if (access.value === "open" && nodes.value.length === 0) return <p class="soft note">Asking the cluster ...</p>;
+    return <Empty>You do not have permission to see the cluster status. Choose another view.</Empty>;
+  if (access.value === "open" && nodes.value.length === 0) return <p class="soft note">Loading ...</p>;
   return <View key={view} />;
 }
 
@@ -88,10 +88,10 @@ function Unreached() {
   const others = nodes.value.filter(({ apiUrl }) => apiUrl !== location.origin);
   return (
     <p class="problem" role="alert">
-      The node that served this page does not answer. What you see is what it said last.{" "}
+      The node that served this page is unreachable. The data shown may be stale.{" "}
       {others.map(({ id, apiUrl }) => (
         <a href={`${apiUrl}/ui${location.hash}`} key={id}>
-          Ask {id}
+          Switch to {id}
         </a>
       ))}
     </p>
@@ -118,8 +118,8 @@ function tellNews(): void {
   effect(() => {
     if (nodes.value.length === 0) return;
     const leader = leaderOf(nodes.value);
-    const away = nodes.value.filter(({ status }) => status === null).map(({ id }) => `${id} does not answer.`);
-    const now = [leader === undefined ? "Nobody leads." : `${leader.id} leads.`, ...away].join(" ");
+    const away = nodes.value.filter(({ status }) => status === null).map(({ id }) => `${id} is unreachable.`);
+    const now = [leader === undefined ? "There is no leader." : `${leader.id} is the leader.`, ...away].join(" ");
     if (before !== undefined && before !== now) news.value = now;
     before = now;
   });

@@ -86,7 +86,7 @@ export function Confirm(props: {
         {name !== undefined && (
           <label>
             <span>
-              To go on, type <code>{name}</code>
+              To confirm, type <code>{name}</code>
             </span>
             <input value={typed} onInput={(event) => setTyped(event.currentTarget.value)} autocomplete="off" spellcheck={false} />
           </label>

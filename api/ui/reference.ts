@@ -23,7 +23,7 @@ export function referencePage(document: Json): string {
       inside: inGroup(tag).map(({ about }) => ({ id: idOf(about), title: textOf(about["summary"]) })),
     })),
     { id: "watches", title: "Watches" },
-    { id: "refused", title: "Refused requests" },
+    { id: "refused", title: "Errors before routing" },
     { id: "schemas", title: "Schemas" },
   ];
   const groups = tags.map(
@@ -36,8 +36,8 @@ ${inGroup(tag)
 ${markdown(info["description"])}
 ${groups.join("\n")}
 ${watchesHtml(document)}
-<section id="refused"><h2>Refused requests</h2>
-<p>Any request may get one of these answers before its path is looked at.</p>
+<section id="refused"><h2>Errors before routing</h2>
+<p>Any request can get one of these responses before it is routed.</p>
 ${answersHtml(document, recordOf(document["x-refused"]))}</section>
 <section id="schemas"><h2>Schemas</h2>
 ${schemas.map(([name, schema]) => schemaHtml(name, recordOf(schema))).join("\n")}
@@ -66,7 +66,7 @@ ${markdown(about["description"])}
 ${samples.length === 0 ? "" : `<pre>${escaped(samples.join("\n"))}</pre>`}
 ${parametersHtml(listOf(about["parameters"]).map((parameter) => resolved(document, parameter)))}
 ${Object.keys(body).length === 0 ? "" : `<h4>Body</h4>${contentHtml(body)}`}
-<h4>Answers</h4>
+<h4>Responses</h4>
 ${answersHtml(document, recordOf(about["responses"]))}
 </article>`;
 }
@@ -85,14 +85,14 @@ function watchesHtml(document: Json): string {
   const messages = (sent: unknown) =>
     Object.entries(recordOf(sent)).map(([name, about]) => {
       const { payload, ack } = recordOf(about);
-      const answer = ack === undefined ? "" : ` <span class="soft">answered with</span> ${typeHtml(recordOf(ack))}`;
+      const answer = ack === undefined ? "" : ` <span class="soft">acknowledged with</span> ${typeHtml(recordOf(ack))}`;
       return `<div><dt><code>${escaped(name)}</code></dt><dd>${typeHtml(recordOf(payload))}${answer}</dd></div>`;
     });
   return `<section id="watches"><h2>Watches</h2>
-<p>Changes come over <a href="https://socket.io">Socket.IO</a>: path <code>${escaped(textOf(path))}</code>, namespace
-<code>${escaped(textOf(namespace))}</code>, transport websocket. A watch goes on at any node, from the revision that its client has come to.</p>
-<article><h3>What a client sends</h3><dl>${messages(clientToServer).join("")}</dl></article>
-<article><h3>What a node sends</h3><dl>${messages(serverToClient).join("")}</dl></article></section>`;
+<p>Watches use <a href="https://socket.io">Socket.IO</a>: path <code>${escaped(textOf(path))}</code>, namespace
+<code>${escaped(textOf(namespace))}</code>, transport websocket. A client can resume a watch on any node, from the last revision it received.</p>
+<article><h3>Client messages</h3><dl>${messages(clientToServer).join("")}</dl></article>
+<article><h3>Server messages</h3><dl>${messages(serverToClient).join("")}</dl></article></section>`;
 }
 
 function parametersHtml(parameters: readonly Json[]): string {
@@ -121,7 +121,7 @@ function schemaHtml(name: string, schema: Json): string {
   const { description, example } = schema;
   return `<article id="${anchorOf(name)}"><h3><code>${name}</code></h3>${markdown(description)}
 <pre>${typeText(schema, linked)}</pre>
-${example === undefined ? "" : `<p class="soft">For example</p><pre>${escaped(JSON.stringify(example, null, 2))}</pre>`}</article>`;
+${example === undefined ? "" : `<p class="soft">Example</p><pre>${escaped(JSON.stringify(example, null, 2))}</pre>`}</article>`;
 }
 
 function typeHtml(schema: Json): string {

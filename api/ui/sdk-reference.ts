@@ -24,9 +24,9 @@ const sections: Readonly<Record<string, readonly string[]>> = {
   Leases: ["client/leases"],
   Watches: ["client/watch", "client/watch-cursor"],
   Cluster: ["client/cluster"],
-  "Who may do what": ["client/identity"],
-  "Redis behind a lock": ["redis/fenced-redis"],
-  "In your unit tests": ["composition/test-cluster"],
+  "Authentication and authorization": ["client/identity"],
+  "Fenced Redis writes": ["redis/fenced-redis"],
+  Testing: ["composition/test-cluster"],
 };
 
 /** The objects that a program is given, as the examples call them: each method is shown by itself. Other types are read best as they are written. */
@@ -74,8 +74,8 @@ function byWeight(one: Declaration, other: Declaration): number {
   return isType(one) - isType(other);
 }
 
-const introduction = `<p class="soft">What <code>@keyhold/client</code> exports, with <code>/node</code> and <code>/redis</code>, and
-<code>keyhold/testing</code>. Every call returns <code>{ ok: true, value }</code> or <code>{ ok: false, error }</code>.</p>`;
+const introduction = `<p class="soft">The exports of <code>@keyhold/client</code> (also available as <code>keyhold/client</code>), its
+<code>/node</code> and <code>/redis</code> entry points, and <code>keyhold/testing</code>. Every call returns <code>{ ok: true, value }</code> or <code>{ ok: false, error }</code>.</p>`;
 
 /** The declarations of the names, and of all that they mention, in the order of their files. */
 function reachable({ declarations, names }: SdkSources): readonly Declaration[] {

@@ -13,20 +13,20 @@ export function SignIn() {
   };
   return (
     <form class="sign-in" onSubmit={submit}>
-      <h1>Who are you?</h1>
+      <h1>Authentication required</h1>
       {token !== null && (
         <p class="problem" role="alert">
-          This token does not count, or not any more.
+          This token is invalid, expired or revoked.
         </p>
       )}
       <label>
         Token{" "}
         <input type="password" autocomplete="off" required value={text} onInput={(event) => setText(event.currentTarget.value)} />
       </label>
-      <button type="submit">Go on</button>
+      <button type="submit">Sign in</button>
       <p class="soft">
-        <code>keyhold token create NAME --role admin</code> prints one. The first is in the file <code>admin-token</code> in the
-        data folder of a node. This tab keeps it until it is closed.
+        <code>keyhold token create NAME --role admin</code> creates a token. The first admin token is in the file{" "}
+        <code>admin-token</code> in one node's data directory. This tab keeps the token until you close it.
       </p>
     </form>
   );

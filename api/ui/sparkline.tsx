@@ -21,7 +21,7 @@ export function Sparkline(props: { readonly name: string; readonly unit: string;
     <figure class="sparkline">
       <figcaption>{name}</figcaption>
       <p>
-        {last === null ? <span class="soft">none now</span> : <strong>{shown(last)}</strong>}{" "}
+        {last === null ? <span class="soft">no data</span> : <strong>{shown(last)}</strong>}{" "}
         <span class="soft">{last === null ? "" : unit}</span>
       </p>
       <svg viewBox={`0 0 ${width} ${height}`} preserveAspectRatio="none" aria-hidden="true">

@@ -24,8 +24,8 @@ export async function readStored(key: string): Promise<Result<Stored, string>> {
       headers: authorization,
       signal: AbortSignal.timeout(8_000),
     });
-    if (response.status === 404) return err("There is no such key.");
-    if (!response.ok) return err(`The node cannot read it now (${response.status}).`);
+    if (response.status === 404) return err("Key not found.");
+    if (!response.ok) return err(`Cannot read the key: the node responded with HTTP ${response.status}.`);
     const bytes = new Uint8Array(await response.arrayBuffer());
     const contentType = response.headers.get("content-type") ?? "";
     const isJson = /^application\/(json|[^;]*\+json)/i.test(contentType);
@@ -34,6 +34,6 @@ export async function readStored(key: string): Promise<Result<Stored, string>> {
     const revision = Number((response.headers.get("etag") ?? "").replaceAll('"', ""));
     return ok({ text, bytes: bytes.length, contentType, isJson, revision });
   } catch {
-    return err("The node does not answer.");
+    return err("The node is unreachable.");
   }
 }

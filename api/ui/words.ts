@@ -54,7 +54,7 @@ export function keyPath(key: string): string {
 
 /** Why a write failed. It says that nothing was written only where that is known. */
 export function failedWrite(error: { readonly code: string; readonly detail: string }): string {
-  return `${isUnknown(error) ? "It may or may not have been written" : "Nothing was written"}: ${error.detail}`;
+  return `${isUnknown(error) ? "The write may or may not have been applied" : "Nothing was written"}: ${error.detail}`;
 }
 
 /** Whether a write that failed may have happened all the same. */

@@ -60,14 +60,14 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await put("app/edited", { size: 20, idle: 5 });
     const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/edited`);
     await page.getByRole("button", { name: "Edit" }).click();
-    await page.getByLabel("Value, as JSON").fill('{ "size": 50, "idle": 5 }');
+    await page.getByLabel("Value (JSON)").fill('{ "size": 50, "idle": 5 }');
     await put("app/edited", { size: 20, idle: 7 });
     await page.getByRole("button", { name: "Save" }).click();
     const conflict = page.getByTestId("conflict");
     await conflict.waitFor();
     expect(await conflict.locator("tbody tr").allInnerTexts()).toEqual([".size\t20\t20\t50", ".idle\t5\t7\t5"]);
     expect((await call(node.apiUrl, { path: "/v1/config/app/edited" }))?.body["value"]).toEqual({ size: 20, idle: 7 });
-    await page.getByRole("button", { name: "Put my changes into theirs" }).click();
+    await page.getByRole("button", { name: "Merge my changes" }).click();
     await page.getByRole("button", { name: "Save" }).click();
     await page.getByTestId("value").waitFor();
     expect((await call(node.apiUrl, { path: "/v1/config/app/edited" }))?.body["value"]).toEqual({ size: 50, idle: 7 });
@@ -80,7 +80,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await put("_schemas/app/strict/", { properties: { size: { type: "integer" } } });
     const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/strict/pool`);
     await page.getByRole("button", { name: "Edit" }).click();
-    const value = page.getByLabel("Value, as JSON");
+    const value = page.getByLabel("Value (JSON)");
     await value.fill('{ "size": "many" }');
     await page.getByRole("button", { name: "Save" }).click();
     await see(page, 'Nothing was written: "app/strict/pool" at /size must be integer');
@@ -112,7 +112,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     for (let size = 1; size <= 10; size++) await put("app/past", { size });
     const look = { colorScheme: "dark", width: 390 } as const;
     const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#config/app/past`, look);
-    const rows = () => page.getByRole("region", { name: "Difference" }).locator("tbody tr").allInnerTexts();
+    const rows = () => page.getByRole("region", { name: "Diff" }).locator("tbody tr").allInnerTexts();
     const stored = async () => (await call(node.apiUrl, { path }))?.body;
     await page.getByRole("button", { name: "Older versions" }).click();
     await see(page, "to begin");
@@ -121,8 +121,8 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await put("app/past", { size: 11, idle: 5 });
     await see(page, '"idle"');
     await rollBack(page);
-    await see(page, "somebody has changed the key since you compared");
-    await expect.poll(rows).toEqual(["/size\t0\t11", "/idle\tnothing\t5"]);
+    await see(page, "the key changed after you compared it");
+    await expect.poll(rows).toEqual(["/size\t0\t11", "/idle\tnot set\t5"]);
     expect(await stored()).toMatchObject({ version: 12 });
     expect(await findings(page)).toEqual([]);
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
@@ -163,11 +163,11 @@ describe.skipIf(!hasBrowser)("the page", () => {
     expect(1_000 * Number.parseFloat(shown)).toBeLessThan(beforeMs + 1_500);
     expect(1_000 * Number.parseFloat(shown)).toBeGreaterThan(afterMs - 1_500);
     await page.getByRole("button", { name: "Break job" }).click();
-    const certain = page.getByRole("button", { name: "Break it" });
+    const certain = page.getByRole("button", { name: "Break lock" });
     expect(await certain.isDisabled()).toBe(true);
-    await page.getByLabel("To go on, type job").fill("job");
+    await page.getByLabel("To confirm, type job").fill("job");
     await certain.click();
-    await see(page, "Nobody holds a lock");
+    await see(page, "No locks are held");
     expect(objections).toEqual([]);
     await page.context().close();
   });
@@ -177,8 +177,8 @@ describe.skipIf(!hasBrowser)("the page", () => {
       await call(node.apiUrl, { method: "POST", path: "/v1/locks/report/acquire", json: { ttlMs: 60_000, owner, limit: 2 } });
     const { page, objections } = await openPage(browser, `${node.apiUrl}/ui#locks`);
     await see(page, "second reader");
-    await page.getByRole("button", { name: "Ask for report" }).click();
-    await see(page, "asked to let go");
+    await page.getByRole("button", { name: "Request release of report" }).click();
+    await see(page, "release requested");
     expect(objections).toEqual([]);
     await page.context().close();
   });
@@ -206,7 +206,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
       socket.connectToServer().onMessage((message) => socket.send(String(message).replace('"configPut"', '"configRenamed"')));
     });
     await page.reload();
-    await see(page, "Every change from now on");
+    await see(page, "New changes appear here");
     await put("app/renamed", 1);
     await see(page, /configRenamed.*"key":"app\/renamed"/);
     expect(objections).toEqual([]);
@@ -232,14 +232,14 @@ describe.skipIf(!hasBrowser)("the page", () => {
         await page.setViewportSize({ width: look.colorScheme === "dark" ? 390 : 1280, height: 900 });
       }
       await page.route("**/v1/cluster/nodes", (request) => request.abort());
-      await see(page, "The node that served this page does not answer");
+      await see(page, "The node that served this page is unreachable");
       expect(await findings(page), `without its node, ${look.colorScheme}`).toEqual([]);
       expect(objections).toEqual([]);
       await page.context().close();
     }
     // Of thousands of elements, those of a few articles: the others are made by the same lines, and axe looks at each pair.
     for (const [reference, sign, kept] of [
-      ["docs", "Acquire a lock, waiting in its queue if asked to", "#acquireLock, #schema-Lock"],
+      ["docs", "/v1/locks/{name}/acquire", "#acquireLock, #schema-Lock"],
       ["sdk", "client.locks.tryAcquire", "[id='LockClient.acquire'], #AcquireOptions"],
     ] as const) {
       const { page, objections } = await openPage(browser, `${node.apiUrl}/${reference}`);
@@ -287,12 +287,12 @@ describe.skipIf(!hasBrowser)("the page", () => {
     const leader = await cluster.leader();
     const survivor = cluster.nodes.find((other) => other !== leader);
     const { page, objections } = await openPage(browser, `${survivor?.apiUrl}/ui`);
-    await see(page, "All 3 voters answer");
+    await see(page, "All 3 voters are available");
     await leader.kill();
     await see(page, "One more failure loses the quorum");
-    expect(await page.getByTestId(`node-${leader.id}`).innerText()).toContain("nothing is heard from");
+    expect(await page.getByTestId(`node-${leader.id}`).innerText()).toContain("no response from");
     const next = await cluster.leader(leader);
-    await see(page, new RegExp(`${next.id} leads\\. ${leader.id} does not answer`));
+    await see(page, new RegExp(`${next.id} is the leader\\. ${leader.id} is unreachable`));
     expect(await page.getByTestId(`node-${next.id}`).innerText()).toContain("leader");
     expect(objections).toEqual([]);
     await page.context().close();
@@ -311,14 +311,14 @@ test.skipIf(!hasBrowser)(
       const { page, objections } = await openPage(browser, `${api.on.url}/ui#cluster`);
       const signIn = async (token: string) => {
         await page.getByLabel("Token").fill(token);
-        await page.getByRole("button", { name: "Go on" }).click();
+        await page.getByRole("button", { name: "Sign in" }).click();
       };
-      await page.getByText("Who are you?").waitFor();
+      await page.getByText("Authentication required").waitFor();
       expect(await findings(page)).toEqual([]);
       await signIn(`khk_none_${"a".repeat(43)}`);
-      await page.getByText("This token does not count").waitFor();
+      await page.getByText("This token is invalid").waitFor();
       await signIn(await api.principal([{ kind: "config", verbs: ["read", "write"], prefix: "mine/" }]));
-      await page.getByText("No role of yours shows the cluster").waitFor();
+      await page.getByText("You do not have permission to see the cluster").waitFor();
       await page.getByRole("button", { name: "Sign out" }).click();
       await signIn(`${api.admin}\n`);
       await page.getByText("leader").first().waitFor();
@@ -335,7 +335,7 @@ test.skipIf(!hasBrowser)(
 /** Rolls back to the version that is compared. */
 async function rollBack(page: Page): Promise<void> {
   await page.getByRole("button", { name: "Roll back to version" }).click();
-  await page.getByRole("dialog").getByLabel("Reason").fill("it was better");
+  await page.getByRole("dialog").getByLabel("Comment").fill("it was better");
   await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
 }
 
@@ -348,7 +348,7 @@ async function giveAndTakeBack(page: Page, api: GuardedApi): Promise<void> {
   };
   await page.getByRole("link", { name: "Access" }).click();
   await submit("Roles", { Name: "billing", Grants: "reed:config" });
-  await page.getByText("reed:config is no grant").waitFor();
+  await page.getByRole("alert").getByText("reed:config").waitFor();
   await submit("Roles", { Grants: "read:config:billing/* acquire:lock" });
   await page.getByRole("rowheader", { name: "billing" }).waitFor();
   await submit("Principals", { Name: "invoices", Roles: "billing" });

@@ -18,33 +18,37 @@ describe("the health of a cluster", () => {
     {
       roles: ["leader", "follower", "follower"],
       tone: "good",
-      says: "All 3 voters answer So one failure is survived. n1 leads in term 4.",
+      says: "All 3 voters are available The cluster tolerates one failure. n1 is the leader in term 4.",
     },
     {
       roles: ["leader", "away", "follower"],
       tone: "warn",
-      says: "One more failure loses the quorum 2 of 3 voters answer. n1 leads in term 4. Start n2, or replace it.",
+      says: "One more failure loses the quorum 2 of 3 voters are available. n1 is the leader in term 4. Start n2, or replace it.",
     },
     {
       roles: ["follower", "away", "away"],
       tone: "bad",
-      says: "There is no majority 1 of 3 voters answers, so nothing can be written. Start n2 and n3.",
+      says: "No quorum 1 of 3 voters is available, so the cluster cannot accept writes. Start n2 and n3.",
     },
-    { roles: ["follower", "follower", "follower"], tone: "warn", says: "A leader is being elected 3 of 3 voters answer." },
+    {
+      roles: ["follower", "follower", "follower"],
+      tone: "warn",
+      says: "Leader election in progress 3 of 3 voters are available.",
+    },
     {
       roles: ["leader"],
       tone: "good",
-      says: "One node, and it answers n1 leads in term 4. Three nodes would survive the loss of one.",
+      says: "The only node is available n1 is the leader in term 4. Use three nodes to tolerate a failure.",
     },
     {
       roles: ["leader", "follower"],
       tone: "warn",
-      says: "One more failure loses the quorum 2 of 2 voters answer. n1 leads in term 4. Add a node: three survive the loss of one.",
+      says: "One more failure loses the quorum 2 of 2 voters are available. n1 is the leader in term 4. Add a third voter to tolerate a failure.",
     },
     {
       roles: ["leader", "follower", "follower", "follower", "away"],
       tone: "warn",
-      says: "4 of 5 voters answer Still one failure is survived. n1 leads in term 4. n5 should be started.",
+      says: "4 of 5 voters are available The cluster tolerates one failure. n1 is the leader in term 4. Start n5.",
     },
   ] as const;
   for (const { roles, tone, says } of cases) {
@@ -116,6 +120,8 @@ test("a schema is written as a type", () => {
 });
 
 test("of a write whose outcome is unknown, the page does not say that nothing was written", () => {
-  expect(failedWrite({ code: "outcome_unknown", detail: "No answer." })).toBe("It may or may not have been written: No answer.");
+  expect(failedWrite({ code: "outcome_unknown", detail: "No answer." })).toBe(
+    "The write may or may not have been applied: No answer.",
+  );
   expect(failedWrite({ code: "no_leader", detail: "Nobody leads." })).toBe("Nothing was written: Nobody leads.");
 });
