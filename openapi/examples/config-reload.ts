@@ -1,6 +1,9 @@
 /**
- * This file is a program that takes new settings while it runs, says which it refuses, and starts with the last good ones while the cluster is
- * away. Start a cluster (`make run`), then: npx tsx openapi/examples/config-reload.ts CACHE-FILE [URL...], and keyhold put pool/size 20
+ * Reloads settings at run time, reports invalid values, and starts from the last valid settings if the cluster is unreachable.
+ *
+ * Start a cluster with `make run`, then:
+ *   npx tsx openapi/examples/config-reload.ts CACHE-FILE [URL...]
+ *   keyhold put pool/size 20
  */
 import { z } from "zod";
 import { createClient } from "../client/index.ts";
@@ -16,11 +19,11 @@ const settings = client.config.live("pool/", {
   cache: cacheFile(cache),
 });
 settings.onStatus(({ refused }) => {
-  for (const { name, detail } of refused) say(`refused ${name}, and went on with ${settings.value.size}: ${detail}`);
+  for (const { name, detail } of refused) say(`rejected ${name}, keeping ${settings.value.size}: ${detail}`);
 });
 
 await settings.ready({ timeoutMs: 1_000 });
-say(`began with ${settings.value.size} from the ${settings.status.source}`);
+say(`started with ${settings.value.size} from the ${settings.status.source}`);
 settings.onChange(({ value }) => say(`resized to ${value.size}`));
 
 process.once("SIGTERM", () => client.close());

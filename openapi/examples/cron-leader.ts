@@ -1,6 +1,9 @@
 /**
- * This file is a service of which many instances run, and one leads: only that one does what is due each second. When it dies, another one
- * leads within the TTL. Start a cluster (`make run`), then, several times: npx tsx openapi/examples/cron-leader.ts NAME [URL...]
+ * Leader election for a periodic job: many instances run, and only the leader does the work. If the leader crashes, another instance takes
+ * over once the TTL has passed.
+ *
+ * Start a cluster with `make run`, then run this in several terminals:
+ *   npx tsx openapi/examples/cron-leader.ts NAME [URL...]
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { createClient, type Hold } from "../client/index.ts";
@@ -17,16 +20,16 @@ const led = await client.elections.lead("reports/leader", { ttlMs: 2_000, candid
 say(led.ok || led.error.code === "aborted" ? "has stopped" : `cannot lead: ${led.error.code}: ${led.error.detail}`);
 client.close();
 
-/** Until the leadership is lost, or this instance is told to stop; the next one leads as soon as this returns. */
+/** Runs until this instance loses leadership or is stopped. The next candidate takes over as soon as this returns. */
 async function lead(hold: Hold): Promise<void> {
-  say(`leads under fence ${hold.fence}`);
+  say(`is the leader with fence ${hold.fence}`);
   while (!hold.signal.aborted && !stop.signal.aborted) {
     await report(hold);
     await pause(1_000, stop.signal);
   }
 }
 
-/** What is done once. The fence goes with it, so that whoever reads it can tell a late leader from the present one. */
+/** The periodic job. It records the fencing token, so a reader can distinguish a stale leader's write from the current one's. */
 async function report({ fence, signal }: Hold): Promise<void> {
   const written = await client.config.put("reports/last", { by: owner, fence }, { signal });
   say(written.ok ? "has reported" : `could not report: ${written.error.code}`);

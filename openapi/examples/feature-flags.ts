@@ -1,6 +1,9 @@
 /**
- * This file is an Express app with feature flags: each request reads them from memory, and a change is seen by all instances at once. Start a
- * cluster (`make run`), then: npx tsx openapi/examples/feature-flags.ts [URL...], and keyhold put flags/banner '"Closed on Monday"'
+ * Feature flags in an Express app. Requests read the flags from memory, and a watch updates every instance.
+ *
+ * Start a cluster with `make run`, then:
+ *   npx tsx openapi/examples/feature-flags.ts [URL...]
+ *   keyhold put flags/banner '"Closed on Monday"'
  */
 import type { AddressInfo } from "node:net";
 import express from "express";
@@ -14,7 +17,7 @@ const flags = client.config.live("flags/", {
   schema: z.object({ checkout: z.enum(["old", "new"]), banner: z.string().max(80).nullable() }),
   defaults: { checkout: "old", banner: null },
 });
-// The first request should see what is stored; without a cluster the defaults do.
+// Wait for the stored flags before serving. If the cluster is unreachable, start with the defaults.
 await flags.ready({ timeoutMs: 2_000 });
 
 const app = express();
@@ -23,7 +26,7 @@ app.get("/", (_request, response) => {
   response.json({ checkout, banner });
 });
 app.get("/health", (_request, response) => {
-  // An old copy is no reason to take the instance out of service, but worth a look.
+  // Report stale flags, but do not fail the health check for them.
   response.json({ flags: flags.status });
 });
 

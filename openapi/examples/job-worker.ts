@@ -1,6 +1,9 @@
 /**
- * This file is workers that share jobs: each job is a key, and whoever gets its lock does it. What is done is marked by compare-and-set, so
- * nothing is done twice. Start a cluster (`make run`), then, several times: npx tsx openapi/examples/job-worker.ts NAME [URL...]
+ * Workers that share jobs. Each job is a key, and the worker that acquires its lock runs it. A compare-and-set marks the job as done, so
+ * only one worker can complete it.
+ *
+ * Start a cluster with `make run`, then run this in several terminals:
+ *   npx tsx openapi/examples/job-worker.ts NAME [URL...]
  */
 import { type ConfigEntry, createClient, type Hold, pagesOf } from "../client/index.ts";
 
@@ -8,15 +11,15 @@ const [owner = `worker-${process.pid}`, ...urls] = process.argv.slice(2);
 const client = createClient({ endpoints: urls.length > 0 ? urls : ["http://127.0.0.1:7001"] });
 const say = (line: string) => void process.stdout.write(`${owner} ${line}\n`);
 
-// Whoever comes first makes the jobs; for the others they are there.
+// The first worker creates the jobs. For the others, these puts fail and change nothing.
 await Promise.all(
   Array.from({ length: 6 }, (_, number) => client.config.put(`jobs/${number}`, { state: "open" }, { expect: "absent" })),
 );
 for (const key of await openJobs()) await work(key);
-say("finds no more jobs");
+say("found no more jobs");
 client.close();
 
-/** The keys of jobs that nobody has done. */
+/** Lists the keys of the open jobs. */
 async function openJobs(): Promise<readonly string[]> {
   const keys: string[] = [];
   for await (const page of pagesOf((next) => client.config.list({ prefix: "jobs/", ...next }))) {
@@ -26,13 +29,13 @@ async function openJobs(): Promise<readonly string[]> {
   return keys;
 }
 
-/** Does the job, unless somebody else is at it. */
+/** Runs the job, unless another worker holds its lock. */
 async function work(key: string): Promise<void> {
   const tried = await client.locks.tryAcquire(key, { ttlMs: 5_000, owner });
   if (!tried.ok) return say(`cannot lock ${key}: ${tried.error.code}`);
   if (tried.value === null) return;
   await using hold = tried.value;
-  // Looked at again: it may have been done between the list and the lock.
+  // Read the job again: another worker may have finished it before we acquired the lock.
   const job = await client.config.get(key);
   if (job.ok && isOpen(job.value.value)) await finish(job.value, hold);
 }
@@ -40,7 +43,7 @@ async function work(key: string): Promise<void> {
 async function finish({ key, modRevision }: ConfigEntry, hold: Hold): Promise<void> {
   const done = { state: "done", by: owner, fence: hold.fence };
   const written = await client.config.put(key, done, { expect: { revision: modRevision }, signal: hold.signal });
-  say(written.ok ? `has done ${key}` : `was too late for ${key}: ${written.error.code}`);
+  say(written.ok ? `finished ${key}` : `could not finish ${key}: ${written.error.code}`);
 }
 
 function isOpen(value: unknown): boolean {

@@ -1,7 +1,9 @@
 /**
- * This file shows what fences are for. A process gets a lock and is stopped, as by a long garbage collection or a machine that sleeps. Its lock
- * ends, another process takes it and writes. Then the first one goes on, in the middle of its write: Redis refuses that. Start a cluster (`make
- * run`) and a redis-server, then: npx tsx openapi/examples/paused-holder.ts [URL of Redis, or its socket] [URL...]
+ * Why locks need fencing tokens. A process acquires a lock and is then paused, as by a long garbage collection or a suspended machine. Its
+ * lock expires, and a second process acquires it and writes. When the first process resumes its write, Redis rejects the stale token.
+ *
+ * Start a cluster with `make run` and a redis-server, then:
+ *   npx tsx openapi/examples/paused-holder.ts [REDIS-URL or SOCKET] [URL...]
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
@@ -15,12 +17,12 @@ const say = (line: string) => process.stdout.write(`${line}\n`);
 if (process.send === undefined) await direct();
 else await hold(process.env["HOLDER"] ?? "");
 
-/** Starts both, and stops the first one in between. */
+/** Starts both holders, and pauses the first while the second writes. */
 async function direct(): Promise<void> {
   const first = start("first");
   await once(first, "message");
   first.kill("SIGSTOP");
-  say("the first holder stands still");
+  say("the first holder is paused");
 
   const second = start("second");
   await once(second, "message");
@@ -36,7 +38,7 @@ function start(name: string): ChildProcess {
   return fork(import.meta.filename, process.argv.slice(2), { env: { ...process.env, HOLDER: name } });
 }
 
-/** Gets the lock, and writes when it is told to. It does not look at `signal` again: it had just done so when it was stopped. */
+/** Acquires the lock and writes on the parent's message. It skips `signal`, as if the pause had come right after that check. */
 async function hold(name: string): Promise<void> {
   const client = createClient({ endpoints: urls.length > 0 ? urls : ["http://127.0.0.1:7001"] });
   const redis = new Redis(redisAt);

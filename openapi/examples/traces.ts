@@ -1,10 +1,11 @@
 /**
- * This file makes an OpenTelemetry span of each call to the cluster: createClient({ endpoints, hooks: traced(trace.getTracer("shop")) }).
+ * OpenTelemetry tracing, with one span per SDK call:
+ *   createClient({ endpoints, hooks: traced(trace.getTracer("shop")) })
  */
 import { SpanKind, SpanStatusCode, type Tracer } from "@opentelemetry/api";
 import type { ClientHooks } from "../client/index.ts";
 
-/** Hooks that tell `tracer` of each call. The span is a child of the one in whose context the call is made. */
+/** Returns hooks that report each call to `tracer`. Each span is a child of the caller's active span. */
 export function traced(tracer: Tracer): ClientHooks {
   return {
     call: ({ operation }) => {

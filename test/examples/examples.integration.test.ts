@@ -28,12 +28,12 @@ const timeout = 60_000;
 
 test("cron-leader: one instance leads, and another one after it was killed", { timeout }, async () => {
   const first = new Program("cron-leader.ts", ["ada", ...urls]);
-  await first.prints(/ada leads under fence \d+\nada has reported/);
+  await first.prints(/ada is the leader with fence \d+\nada has reported/);
   await using second = new Program("cron-leader.ts", ["bob", ...urls]);
   await expect.poll(queueLength, { timeout }).toBe(1);
   expect(second.printed).toBe("");
   first.kill();
-  await second.prints(/bob leads under fence \d+\nbob has reported/);
+  await second.prints(/bob is the leader with fence \d+\nbob has reported/);
   expect(await client.config.get("reports/last")).toMatchObject({ value: { value: { by: "bob" } } });
   expect(await second.stop()).toBe(0);
   expect(second.printed).toMatch(/bob has stopped\n$/);
@@ -47,7 +47,7 @@ async function queueLength(): Promise<number | undefined> {
 test("job-worker: two workers do each job once", { timeout }, async () => {
   const workers = ["ada", "bob"].map((name) => new Program("job-worker.ts", [name, ...urls]));
   expect(await Promise.all(workers.map((worker) => worker.ended()))).toEqual([0, 0]);
-  const done = workers.flatMap(({ printed }) => [...printed.matchAll(/has done jobs\/(\d)/g)].map(([, job]) => job));
+  const done = workers.flatMap(({ printed }) => [...printed.matchAll(/finished jobs\/(\d)/g)].map(([, job]) => job));
   expect(done.toSorted()).toEqual(["0", "1", "2", "3", "4", "5"]);
 });
 
@@ -68,15 +68,15 @@ test("config-reload: good settings are taken, bad ones refused, and the last goo
   const cache = join(folder, "settings.json");
   {
     await using program = new Program("config-reload.ts", [cache, ...urls]);
-    await program.prints(/^began with 5 from the cluster\n/);
+    await program.prints(/^started with 5 from the cluster\n/);
     await client.config.put("pool/size", 20);
     await program.prints(/\nresized to 20\n/);
     await client.config.put("pool/size", 1_000);
-    await program.prints(/\nrefused size, and went on with 20: size: /);
+    await program.prints(/\nrejected size, keeping 20: size: /);
     expect(await program.stop()).toBe(0);
   }
   await using later = new Program("config-reload.ts", [cache, "http://127.0.0.1:1"]);
-  await later.prints(/^began with 20 from the cache\n/);
+  await later.prints(/^started with 20 from the cache\n/);
   rmSync(folder, { recursive: true });
 });
 
@@ -89,7 +89,7 @@ test.skipIf(!hasRedis)("paused-holder: Redis refuses the late write", { timeout 
   expect(await program.ended()).toBe(0);
   expect(program.printed.split("\n")).toEqual([
     "the first holder has the lock",
-    "the first holder stands still",
+    "the first holder is paused",
     "the second holder has the lock",
     'the second holder: written; Redis has "counted by the second"',
     'the first holder: stale_fence; Redis has "counted by the second"',
