@@ -45,11 +45,3 @@ export function setAwakeTimer(delayMs: number, callback: () => void): () => void
   });
   return () => void count.stop();
 }
-
-/** Milliseconds of processor time that all threads of this process take until `computing` ends. */
-export async function processorMsOf(computing: () => unknown): Promise<number> {
-  const before = process.cpuUsage();
-  await computing();
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 1000;
-}

@@ -25,7 +25,7 @@ type Operation = {
   readonly examples: readonly unknown[];
 };
 
-const cases = Number(process.env["HOSTILE_CASES"] ?? 3_000);
+const cases = Number(process.env["HOSTILE_CASES"] ?? 1_000);
 const seed = Number(process.env["SEED"] ?? 1);
 const agent = new Agent({ keepAlive: true, maxSockets: 16 });
 

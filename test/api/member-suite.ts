@@ -2,10 +2,9 @@
  * This file tests changes of the membership and transfers over REST: on a node that leads alone what really happens, and
  * what a client is told of ends that one healthy node does not have.
  */
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test } from "vitest";
 import { at } from "../../src/base/at.ts";
 import { type ChangeEnd, type TransferEnd, toNodeId } from "../../src/node/service.ts";
-import { awakeMsOf } from "../stopwatch.ts";
 import { startStranger } from "../transport/stranger.ts";
 import { type Answer, type Method, send, startApi, type TestApi, until } from "./harness.ts";
 
@@ -255,16 +254,17 @@ export function describeMembers(api: () => TestApi): void {
     });
 
     test("believes nobody who answers in the leader's place without end, in interim answers or in one", async () => {
+      // Longer than the test's timeout, so the request timeout cannot be what ends the call.
+      const asking = await startApi({ limits: { requestTimeoutMs: 600_000 } });
+      onTestFinished(() => asking.stop());
       for (const { head, unit } of [
         { head: "", unit: "HTTP/1.1 103 E\r\n\r\n".repeat(3600) },
         { head: "HTTP/1.1 200 OK\r\n\r\n", unit: "x".repeat(64 * 1024) },
         { head: "HTTP/1.1 307 T\r\nContent-Length: 0\r\nLocation: /v1/cluster\r\n\r\n", unit: "" },
       ]) {
         const stranger = await startStranger(head, unit);
-        api().service.show(leaderAt(stranger.url));
-        const asked = ask(transfer);
-        expect(await awakeMsOf(() => asked)).toBeLessThan(2_000);
-        const answer = await asked;
+        asking.service.show(leaderAt(stranger.url));
+        const answer = await ask(transfer, asking);
         expect([answer.status, answer.body["code"]]).toEqual([504, "outcome_unknown"]);
         expect(stranger.calls()).toBe(1);
         stranger.close();

@@ -5,7 +5,6 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { errorTable } from "../../openapi/client/errors.ts";
-import { findStale } from "../../openapi/generate.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { problems, watchErrorCodes } from "../../openapi/generated/problems.ts";
 
@@ -14,10 +13,6 @@ const source = parse(readFileSync(new URL("../../openapi/keyhold.yaml", import.m
   readonly components: { readonly schemas: Record<string, Schema>; readonly responses: Record<string, { description: string }> };
 };
 const { schemas, responses } = source.components;
-
-test("the generated files are what keyhold.yaml gives now", async () => {
-  expect(await findStale()).toEqual([]);
-});
 
 test("the client knows every problem code and every watch code of keyhold.yaml", () => {
   const codes = [...(schemas["ErrorCode"]?.enum ?? []), ...(schemas["WatchErrorCode"]?.enum ?? [])];

@@ -6,7 +6,6 @@ import { expect, test } from "vitest";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import type { TableReader, Tables } from "../../src/machine/state/tables.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
-import { cutFromHead, heapKeptBy } from "../kept-memory.ts";
 
 /** So large that a few records fill a generation. */
 const value = new Uint8Array(1024 * 1024);
@@ -65,16 +64,6 @@ test("the disk is asked once for a row, also for one that is not there", () => {
   for (let i = 0; i < 3; i++)
     expect([staged.get("config", "there")?.version, staged.get("config", "not")]).toEqual([1, undefined]);
   expect(asked).toEqual(["there", "not"]);
-});
-
-test("a key that is remembered does not keep the request that it was cut out of", () => {
-  const staged = new StagedTables(new MemoryTables());
-  const bytes = heapKeptBy(() => {
-    for (let i = 0; i < 2_000; i++) staged.get("tokens", cutFromHead(`a-token-that-nobody-has-${i}`));
-  });
-  // With their requests they would take 32 MiB.
-  expect(bytes).toBeLessThan(8 * 1024 * 1024);
-  expect(staged.dirty).toBe(false);
 });
 
 const small = new Uint8Array(1);

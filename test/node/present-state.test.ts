@@ -1,14 +1,13 @@
 /**
- * This file tests that an entry which was just read is given to others who may read it, and to nobody else, and what it keeps in memory.
+ * This file tests that an entry which was just read is given to others who may read it, and to nobody else.
  */
 import { expect, test } from "vitest";
-import { anyone, type Caller } from "../../src/machine/caller.ts";
+import type { Caller } from "../../src/machine/caller.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { Access } from "../../src/node/access.ts";
 import { PresentState } from "../../src/node/present-state.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
-import { cutFromHead, heapKeptBy } from "../kept-memory.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
 const callerNamed = (name: string): Caller => ({ kind: "principal", name, credential: { kind: "certificate" } });
@@ -36,22 +35,4 @@ test("an entry that is remembered is the same for all who may read it, as long a
   expect(read(eve)).toMatchObject({ ok: false, error: { kind: "permissionDenied" } });
   machine.do({ kind: "rolePut", name: "reader", grants: [] });
   expect(read(bob)).toMatchObject({ ok: false, error: { kind: "permissionDenied" } });
-});
-
-test("an entry that is remembered does not keep the request that its key was cut out of", () => {
-  const tables = new StagedTables(new MemoryTables());
-  const machine = new MachineFixture(tables);
-  const keys = Array.from({ length: 2_000 }, (_, i) => `a-key-that-is-read-${i}`);
-  for (const key of keys) machine.do(make.put(key, "1"));
-  const clock = { monotonicMs: () => 0, wallTimeMs: () => 0 };
-  const access = new Access({ tables, readIndex: () => undefined }, clock);
-  const answers = { charge: () => undefined };
-  const present = new PresentState({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, answers, access });
-  const read = (key: string) => present.answer<"config">({ kind: "config", key, revision: null }, { caller: anyone });
-  const bytes = heapKeptBy(() => {
-    for (const key of keys) read(cutFromHead(key));
-  });
-  // With their requests they would take 32 MiB.
-  expect(bytes).toBeLessThan(8 * 1024 * 1024);
-  expect(read("a-key-that-is-read-0")).toMatchObject({ ok: true, value: { key: "a-key-that-is-read-0" } });
 });

@@ -1,7 +1,7 @@
 /**
  * This file proves that a snapshot arrives whole or not at all, whatever is lost, repeated, damaged or restarted on its way.
  */
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { ChunkAnswer, ChunkHeader, SnapshotChannel } from "../../src/node/snapshots/snapshot-transfer.ts";
 import { toTerm } from "../../src/raft/types.ts";
 import { answerLost, chunkLost, meta, n1, n2, n3, Peer, pair, type Step } from "./snapshot-peers.ts";
@@ -319,15 +319,18 @@ describe("the sender", () => {
 
 describe("a transfer that does not succeed", () => {
   test("is reported later with each failure in a row, so that the next one begins later", async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
     const options = { chunks: [1, 0], attemptsMax: 1, retryDelayMs: 20, failureDelayMsMax: 80 };
     const sender = new Peer(n1, () => Promise.reject(new Error("down")), options);
     const delays: number[] = [];
     for (let i = 0; i < 4; i++) {
       const startedAt = performance.now();
-      expect(await sender.send()).toBe(false);
-      delays.push(performance.now() - startedAt);
+      const sent = sender.send().finally(() => delays.push(performance.now() - startedAt));
+      await vi.advanceTimersByTimeAsync(1_000);
+      expect(await sent).toBe(false);
     }
-    for (const [i, atLeast] of [20, 40, 80, 80].entries()) expect(delays[i]).toBeGreaterThan(atLeast - 2);
+    expect(delays).toEqual([20, 40, 80, 80]);
   });
 
   test("is given up when it takes too long, whatever the receiver takes", async () => {

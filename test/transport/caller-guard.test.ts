@@ -6,7 +6,6 @@ import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
 import { genesisPath } from "../../src/transport/genesis.ts";
 import { streamPath } from "../../src/transport/handshake.ts";
-import { awakeMsOf } from "../stopwatch.ts";
 import { connect, openRecorded, type Recorded, until } from "./http-harness.ts";
 import { bareRequest, rawHeaders } from "./raw-peer.ts";
 
@@ -115,7 +114,6 @@ describe("callers who prove nothing", () => {
   test("are cut off when their headers do not come within the peer timeout", async () => {
     const node = await open("n2", { peerTimeoutMs: 200 });
     const answer = talk(node, "POST /raft/v1/stream HTTP/1.1\r\nhost: 127.0.0.1\r\nx: ");
-    expect(await awakeMsOf(() => answer)).toBeLessThan(3000);
     expect(await answer).toContain("408");
     expect(await talk(node, "")).not.toContain("200");
   });

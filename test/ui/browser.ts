@@ -46,17 +46,6 @@ export async function openPage(
   return { page, objections };
 }
 
-/** Milliseconds until the element with `testId` shows `text`. They are counted in the page, by steps of a timer, so that its pauses do not count. */
-export async function awakeMsUntil(page: Page, testId: string, text: string): Promise<number> {
-  const counting = `(async () => {
-    const shown = () => document.querySelector(${JSON.stringify(`[data-testid="${testId}"]`)})?.textContent ?? "";
-    let awakeMs = 0;
-    for (; !shown().includes(${JSON.stringify(text)}) && awakeMs < 10000; awakeMs += 20) await new Promise((go) => setTimeout(go, 20));
-    return awakeMs;
-  })()`;
-  return Number(await page.evaluate(counting));
-}
-
 /** What axe finds wrong with the page: rule and element. Animations are held at their beginning, so that it does not matter when it looks. */
 export async function findings(page: Page): Promise<readonly string[]> {
   if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source);

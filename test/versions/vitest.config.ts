@@ -1,45 +1,24 @@
-/**
- * This file says which tests run on every version of Node.js: those that meet what differs between versions, which is files and native code,
- * HTTP, TLS, streams and timers, among them two suites of real processes.
- */
+// The tests that run on every supported Node.js version: those that use files, native code, HTTP, TLS, streams or timers.
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
 
-/**
- * They compute, and reach next to nothing of Node.js. They run on the newest version, and the
- * compiler keeps them to what the oldest has.
- */
-const computing = [
-  ...["base", "raft", "machine", "codec", "node", "fuzz", "simulation"].map((room) => `test/${room}/**`),
-  "test/bootstrap/formation.test.ts",
-];
-/** They say the same of the same sources on every version. */
-const reading = [
-  ...["docs", "deploy"].map((folder) => `test/${folder}/**`),
-  ...["test/client/examples.test.ts", "test/client/generated.test.ts"],
-];
-
 export default defineConfig({
   test: {
-    // As in test/vitest.config.ts.
+    include: [
+      "test/{composition,encryption,intake,jwt,storage,tls,transport}/**/*.test.ts",
+      "test/api/{etcd-watch,intake,refusals,rest,server,tls,watch}.test.ts",
+      "test/client/{cluster,host-fetch,transport,watch}.test.ts",
+      "test/cluster/kill.test.ts",
+      "test/contracts/schema-*.test.ts",
+    ],
+    exclude: ["**/*.{integration,long}.test.ts"],
+    // The rest is as in the unit project of test/vitest.config.ts.
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
-    include: ["test/**/*.test.ts"],
-    exclude: [
-      ...computing,
-      ...reading,
-      // What takes minutes; and a small disk is filled for the sake of LMDB, whose binary is the same for all versions.
-      "test/**/!(process|keyhold).integration.test.ts",
-      "test/**/*.long.test.ts",
-      "test/storage/full-disk.test.ts",
-    ],
-    // As in test/vitest.config.ts.
     experimental: { fsModuleCache: true },
     isolate: false,
     setupFiles: ["test/fresh-modules.ts"],
-    globalSetup: ["test/cluster/built.ts"],
-    // Half of the time of these tests is waiting, for times to run out and for processes to start.
-    maxWorkers: availableParallelism() + 2,
+    maxWorkers: availableParallelism() + 1,
   },
 });

@@ -3,7 +3,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { awakeMsOf, processorMsOf, setAwakeTimer } from "./stopwatch.ts";
+import { awakeMsOf, setAwakeTimer } from "./stopwatch.ts";
 
 const standStill = async (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
@@ -21,11 +21,4 @@ test("after a pause, a timer that does not count it ends after one that does", a
   await standStill(160);
   expect(await Promise.race([awake, plain])).toBe("plain");
   await awake;
-});
-
-test("processor time is counted in milliseconds", async () => {
-  const computing = () => {
-    for (const before = process.cpuUsage(); process.cpuUsage(before).user < 30_000; );
-  };
-  expect(await processorMsOf(computing)).toSatisfy((ms: number) => ms >= 30 && ms < 10_000);
 });

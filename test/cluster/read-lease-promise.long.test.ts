@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import { at } from "../../src/base/at.ts";
+import { readIdentity } from "../../src/storage/identity-file.ts";
+import { TestCluster } from "./test-cluster.ts";
+import { until } from "./until.ts";
+
+test("what was promised with read leases on is kept by a next run with leases off, and by no run after that", async () => {
+  await using cluster = await TestCluster.start({ nodes: 1 });
+  const node = at(cluster.nodes, 0);
+  await node.kill();
+  const promiseMs = 6000;
+  const ticks = { KEYHOLD_TICK_MS: "20", KEYHOLD_ELECTION_TICKS: "300" };
+  const promising = node.with({ environment: { ...ticks, KEYHOLD_READ_LEASES: "true" } });
+  try {
+    promising.start();
+    await until("the promising run has started", 20_000, () =>
+      promising.lastOutput.includes('"msg":"started"') ? true : undefined,
+    );
+  } finally {
+    await promising.kill();
+  }
+  const promiseLeftMs = () => readIdentity(node.dataDir)?.leasePromiseMs;
+  expect(promiseLeftMs()).toBe(promiseMs);
+  // With its own settings it would lead after a second at most; the promise binds its own vote as well.
+  const startedAtMs = performance.now();
+  node.start();
+  await node.untilReady();
+  expect(performance.now() - startedAtMs).toBeGreaterThan(promiseMs);
+  await until("the promise is over", 5000, () => (promiseLeftMs() === 0 ? true : undefined));
+});
