@@ -116,6 +116,7 @@ paths:
   /v1/config/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     get:
       operationId: getConfig
       x-permission: config:read
@@ -138,10 +139,8 @@ paths:
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
         - $ref: "#/components/parameters/Timeout"
-        - name: If-None-Match
-          in: header
-          description: An ETag; the answer is 304 when the key still has it.
-          schema: { $ref: "#/components/schemas/EntityTag" }
+        - $ref: "#/components/parameters/IfMatch"
+        - $ref: "#/components/parameters/IfNoneMatch"
       x-codeSamples:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/config/payments/db/pool\"" }
         - { lang: curl, source: "curl \"$KEYHOLD/v1/config/payments/db/pool?raw=true\"" }
@@ -167,6 +166,7 @@ paths:
         "403": { $ref: "#/components/responses/PermissionDenied" }
         "404": { $ref: "#/components/responses/KeyNotFound" }
         "410": { $ref: "#/components/responses/Compacted" }
+        "412": { $ref: "#/components/responses/RevisionMismatch" }
         "429": { $ref: "#/components/responses/LimitReached" }
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
@@ -190,10 +190,7 @@ paths:
         many keys and bytes there may be (507).
       parameters:
         - $ref: "#/components/parameters/IfMatch"
-        - name: If-None-Match
-          in: header
-          description: "`*` only creates: the key must not exist."
-          schema: { type: string, const: "*" }
+        - $ref: "#/components/parameters/IfNoneMatch"
         - name: lease
           in: query
           description: Delete the key when this lease ends.
@@ -273,6 +270,7 @@ paths:
         A node does the patches of one key one after the other; one that has waited for half its time is refused as `overloaded`, and nothing of it is written.
       parameters:
         - $ref: "#/components/parameters/IfMatch"
+        - $ref: "#/components/parameters/IfNoneMatch"
         - name: Keyhold-Comment
           in: header
           description: As in a `PUT`.
@@ -319,6 +317,7 @@ paths:
       description: Without `If-Match` a key that does not exist answers 404; with it 412 (`actual` null).
       parameters:
         - $ref: "#/components/parameters/IfMatch"
+        - $ref: "#/components/parameters/IfNoneMatch"
         - $ref: "#/components/parameters/GuardLock"
         - $ref: "#/components/parameters/GuardFence"
         - $ref: "#/components/parameters/IdempotencyKey"
@@ -546,6 +545,7 @@ paths:
   /v1/locks/{name}:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     get:
       operationId: getLock
       x-permission: lock:read
@@ -579,6 +579,7 @@ paths:
   /v1/locks/{name}/acquire:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     post:
       operationId: acquireLock
       x-permission: lock:acquire
@@ -647,6 +648,7 @@ paths:
   /v1/locks/{name}/release:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     post:
       operationId: releaseLock
       x-permission: lock:acquire
@@ -687,6 +689,7 @@ paths:
   /v1/locks/{name}/verify:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     post:
       operationId: verifyLock
       x-permission: lock:read
@@ -724,6 +727,7 @@ paths:
   /v1/locks/{name}/queue/{ticket}:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
       - name: ticket
         in: path
         required: true
@@ -761,6 +765,7 @@ paths:
   /v1/locks/{name}/holder:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     delete:
       operationId: breakLock
       x-permission: lock:break
@@ -798,6 +803,7 @@ paths:
   /v1/locks/{name}/ask:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     post:
       operationId: askForRelease
       x-permission: lock:break
@@ -896,6 +902,7 @@ paths:
   /v1/add/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     post:
       operationId: addConfig
       x-permission: config:read config:write
@@ -908,6 +915,8 @@ paths:
         The content type of the key stays, and so does its lease unless `leaseId` names another one. Schemas and policies count as for a `PUT`; an addition meets what a policy asks for with
         `preconditionRequired` by itself, since it overwrites nothing.
       parameters:
+        - $ref: "#/components/parameters/IfMatch"
+        - $ref: "#/components/parameters/IfNoneMatch"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
         - $ref: "#/components/parameters/Store"
@@ -953,6 +962,7 @@ paths:
   /v1/check/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     post:
       operationId: checkConfig
       x-permission: config:write
@@ -1023,6 +1033,7 @@ paths:
   /v1/resolve/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     get:
       operationId: resolveConfig
       x-permission: config:read
@@ -1063,6 +1074,7 @@ paths:
   /v1/history/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     get:
       operationId: getConfigHistory
       x-permission: config:read
@@ -1310,6 +1322,7 @@ paths:
   /v1/elections/{name}:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     get:
       operationId: getElection
       x-permission: lock:read
@@ -1342,6 +1355,7 @@ paths:
   /v1/elections/{name}/campaign:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     post:
       operationId: campaign
       x-permission: lock:acquire
@@ -1396,6 +1410,7 @@ paths:
   /v1/elections/{name}/proclaim:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     post:
       operationId: proclaim
       x-permission: lock:acquire
@@ -1439,6 +1454,7 @@ paths:
   /v1/elections/{name}/resign:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     post:
       operationId: resign
       x-permission: lock:acquire
@@ -1481,6 +1497,7 @@ paths:
   /v1/groups/{name}:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     get:
       operationId: listGroup
       x-permission: lock:read
@@ -1515,6 +1532,7 @@ paths:
   /v1/groups/{name}/join:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     post:
       operationId: joinGroup
       x-permission: lock:acquire
@@ -1560,6 +1578,7 @@ paths:
   /v1/groups/{name}/leave:
     parameters:
       - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
     post:
       operationId: leaveGroup
       x-permission: lock:acquire
@@ -1602,6 +1621,7 @@ paths:
   /v1/barriers/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     post:
       operationId: arriveAtBarrier
       x-permission: config:read config:write
@@ -1658,6 +1678,7 @@ paths:
   /v1/diff/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     get:
       operationId: diffConfig
       x-permission: config:read
@@ -1701,6 +1722,7 @@ paths:
   /v1/rollback/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     post:
       operationId: rollbackConfig
       x-permission: config:read config:write
@@ -1710,6 +1732,8 @@ paths:
         Writes a new version with the value and the content type that the key had at `toRevision`; history loses nothing. It is a `PUT` in all other respects: the key is on no
         lease afterwards, and schemas and policies count. 404 when the key did not exist then.
       parameters:
+        - $ref: "#/components/parameters/IfMatch"
+        - $ref: "#/components/parameters/IfNoneMatch"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
         - $ref: "#/components/parameters/Store"
@@ -1804,6 +1828,7 @@ paths:
   /v1/rollouts/{key}/start:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     post:
       operationId: startRollout
       x-permission: config:write
@@ -1815,6 +1840,8 @@ paths:
 
         The value is JSON, and is checked against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.
       parameters:
+        - $ref: "#/components/parameters/IfMatch"
+        - $ref: "#/components/parameters/IfNoneMatch"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
         - $ref: "#/components/parameters/Store"
@@ -1854,6 +1881,7 @@ paths:
   /v1/rollouts/{key}/promote:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     post:
       operationId: promoteRollout
       x-permission: config:write
@@ -1862,6 +1890,8 @@ paths:
       description: |
         It becomes the value of the key, whatever step the rollout is at.
       parameters:
+        - $ref: "#/components/parameters/IfMatch"
+        - $ref: "#/components/parameters/IfNoneMatch"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
         - $ref: "#/components/parameters/Store"
@@ -1899,6 +1929,7 @@ paths:
   /v1/rollouts/{key}/abort:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     post:
       operationId: abortRollout
       x-permission: config:write
@@ -1907,6 +1938,8 @@ paths:
       description: |
         All clients use the value of the key again. No policy and no quota refuses this.
       parameters:
+        - $ref: "#/components/parameters/IfMatch"
+        - $ref: "#/components/parameters/IfNoneMatch"
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
         - $ref: "#/components/parameters/Store"
@@ -1942,6 +1975,7 @@ paths:
   /v1/approve/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
+      - $ref: "#/components/parameters/KeyInQuery"
     post:
       operationId: approveChange
       x-permission: config:read
@@ -2808,6 +2842,20 @@ components:
       required: true
       description: The lock's name. Slashes raw or as `%2F`.
       schema: { $ref: "#/components/schemas/Key" }
+    KeyInQuery:
+      name: key
+      in: query
+      description: |
+        The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+        leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+      schema: { $ref: "#/components/schemas/Key" }
+    LockNameInQuery:
+      name: name
+      in: query
+      description: |
+        The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+        segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+      schema: { $ref: "#/components/schemas/Key" }
     MemberId:
       name: id
       in: path
@@ -2865,8 +2913,17 @@ components:
     IfMatch:
       name: If-Match
       in: header
-      description: The ETag that the key must have, with or without quotes; `*` when it only must exist.
-      schema: { type: string, pattern: '^(\*|[0-9]{1,16}|"[0-9]{1,16}")$' }
+      description: |
+        The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+        (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+      schema: { type: string, example: '"41"' }
+    IfNoneMatch:
+      name: If-None-Match
+      in: header
+      description: |
+        The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+        Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+      schema: { type: string, example: "*" }
     IdempotencyKey:
       name: Idempotency-Key
       in: header

@@ -21,6 +21,7 @@ import {
 } from "./contract-parameters.ts";
 
 import { holdsLoneSurrogate } from "./json-text.ts";
+import { keyFault } from "./key-path.ts";
 
 export type { ContractFault } from "./contract-parameters.ts";
 /** The id of an operation of the document. */
@@ -186,20 +187,44 @@ function readParameters(
   request: IncomingMessage,
   pathTexts: Record<string, string>,
 ): Result<Parameters<OperationId>, ContractFault> {
-  const path = sets.path.read((name) => pathTexts[name]);
+  const url = request.url ?? "";
+  const queryAt = url.indexOf("?");
+  const texts = queryAt === -1 ? ok(noTexts) : splitQuery(url.slice(queryAt + 1), sets.query.has);
+  const named = texts.ok ? withNameFromQuery(pathTexts, texts.value) : ok(pathTexts);
+  if (!named.ok) return named;
+  const path = sets.path.read((name) => named.value[name]);
   if (!path.ok) return path;
-  const query = readQuery(sets, request.url ?? "");
+  const query = readQuery(sets, texts);
   if (!query.ok) return query;
   const headers = sets.headers.read((_, lowerName) => headerText(request.headers[lowerName]));
   if (!headers.ok) return headers;
   return ok({ path: path.value, query: query.value, headers: headers.value } as Parameters<OperationId>);
 }
 
-function readQuery(sets: Sets, url: string): Result<Record<string, unknown>, ContractFault> {
-  const queryAt = url.indexOf("?");
-  const texts = queryAt === -1 ? ok(noTexts) : splitQuery(url.slice(queryAt + 1), sets.query.has);
+function readQuery(
+  sets: Sets,
+  texts: Result<ReadonlyMap<string, string>, ContractFault>,
+): Result<Record<string, unknown>, ContractFault> {
   const query = texts.ok ? sets.query.read((name) => texts.value.get(name)) : texts;
   return query.ok || sets.refuses ? query : sets.query.read(() => undefined);
+}
+
+/**
+ * Proxies normalize paths but not query strings, so a client may send a key or a lock name in the query parameter of the same name,
+ * with `-` in its place in the path. Errors name the path: the SDK takes an error at the query parameter for an older node.
+ */
+function withNameFromQuery(
+  pathTexts: Record<string, string>,
+  queryTexts: ReadonlyMap<string, string>,
+): Result<Record<string, string>, ContractFault> {
+  for (const [parameter, name] of queryTexts) {
+    if (!Object.hasOwn(pathTexts, parameter)) continue;
+    const fault = (message: string) => err({ in: "path", path: parameter, message } as const);
+    if (pathTexts[parameter] !== "-") return fault(`must be - when the query string has ${parameter}`);
+    const invalid = keyFault(name);
+    return invalid === null ? ok({ ...pathTexts, [parameter]: name }) : fault(`is not valid. ${invalid.replace(/\.$/, "")}`);
+  }
+  return ok(pathTexts);
 }
 
 const noTexts: ReadonlyMap<string, string> = new Map();

@@ -13,6 +13,7 @@ import type { Reply } from "../contract/reply.ts";
 import type { AppResponse } from "../native-classes.ts";
 import { plainBytesMax } from "../rest/bulk-turns.ts";
 import { timeLeft } from "../rest/exchange-options.ts";
+import { unsupportedPrecondition } from "../rest/preconditions.ts";
 import { takeBytes } from "../rest/request-body.ts";
 import { timeLimitOf } from "../time-limit.ts";
 import { versions } from "./cluster.ts";
@@ -81,6 +82,8 @@ async function answerOf(
   response.caller = caller.value;
   const usedUp = context.budgets.take(caller.value, { response, isAlwaysServed: asked.isAlwaysServed });
   if (usedUp !== undefined) return refuseWith(rateLimited(usedUp));
+  const unsupported = unsupportedPrecondition(request.headers, {});
+  if (unsupported !== undefined) return refuseWith(unsupported);
   const base64Bytes = asked.takesValues ? Math.ceil((context.limits.valueBytesMax * 4) / 3) : 0;
   const size = {
     bytesMax: base64Bytes + fieldBytesMax,

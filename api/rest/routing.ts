@@ -17,6 +17,7 @@ import { isUtf8Charset, mediaTypeOf, valueKindOf } from "../contract/wire-format
 import type { AppResponse } from "../native-classes.ts";
 import { timeLimitOf } from "../time-limit.ts";
 import { plainBytesMax } from "./bulk-turns.ts";
+import { unsupportedPrecondition } from "./preconditions.ts";
 import { type BodySize, takeBytes } from "./request-body.ts";
 
 /** A request whose parameters and body satisfy the document. */
@@ -151,6 +152,8 @@ async function answer<Id extends OperationId>(route: Route<Id>, request: Request
   if (usedUp !== undefined) return problemReply(rateLimited(usedUp));
   const parameters = operation.parameters(request, request.params as Record<string, string>);
   if (!parameters.ok) return problemReply(invalidByContract(parameters.error));
+  const unsupported = operation.method === "GET" ? undefined : unsupportedPrecondition(request.headers, parameters.value.headers);
+  if (unsupported !== undefined) return problemReply(unsupported);
   let bytes: Buffer = noBytes;
   let body: unknown;
   if (operation.hasBody) {

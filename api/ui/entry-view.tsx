@@ -12,7 +12,7 @@ import { keys } from "./keys.ts";
 import { Confirm, Problem, Ways } from "./parts.tsx";
 import { goTo, linkTo } from "./place.ts";
 import { readStored, type Stored } from "./stored.ts";
-import { count, isUnknown, keyPath, moment, quoted, size } from "./words.ts";
+import { count, isUnknown, keyUrl, moment, quoted, size } from "./words.ts";
 
 /** The key `name`. */
 export function EntryView({ name }: { readonly name: string }) {
@@ -80,7 +80,7 @@ export function EntryView({ name }: { readonly name: string }) {
         title="Do the same with"
         ways={[
           { name: "keyhold", text: `keyhold get ${quoted(name)}` },
-          { name: "curl", text: `curl ${quoted(`${base}/v1/config/${keyPath(name)}`)}` },
+          { name: "curl", text: `curl ${quoted(`${base}${keyUrl(name)}`)}` },
           { name: "SDK", text: `const entry = await client.config.get(${JSON.stringify(name)});` },
         ]}
       />
@@ -126,7 +126,7 @@ function Value({ name, stored }: { readonly name: string; readonly stored: Store
   if (text === undefined) {
     return (
       <p class="value">
-        {size(bytes)} of {contentType}. <a href={`${base}/v1/config/${keyPath(name)}?raw=true`}>Open the raw value</a>
+        {size(bytes)} of {contentType}. <a href={`${base}${keyUrl(name, "raw=true")}`}>Open the raw value</a>
       </p>
     );
   }

@@ -4,7 +4,7 @@
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { base } from "./cluster.ts";
 import { authorization } from "./session.ts";
-import { keyPath } from "./words.ts";
+import { keyUrl } from "./words.ts";
 
 /** A value and where it stands. */
 export type Stored = {
@@ -20,7 +20,7 @@ export type Stored = {
 /** The newest value of a key. The error is a sentence. */
 export async function readStored(key: string): Promise<Result<Stored, string>> {
   try {
-    const response = await fetch(`${base}/v1/config/${keyPath(key)}?raw=true`, {
+    const response = await fetch(`${base}${keyUrl(key, "raw=true")}`, {
       headers: authorization,
       signal: AbortSignal.timeout(8_000),
     });
@@ -31,7 +31,8 @@ export async function readStored(key: string): Promise<Result<Stored, string>> {
     const isJson = /^application\/(json|[^;]*\+json)/i.test(contentType);
     const text =
       isJson || contentType.startsWith("text/") ? new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes) : undefined;
-    const revision = Number((response.headers.get("etag") ?? "").replaceAll('"', ""));
+    // A proxy that compresses the response weakens the ETag to W/"41".
+    const revision = Number((response.headers.get("etag") ?? "").replaceAll(/^W\/|"/g, ""));
     return ok({ text, bytes: bytes.length, contentType, isJson, revision });
   } catch {
     return err("The node is unreachable.");

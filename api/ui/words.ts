@@ -1,6 +1,7 @@
 /**
  * This file writes numbers, times and commands for people. Pure, but for the language of the reader.
  */
+import { isSafeInPath } from "../../openapi/client/names.ts";
 
 const counts = new Intl.NumberFormat("en");
 /** Made once: `toLocaleDateString` with options makes one at each call, for each row of a table. */
@@ -47,9 +48,11 @@ export function quoted(text: string): string {
   return /^[\w./:@%+=,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-/** A key as part of a URL, in which its slashes stay. */
-export function keyPath(key: string): string {
-  return encodeURIComponent(key).replaceAll("%2F", "/");
+/** The path and query of a key. A key that a proxy could rewrite in a path goes into the query. */
+export function keyUrl(key: string, ...query: readonly string[]): string {
+  const isSafe = isSafeInPath(key);
+  const search = [...(isSafe ? [] : [`key=${encodeURIComponent(key)}`]), ...query].join("&");
+  return `/v1/config/${isSafe ? key : "-"}${search === "" ? "" : `?${search}`}`;
 }
 
 /** Why a write failed. It says that nothing was written only where that is known. */

@@ -12,6 +12,7 @@ import { createLeaseClient, type LeaseClient } from "./leases.ts";
 import { createLockClient, type LockClient } from "./locks.ts";
 import { type ClientOptions, toSettings } from "./options.ts";
 import { createTransport } from "./transport.ts";
+import { both, type OptionRules, read, transaction, withOptionChecks, write } from "./unknown-options.ts";
 import { openWatch, type Watch, type WatchOptions } from "./watch.ts";
 
 /**
@@ -66,7 +67,7 @@ export function createClient(options: ClientOptions | string): KeyholdClient {
   const transport = createTransport(settings, controller.signal);
   const locks = createLockClient(transport);
   const elections = createElectionClient(transport, locks);
-  return {
+  const client: KeyholdClient = {
     config: createConfigClient(transport),
     leases: createLeaseClient(transport),
     locks,
@@ -81,4 +82,84 @@ export function createClient(options: ClientOptions | string): KeyholdClient {
       controller.abort(new Error("the client was closed"));
     },
   };
+  return withOptionChecks(client, optionRules, (message) => settings.environment.warn?.(message));
 }
+
+const putOptions = ["expect", "guard", "leaseId"];
+const acquire = write(1, "ttlMs", "lockDelayMs", "renewForMs");
+const remove = write(1, "expect", "guard");
+const readAt = read(1, "revision");
+const list = read(0, "revision");
+
+/** The position of each method's options, and the conditions and TTLs that it supports. */
+const optionRules: OptionRules<KeyholdClient> = {
+  config: {
+    get: readAt,
+    put: write(2, ...putOptions),
+    resolve: readAt,
+    check: read(2),
+    delete: remove,
+    list,
+    history: read(1),
+    diff: read(1),
+    patch: write(2, "expect"),
+    rollback: write(1, "expect"),
+    rollbackPrefix: write(1, "dryRun", "fromRevision"),
+    update: write(2, "guard", "leaseId"),
+    add: write(2, "expect", "leaseId"),
+    transact: transaction,
+    live: read(1),
+    schemas: { set: write(2, ...putOptions), get: readAt, list, delete: remove, check: read(2) },
+    policies: { set: write(2, ...putOptions), get: readAt, list, delete: remove, usage: read(0) },
+    rollouts: { start: write(2, "expect"), promote: write(1, "expect"), abort: write(1, "expect") },
+    staged: {
+      put: write(2, ...putOptions),
+      delete: write(1, ...putOptions),
+      list,
+      approve: write(1, "revision"),
+      reject: remove,
+    },
+  },
+  leases: { grant: write(0, "ttlMs"), keepAlive: write(1), revoke: write(1), get: read(1), list: read(0) },
+  locks: {
+    acquire,
+    tryAcquire: acquire,
+    using: acquire,
+    acquireAll: write(1, "ttlMs", "renewForMs"),
+    resume: write(1),
+    inspect: read(1),
+    list: read(0),
+    cancelWait: write(2),
+    askForRelease: write(1),
+    break: write(1),
+  },
+  elections: { lead: write(1, "ttlMs"), campaign: write(1, "ttlMs"), proclaim: write(2), leader: read(1), observe: read(1) },
+  groups: { join: write(1, "ttlMs"), members: read(1), observe: read(1) },
+  barriers: { arrive: write(1) },
+  cluster: {
+    status: read(0),
+    addLearner: write(1),
+    promote: write(1),
+    remove: write(1),
+    replace: write(2),
+    transfer: write(0),
+    compact: write(1),
+  },
+  identity: {
+    whoami: read(0),
+    can: read(1),
+    roles: read(0),
+    putRole: write(2),
+    deleteRole: write(1),
+    principals: read(0),
+    putPrincipal: write(2),
+    limitPrincipal: write(2),
+    deletePrincipal: write(1),
+    tokens: read(0),
+    createToken: both(write(0, "expiresInMs"), write(1)),
+    revokeToken: write(1),
+    audit: read(0),
+  },
+  watch: read(0),
+  close: { writes: false, check: () => undefined },
+};

@@ -19,7 +19,7 @@ import { createRollouts, type RolloutClient } from "./rollouts.ts";
 import type { InputOf, InvalidValue, OutputOf, StandardSchema } from "./schema.ts";
 import { type Check, createCheck, createSchemas, type SchemaClient } from "./schemas.ts";
 import { createStaged, type StagedClient } from "./staged.ts";
-import { createTransact, type Expectation, type Guard, sentExpectation, type Transact } from "./transactions.ts";
+import { createTransact, type Expectation, type Guard, guardQuery, sentExpectation, type Transact } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
 import { createPatch, createUpdate, type Patch, typed } from "./update.ts";
 import { type Body, type ConfigEntry, type ConfigItem, decodeEntry, encodeComment, encodeValue, jsonOf } from "./value.ts";
@@ -315,7 +315,7 @@ export function createConfigClient(transport: Transport): ConfigClient {
       ...conditionHeaders(options.expect),
     });
     const { guard } = options;
-    const query = present({ lease: options.leaseId, force: options.force, lock: guard?.name, fence: guard?.fence });
+    const query = present({ lease: options.leaseId, force: options.force, ...guardQuery(guard) });
     return mutate(transport, options, {
       operation: "putConfig",
       send: (target) =>
@@ -360,9 +360,9 @@ export function createConfigClient(transport: Transport): ConfigClient {
 
 function createDelete(transport: Transport): ConfigClient["delete"] {
   return async (key, options = {}) => {
-    const header = present({ "If-Match": conditionHeaders(options.expect)["If-Match"] });
+    const header = conditionHeaders(options.expect);
     const { guard } = options;
-    const query = present({ lock: guard?.name, fence: guard?.fence });
+    const query = guardQuery(guard);
     const expect = sentExpectation(options.expect);
     return mutate(transport, options, {
       operation: "deleteConfig",
@@ -393,7 +393,8 @@ function putOperation(key: string, body: Body, options: PutOptions): OpenOperati
 }
 
 function conditionHeaders(expect: Expectation | undefined): { readonly "If-Match"?: string; readonly "If-None-Match"?: "*" } {
-  if (expect === undefined) return {};
-  if (expect === "absent") return { "If-None-Match": "*" };
-  return { "If-Match": expect === "exists" ? "*" : `"${expect.revision}"` };
+  const sent = sentExpectation(expect);
+  if (sent === undefined) return {};
+  if (sent === "absent") return { "If-None-Match": "*" };
+  return { "If-Match": sent === "exists" ? "*" : `"${sent}"` };
 }

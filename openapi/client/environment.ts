@@ -21,6 +21,8 @@ export type Environment = {
   readonly newRequestId: () => string;
   /** Default: the HTTP client of Node.js, or `fetch` in a browser. */
   readonly fetch?: (request: Request) => Promise<Response>;
+  /** Reports a likely mistake in the calling program. Default: `console.warn`. */
+  readonly warn?: (message: string) => void;
   /** Begins to connect to a node, for one watch. */
   readonly openSocket: (options: WatchSocketOptions) => WatchSocket;
 };
@@ -37,6 +39,8 @@ export const hostEnvironment: Environment = {
   },
   random: () => Math.random(),
   newRequestId,
+  // biome-ignore lint/suspicious/noConsole: the only warning channel that Node.js and browsers share
+  warn: (message) => console.warn(`keyhold: ${message}`),
   openSocket: openWatchSocket,
 };
 

@@ -15,6 +15,7 @@ import type { CallOptions } from "./options.ts";
 import type { RequestName } from "./request-name.ts";
 import { err, ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
+import { read, unsupportedOption } from "./unknown-options.ts";
 
 /** Why a release failed; the hold then ends with its TTL. */
 export type ReleaseError = ProblemOf<"releaseLock"> | ClientError;
@@ -227,6 +228,7 @@ export class Hold {
    * ```
    */
   async verify(options: CallOptions = {}): Promise<Result<wire.LockVerified, ProblemOf<"verifyLock"> | ClientError>> {
+    this.#warnOfUnknown("hold.verify", options);
     const verified = await verifyFence(this.#transport, this, options);
     if (!verified.ok && verified.error.code === "not_holder") this.#end("notHolder", "the lock is free or has another holder");
     if (!verified.ok && verified.error.code === "store_changed") this.#end("leaseGone", verified.error.detail);
@@ -243,6 +245,7 @@ export class Hold {
    * ```
    */
   release(options: CallOptions = {}): Promise<Result<wire.LockReleased, ReleaseError>> {
+    this.#warnOfUnknown("hold.release", options);
     this.#end("released", "the hold was released");
     this.#released ??= this.#release(options);
     return this.#released;
@@ -275,6 +278,11 @@ export class Hold {
     // Only an answer about the hold is final; after a failed call the next one tries again.
     if (reply.error.code !== "not_holder" && reply.error.code !== "store_changed") this.#released = undefined;
     return reply;
+  }
+
+  #warnOfUnknown(method: string, options: CallOptions): void {
+    const option = read(0).check([options]);
+    if (option !== undefined) this.#transport.settings.environment.warn?.(unsupportedOption(method, option));
   }
 
   #schedule(): void {

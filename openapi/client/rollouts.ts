@@ -4,6 +4,7 @@
 import type * as wire from "../generated/types.ts";
 import { type Answered, mutate } from "./calls.ts";
 import { present, type WriteOptions } from "./options.ts";
+import { sentExpectation } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
 import type { ConfigEntry } from "./value.ts";
 
@@ -66,11 +67,11 @@ export function createRollouts(transport: Transport): RolloutClient {
   const { rest, settings } = transport;
   const ending = (key: string, { expect }: RolloutEndOptions) => ({
     params: { path: { key } },
-    body: present({ expect: expect?.revision }),
+    body: present({ expect: sentExpectation<undefined>(expect) }),
   });
   return {
     start: async (key, value, { steps, labels, healthKey, comment, expect, ...options }) => {
-      const body = { value, steps, ...present({ labels, healthKey, comment, expect: expect?.revision }) };
+      const body = { value, steps, ...present({ labels, healthKey, comment, expect: sentExpectation<undefined>(expect) }) };
       // Written once: the caller may change its objects while the request is repeated.
       const text = settings.json.stringify(body);
       return mutate(transport, options, {

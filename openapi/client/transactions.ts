@@ -108,7 +108,18 @@ function sentCondition(condition: Condition, json: JsonForm): wire.TransactionCo
 
 /** An expectation as batches and transactions have it. */
 export function sentExpectation<Words extends string | undefined>(expect: Words | { readonly revision: number }): Words | number {
-  return typeof expect === "object" ? expect.revision : expect;
+  if (expect === undefined || expect === "absent" || expect === "exists") return expect as Words;
+  // Plain JavaScript can pass anything, and `{ modRevision: 7 }` must not become a write without a condition.
+  const revision: unknown = typeof expect === "object" ? expect?.revision : expect;
+  if (typeof revision === "number" || /^[0-9]+$/.test(String(revision))) return Number(revision);
+  throw new TypeError('expect must be "absent", "exists" or { revision: number }');
+}
+
+/** The query parameters for a guard. Throws TypeError if it is not a hold, so that the write is never sent unguarded. */
+export function guardQuery(guard: Guard | undefined): { readonly lock?: string; readonly fence?: number } {
+  if (guard === undefined || guard === null) return {};
+  if (guard.name === undefined || guard.fence === undefined) throw new TypeError("guard must be a hold, or { name, fence }");
+  return { lock: guard.name, fence: guard.fence };
 }
 
 function sentWrite(write: TransactionWrite, json: JsonForm): wire.TransactionWrite {

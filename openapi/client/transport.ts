@@ -3,7 +3,7 @@
  * repeats what can be repeated under the same request id, and ends by a deadline. It returns an answer, or a
  * statement of what is known.
  */
-import createFetchClient, { defaultPathSerializer } from "openapi-fetch";
+import createFetchClient from "openapi-fetch";
 import type { operations, Problem, paths } from "../generated/types.ts";
 import { Batches, type Fetched, type LaneName, type OpenOperation } from "./batches.ts";
 import { Ending } from "./ending.ts";
@@ -19,6 +19,7 @@ import {
   storeChanged,
 } from "./errors.ts";
 import { withHooks } from "./hooks.ts";
+import { withExactNames } from "./names.ts";
 import { callMsOf, type Settings, type WriteOptions } from "./options.ts";
 import { nameHeaders, type RequestName, SeenPosition } from "./request-name.ts";
 import { err, ok, type Result } from "./result.ts";
@@ -206,7 +207,7 @@ function createRest(
   { http, headers, authorization }: Settings,
   known: { readonly seen: SeenPosition; readonly endpoints: Endpoints },
 ): Rest {
-  const rest: Rest = createFetchClient({ ...http, headers, pathSerializer });
+  const rest: Rest = createFetchClient({ ...http, headers });
   if (authorization !== undefined)
     rest.use({ onRequest: ({ request }) => request.headers.set("authorization", authorization()) });
   rest.use({
@@ -216,14 +217,7 @@ function createRest(
       if (leaderUrl !== null) known.endpoints.leads(leaderUrl);
     },
   });
-  return rest;
-}
-
-/** A URL drops the segments `.` and `..`, encoded or not: with them, or with an empty one, the path is that of another operation. */
-function pathSerializer(path: string, names: Record<string, unknown>): string {
-  for (const [what, name] of Object.entries(names))
-    if (name === "" || name === "." || name === "..") throw new TypeError(`the ${what} cannot be ${JSON.stringify(name)}`);
-  return defaultPathSerializer(path, names);
+  return withExactNames(rest);
 }
 
 function createBatches(rest: Rest, { environment: { clock }, http: { fetch } }: Settings): Batches {

@@ -197,6 +197,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "get": {
@@ -245,12 +248,10 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/parameters/Timeout"
           },
           {
-            "name": "If-None-Match",
-            "in": "header",
-            "description": "An ETag; the answer is 304 when the key still has it.",
-            "schema": {
-              "$ref": "#/components/schemas/EntityTag"
-            }
+            "$ref": "#/components/parameters/IfMatch"
+          },
+          {
+            "$ref": "#/components/parameters/IfNoneMatch"
           }
         ],
         "x-codeSamples": [
@@ -369,6 +370,9 @@ export const document: Record<string, unknown> = {
           "410": {
             "$ref": "#/components/responses/Compacted"
           },
+          "412": {
+            "$ref": "#/components/responses/RevisionMismatch"
+          },
           "429": {
             "$ref": "#/components/responses/LimitReached"
           },
@@ -396,13 +400,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/parameters/IfMatch"
           },
           {
-            "name": "If-None-Match",
-            "in": "header",
-            "description": "`*` only creates: the key must not exist.",
-            "schema": {
-              "type": "string",
-              "const": "*"
-            }
+            "$ref": "#/components/parameters/IfNoneMatch"
           },
           {
             "name": "lease",
@@ -622,6 +620,9 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/parameters/IfMatch"
           },
           {
+            "$ref": "#/components/parameters/IfNoneMatch"
+          },
+          {
             "name": "Keyhold-Comment",
             "in": "header",
             "description": "As in a `PUT`.",
@@ -759,6 +760,9 @@ export const document: Record<string, unknown> = {
         "parameters": [
           {
             "$ref": "#/components/parameters/IfMatch"
+          },
+          {
+            "$ref": "#/components/parameters/IfNoneMatch"
           },
           {
             "$ref": "#/components/parameters/GuardLock"
@@ -1460,6 +1464,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "get": {
@@ -1574,6 +1581,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "post": {
@@ -1760,6 +1770,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "post": {
@@ -1877,6 +1890,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "post": {
@@ -1993,6 +2009,9 @@ export const document: Record<string, unknown> = {
           "$ref": "#/components/parameters/LockName"
         },
         {
+          "$ref": "#/components/parameters/LockNameInQuery"
+        },
+        {
           "name": "ticket",
           "in": "path",
           "required": true,
@@ -2097,6 +2116,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "delete": {
@@ -2201,6 +2223,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "post": {
@@ -2476,6 +2501,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "post": {
@@ -2487,6 +2515,12 @@ export const document: Record<string, unknown> = {
         "summary": "Count",
         "description": "Adds `by` to the whole number that a key has, and answers the sum. A key that does not exist counts as 0, and is created. However many add at once, each\nhas a sum of its own, and none is lost. With `min` or `max` a sum beyond it is refused (`out_of_range`) and nothing is written: so `{\"by\":-1,\"min\":0}` takes one of what is left.\n\nThe content type of the key stays, and so does its lease unless `leaseId` names another one. Schemas and policies count as for a `PUT`; an addition meets what a policy asks for with\n`preconditionRequired` by itself, since it overwrites nothing.\n",
         "parameters": [
+          {
+            "$ref": "#/components/parameters/IfMatch"
+          },
+          {
+            "$ref": "#/components/parameters/IfNoneMatch"
+          },
           {
             "$ref": "#/components/parameters/IdempotencyKey"
           },
@@ -2652,6 +2686,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "post": {
@@ -2855,6 +2892,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "get": {
@@ -2972,6 +3012,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "get": {
@@ -3644,6 +3687,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "get": {
@@ -3743,6 +3789,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "post": {
@@ -3918,6 +3967,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "post": {
@@ -4039,6 +4091,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "post": {
@@ -4156,6 +4211,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "get": {
@@ -4264,6 +4322,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "post": {
@@ -4395,6 +4456,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/LockName"
+        },
+        {
+          "$ref": "#/components/parameters/LockNameInQuery"
         }
       ],
       "post": {
@@ -4513,6 +4577,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "post": {
@@ -4677,6 +4744,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "get": {
@@ -4802,6 +4872,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "post": {
@@ -4813,6 +4886,12 @@ export const document: Record<string, unknown> = {
         "summary": "Bring an old version back",
         "description": "Writes a new version with the value and the content type that the key had at `toRevision`; history loses nothing. It is a `PUT` in all other respects: the key is on no\nlease afterwards, and schemas and policies count. 404 when the key did not exist then.\n",
         "parameters": [
+          {
+            "$ref": "#/components/parameters/IfMatch"
+          },
+          {
+            "$ref": "#/components/parameters/IfNoneMatch"
+          },
           {
             "$ref": "#/components/parameters/IdempotencyKey"
           },
@@ -5108,6 +5187,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "post": {
@@ -5119,6 +5201,12 @@ export const document: Record<string, unknown> = {
         "summary": "Give a new value to some clients first",
         "description": "The key keeps its value and gets a `rollout` beside it, which every read and every watch shows; each client decides by `Rollout` which of the two is its own, as `config.live` does. The start, each step and\nthe end are versions of the key. When the last step is over the value is promoted. Starting again replaces a rollout that is under way, and any other write to the key ends it.\n\nThe value is JSON, and is checked against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.\n",
         "parameters": [
+          {
+            "$ref": "#/components/parameters/IfMatch"
+          },
+          {
+            "$ref": "#/components/parameters/IfNoneMatch"
+          },
           {
             "$ref": "#/components/parameters/IdempotencyKey"
           },
@@ -5255,6 +5343,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "post": {
@@ -5266,6 +5357,12 @@ export const document: Record<string, unknown> = {
         "summary": "Give the value of a rollout to all clients",
         "description": "It becomes the value of the key, whatever step the rollout is at.\n",
         "parameters": [
+          {
+            "$ref": "#/components/parameters/IfMatch"
+          },
+          {
+            "$ref": "#/components/parameters/IfNoneMatch"
+          },
           {
             "$ref": "#/components/parameters/IdempotencyKey"
           },
@@ -5383,6 +5480,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "post": {
@@ -5394,6 +5494,12 @@ export const document: Record<string, unknown> = {
         "summary": "Take a rollout back",
         "description": "All clients use the value of the key again. No policy and no quota refuses this.\n",
         "parameters": [
+          {
+            "$ref": "#/components/parameters/IfMatch"
+          },
+          {
+            "$ref": "#/components/parameters/IfNoneMatch"
+          },
           {
             "$ref": "#/components/parameters/IdempotencyKey"
           },
@@ -5505,6 +5611,9 @@ export const document: Record<string, unknown> = {
       "parameters": [
         {
           "$ref": "#/components/parameters/Key"
+        },
+        {
+          "$ref": "#/components/parameters/KeyInQuery"
         }
       ],
       "post": {
@@ -8149,6 +8258,22 @@ export const document: Record<string, unknown> = {
           "$ref": "#/components/schemas/Key"
         }
       },
+      "KeyInQuery": {
+        "name": "key",
+        "in": "query",
+        "description": "The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a\nleading or trailing slash, or special characters. Proxies normalize paths, but not query strings.\n",
+        "schema": {
+          "$ref": "#/components/schemas/Key"
+        }
+      },
+      "LockNameInQuery": {
+        "name": "name",
+        "in": "query",
+        "description": "The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty\nsegments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.\n",
+        "schema": {
+          "$ref": "#/components/schemas/Key"
+        }
+      },
       "MemberId": {
         "name": "id",
         "in": "path",
@@ -8244,10 +8369,19 @@ export const document: Record<string, unknown> = {
       "IfMatch": {
         "name": "If-Match",
         "in": "header",
-        "description": "The ETag that the key must have, with or without quotes; `*` when it only must exist.",
+        "description": "The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag\n(`W/\"41\"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.\n",
         "schema": {
           "type": "string",
-          "pattern": "^(\\*|[0-9]{1,16}|\"[0-9]{1,16}\")$"
+          "example": "\"41\""
+        }
+      },
+      "IfNoneMatch": {
+        "name": "If-None-Match",
+        "in": "header",
+        "description": "The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.\nComparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.\n",
+        "schema": {
+          "type": "string",
+          "example": "*"
         }
       },
       "IdempotencyKey": {

@@ -23,7 +23,13 @@ export interface paths {
     };
     readonly "/v1/config/{key}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -163,7 +169,13 @@ export interface paths {
     };
     readonly "/v1/locks/{name}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -186,7 +198,13 @@ export interface paths {
     };
     readonly "/v1/locks/{name}/acquire": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -222,7 +240,13 @@ export interface paths {
     };
     readonly "/v1/locks/{name}/release": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -245,7 +269,13 @@ export interface paths {
     };
     readonly "/v1/locks/{name}/verify": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -268,7 +298,13 @@ export interface paths {
     };
     readonly "/v1/locks/{name}/queue/{ticket}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -293,7 +329,13 @@ export interface paths {
     };
     readonly "/v1/locks/{name}/holder": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -317,7 +359,13 @@ export interface paths {
     };
     readonly "/v1/locks/{name}/ask": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -371,7 +419,13 @@ export interface paths {
     };
     readonly "/v1/add/{key}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -398,7 +452,13 @@ export interface paths {
     };
     readonly "/v1/check/{key}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -442,7 +502,13 @@ export interface paths {
     };
     readonly "/v1/resolve/{key}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -467,7 +533,13 @@ export interface paths {
     };
     readonly "/v1/history/{key}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -592,7 +664,13 @@ export interface paths {
     };
     readonly "/v1/elections/{name}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -616,7 +694,13 @@ export interface paths {
     };
     readonly "/v1/elections/{name}/campaign": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -639,7 +723,13 @@ export interface paths {
     };
     readonly "/v1/elections/{name}/proclaim": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -662,7 +752,13 @@ export interface paths {
     };
     readonly "/v1/elections/{name}/resign": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -685,7 +781,13 @@ export interface paths {
     };
     readonly "/v1/groups/{name}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -709,7 +811,13 @@ export interface paths {
     };
     readonly "/v1/groups/{name}/join": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -732,7 +840,13 @@ export interface paths {
     };
     readonly "/v1/groups/{name}/leave": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The lock's name. Slashes raw or as `%2F`. */
@@ -755,7 +869,13 @@ export interface paths {
     };
     readonly "/v1/barriers/{key}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -782,7 +902,13 @@ export interface paths {
     };
     readonly "/v1/diff/{key}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -806,7 +932,13 @@ export interface paths {
     };
     readonly "/v1/rollback/{key}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -854,7 +986,13 @@ export interface paths {
     };
     readonly "/v1/rollouts/{key}/start": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -880,7 +1018,13 @@ export interface paths {
     };
     readonly "/v1/rollouts/{key}/promote": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -903,7 +1047,13 @@ export interface paths {
     };
     readonly "/v1/rollouts/{key}/abort": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -926,7 +1076,13 @@ export interface paths {
     };
     readonly "/v1/approve/{key}": {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: never;
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -4548,6 +4704,16 @@ export interface components {
         readonly Key: components["schemas"]["Key"];
         /** @description The lock's name. Slashes raw or as `%2F`. */
         readonly LockName: components["schemas"]["Key"];
+        /**
+         * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+         *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+         */
+        readonly KeyInQuery: components["schemas"]["Key"];
+        /**
+         * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+         *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+         */
+        readonly LockNameInQuery: components["schemas"]["Key"];
         /** @description The member. */
         readonly MemberId: components["schemas"]["NodeId"];
         /** @description The lease. */
@@ -4571,8 +4737,16 @@ export interface components {
         readonly Consistency: components["schemas"]["Consistency"];
         /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
         readonly MinRevision: components["schemas"]["Revision"];
-        /** @description The ETag that the key must have, with or without quotes; `*` when it only must exist. */
+        /**
+         * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+         *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+         */
         readonly IfMatch: string;
+        /**
+         * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+         *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+         */
+        readonly IfNoneMatch: string;
         /**
          * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
          *     different request under it answers 422. Each principal has names of its own.
@@ -4942,6 +5116,8 @@ export type ResponseOutcomeUnknown = components['responses']['OutcomeUnknown'];
 export type ResponseRevisionNotReached = components['responses']['RevisionNotReached'];
 export type ParameterKey = components['parameters']['Key'];
 export type ParameterLockName = components['parameters']['LockName'];
+export type ParameterKeyInQuery = components['parameters']['KeyInQuery'];
+export type ParameterLockNameInQuery = components['parameters']['LockNameInQuery'];
 export type ParameterMemberId = components['parameters']['MemberId'];
 export type ParameterLeaseIdInPath = components['parameters']['LeaseIdInPath'];
 export type ParameterHoldMs = components['parameters']['HoldMs'];
@@ -4953,6 +5129,7 @@ export type ParameterCursor = components['parameters']['Cursor'];
 export type ParameterConsistency = components['parameters']['Consistency'];
 export type ParameterMinRevision = components['parameters']['MinRevision'];
 export type ParameterIfMatch = components['parameters']['IfMatch'];
+export type ParameterIfNoneMatch = components['parameters']['IfNoneMatch'];
 export type ParameterIdempotencyKey = components['parameters']['IdempotencyKey'];
 export type ParameterRequestSince = components['parameters']['RequestSince'];
 export type ParameterStore = components['parameters']['Store'];
@@ -5055,6 +5232,11 @@ export interface operations {
     readonly getConfig: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
                 /** @description The bytes of the value instead of the entry. */
                 readonly raw?: boolean;
                 /** @description Read the key as it was at this revision. */
@@ -5073,8 +5255,16 @@ export interface operations {
                  *     own settings say (5 s by default).
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
-                /** @description An ETag; the answer is 304 when the key still has it. */
-                readonly "If-None-Match"?: components["schemas"]["EntityTag"];
+                /**
+                 * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+                 *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+                 */
+                readonly "If-Match"?: components["parameters"]["IfMatch"];
+                /**
+                 * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+                 *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+                 */
+                readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
             };
             readonly path: {
                 /** @description The key. Slashes raw or as `%2F`. */
@@ -5140,6 +5330,7 @@ export interface operations {
             readonly 403: components["responses"]["PermissionDenied"];
             readonly 404: components["responses"]["KeyNotFound"];
             readonly 410: components["responses"]["Compacted"];
+            readonly 412: components["responses"]["RevisionMismatch"];
             readonly 429: components["responses"]["LimitReached"];
             readonly 500: components["responses"]["Internal"];
             readonly 503: components["responses"]["Unavailable"];
@@ -5149,6 +5340,11 @@ export interface operations {
     readonly putConfig: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
                 /** @description Delete the key when this lease ends. */
                 readonly lease?: components["schemas"]["LeaseId"];
                 /** @description Set a schema whatever the values are that are there. They stay, and must keep it when they are written again. */
@@ -5159,10 +5355,16 @@ export interface operations {
                 readonly fence?: components["parameters"]["GuardFence"];
             };
             readonly header?: {
-                /** @description The ETag that the key must have, with or without quotes; `*` when it only must exist. */
+                /**
+                 * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+                 *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+                 */
                 readonly "If-Match"?: components["parameters"]["IfMatch"];
-                /** @description `*` only creates: the key must not exist. */
-                readonly "If-None-Match"?: "*";
+                /**
+                 * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+                 *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+                 */
+                readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /** @description The reason for the change, for people. UTF-8, percent-encoded where a header cannot carry it (and `%` itself as `%25`). */
                 readonly "Keyhold-Comment"?: string;
                 /**
@@ -5275,14 +5477,27 @@ export interface operations {
     readonly deleteConfig: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
                 /** @description With `fence`, the write counts only while that hold has this lock; else 409 `not_holder`. It takes the right to read the lock. */
                 readonly lock?: components["parameters"]["GuardLock"];
                 /** @description See `lock`. */
                 readonly fence?: components["parameters"]["GuardFence"];
             };
             readonly header?: {
-                /** @description The ETag that the key must have, with or without quotes; `*` when it only must exist. */
+                /**
+                 * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+                 *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+                 */
                 readonly "If-Match"?: components["parameters"]["IfMatch"];
+                /**
+                 * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+                 *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+                 */
+                readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
                  *     different request under it answers 422. Each principal has names of its own.
@@ -5349,10 +5564,24 @@ export interface operations {
     };
     readonly patchConfig: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: {
-                /** @description The ETag that the key must have, with or without quotes; `*` when it only must exist. */
+                /**
+                 * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+                 *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+                 */
                 readonly "If-Match"?: components["parameters"]["IfMatch"];
+                /**
+                 * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+                 *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+                 */
+                readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /** @description As in a `PUT`. */
                 readonly "Keyhold-Comment"?: string;
                 /**
@@ -5832,6 +6061,11 @@ export interface operations {
     readonly getLock: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
                 /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
@@ -5908,6 +6142,11 @@ export interface operations {
     readonly acquireLock: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
                 /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
                 readonly holdMs?: components["parameters"]["HoldMs"];
             };
@@ -6016,7 +6255,13 @@ export interface operations {
     };
     readonly releaseLock: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
@@ -6094,7 +6339,13 @@ export interface operations {
     };
     readonly verifyLock: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: {
                 /**
                  * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
@@ -6164,7 +6415,13 @@ export interface operations {
     };
     readonly cancelWait: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
@@ -6233,6 +6490,11 @@ export interface operations {
     readonly breakLock: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
                 /** @description Why. The audit trail records it, and watchers get it as the `comment` of the release. */
                 readonly reason?: string;
             };
@@ -6296,7 +6558,13 @@ export interface operations {
     };
     readonly askForRelease: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
@@ -6498,8 +6766,24 @@ export interface operations {
     };
     readonly addConfig: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: {
+                /**
+                 * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+                 *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+                 */
+                readonly "If-Match"?: components["parameters"]["IfMatch"];
+                /**
+                 * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+                 *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+                 */
+                readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
                  *     different request under it answers 422. Each principal has names of its own.
@@ -6610,7 +6894,13 @@ export interface operations {
     };
     readonly checkConfig: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: {
                 /**
                  * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
@@ -6732,6 +7022,11 @@ export interface operations {
     readonly resolveConfig: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
                 /** @description Read everything as it was at this revision. */
                 readonly revision?: components["schemas"]["Revision"];
                 /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
@@ -6799,6 +7094,11 @@ export interface operations {
     readonly getConfigHistory: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
                 /**
                  * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
                  *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
@@ -7220,6 +7520,11 @@ export interface operations {
     readonly getElection: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
                 /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
@@ -7281,6 +7586,11 @@ export interface operations {
     readonly campaign: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
                 /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
                 readonly holdMs?: components["parameters"]["HoldMs"];
             };
@@ -7395,7 +7705,13 @@ export interface operations {
     };
     readonly proclaim: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
@@ -7475,7 +7791,13 @@ export interface operations {
     };
     readonly resign: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
@@ -7555,6 +7877,11 @@ export interface operations {
         readonly parameters: {
             readonly query?: {
                 /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+                /**
                  * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
                  *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
                  */
@@ -7624,7 +7951,13 @@ export interface operations {
     };
     readonly joinGroup: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
@@ -7710,7 +8043,13 @@ export interface operations {
     };
     readonly leaveGroup: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
+                 *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly name?: components["parameters"]["LockNameInQuery"];
+            };
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
@@ -7790,6 +8129,11 @@ export interface operations {
     readonly arriveAtBarrier: {
         readonly parameters: {
             readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
                 /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
                 readonly holdMs?: components["parameters"]["HoldMs"];
             };
@@ -7898,6 +8242,11 @@ export interface operations {
     readonly diffConfig: {
         readonly parameters: {
             readonly query: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
                 /** @description The earlier revision. */
                 readonly from: components["schemas"]["Revision"];
                 /** @description The later one; by default the newest. */
@@ -7967,8 +8316,24 @@ export interface operations {
     };
     readonly rollbackConfig: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: {
+                /**
+                 * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+                 *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+                 */
+                readonly "If-Match"?: components["parameters"]["IfMatch"];
+                /**
+                 * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+                 *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+                 */
+                readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
                  *     different request under it answers 422. Each principal has names of its own.
@@ -8162,8 +8527,24 @@ export interface operations {
     };
     readonly startRollout: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: {
+                /**
+                 * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+                 *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+                 */
+                readonly "If-Match"?: components["parameters"]["IfMatch"];
+                /**
+                 * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+                 *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+                 */
+                readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
                  *     different request under it answers 422. Each principal has names of its own.
@@ -8258,8 +8639,24 @@ export interface operations {
     };
     readonly promoteRollout: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: {
+                /**
+                 * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+                 *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+                 */
+                readonly "If-Match"?: components["parameters"]["IfMatch"];
+                /**
+                 * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+                 *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+                 */
+                readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
                  *     different request under it answers 422. Each principal has names of its own.
@@ -8337,8 +8734,24 @@ export interface operations {
     };
     readonly abortRollout: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: {
+                /**
+                 * @description The key must have one of these ETags, or exist if the value is `*`. Otherwise the response is 412. Comparison is strong, so a weak tag
+                 *     (`W/"41"`) never matches. A single revision may omit its quotes. With an `Idempotency-Key`, send `*` or a single tag.
+                 */
+                readonly "If-Match"?: components["parameters"]["IfMatch"];
+                /**
+                 * @description The key must have none of these ETags, or not exist if the value is `*`. Otherwise a read returns 304 and a write returns 412.
+                 *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
+                 */
+                readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
                  *     different request under it answers 422. Each principal has names of its own.
@@ -8414,7 +8827,13 @@ export interface operations {
     };
     readonly approveChange: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /**
+                 * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
+                 *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 */
+                readonly key?: components["parameters"]["KeyInQuery"];
+            };
             readonly header?: {
                 /**
                  * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a

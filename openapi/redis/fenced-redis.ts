@@ -4,6 +4,7 @@
  * moved on, can do no harm.
  */
 import { err, ok, type Result } from "../client/result.ts";
+import { write } from "../client/unknown-options.ts";
 
 /** What a script takes; bytes as a Buffer. */
 export type RedisArgument = string | number | Uint8Array;
@@ -151,8 +152,13 @@ export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {
   };
   return {
     claim: (hold, { adoptStore = false } = {}) => run(hold, { script: "", keys: [], arguments: [], adoptStore }),
-    set: (hold, key, value, { ttlMs } = {}) =>
-      run(hold, { script: setScript, keys: [key], arguments: [value, ...(ttlMs === undefined ? [] : [ttlMs])] }),
+    set: async (hold, key, value, given = {}) => {
+      const unknown = write(0, "ttlMs").check([given]);
+      if (unknown !== undefined)
+        throw new TypeError(`fencedRedis.set does not support the option ${JSON.stringify(unknown)}. Its only option is ttlMs.`);
+      const { ttlMs } = given;
+      return run(hold, { script: setScript, keys: [key], arguments: [value, ...(ttlMs === undefined ? [] : [ttlMs])] });
+    },
     del: (hold, ...keys) => run(hold, { script: deleteScript, keys, arguments: [] }),
     hset: (hold, key, fields) => run(hold, { script: hashScript, keys: [key], arguments: Object.entries(fields).flat() }),
     eval: (hold, script, keys, arguments_ = []) => run(hold, { script, keys, arguments: arguments_ }),

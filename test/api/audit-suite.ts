@@ -94,7 +94,7 @@ export function describeAudit(): void {
       if (text.includes("watched")) await admin("PUT", "/v1/identity/roles/collector", { grants: [] });
     }
     expect(text).toMatch(
-      /^id: \d+\n\nid: \d+\nevent: audit\ndata: .*"watched".*\n\nevent: end\ndata: .*permission_denied.*\n\n$/,
+      /^id: \d+\nevent: progress\ndata: \{"number":\d+\}\n\nid: \d+\nevent: audit\ndata: .*"watched".*\n\nevent: end\ndata: .*permission_denied.*\n\n$/,
     );
   });
 

@@ -45,7 +45,20 @@ export function describeChanges(api: () => TestApi): void {
       revision: first,
       events: [{ kind: "configPut", key: "events/a", value: { value: 1 } }],
     });
-    expect(await past(api(), "prefix=events/", { "last-event-id": String(first) })).toMatch(new RegExp(`^id: ${second}\n`));
+    expect(await past(api(), "prefix=events/", { "last-event-id": String(first) })).toMatch(
+      new RegExp(`^id: ${first}\nevent: progress\n.*\n\nid: ${second}\n`),
+    );
+  });
+
+  test("a quiet stream begins with its position, so a client that reconnects misses nothing", async () => {
+    const at = await put(api(), "elsewhere", 2);
+    const first = `id: ${at}\nevent: progress\ndata: {"revision":${at}}\n\n`;
+    expect(await past(api(), "prefix=quiet/")).toBe(first);
+    const { response, heard } = await listen(api(), "prefix=quiet/");
+    await expect.poll(heard).toBe(first);
+    response.destroy();
+    await put(api(), "quiet/a", 1);
+    expect(await past(api(), "prefix=quiet/", { "last-event-id": String(at) })).toContain('"key":"quiet/a"');
   });
 
   test("a value with line breaks stays in its event", async () => {
@@ -107,7 +120,9 @@ export function describeChanges(api: () => TestApi): void {
     const { response, heard } = await listen(other, "prefix=none/");
     await put(other, "a", 1);
     // Before the write there may have been time to say that there is nothing new.
-    await expect.poll(heard).toMatch(/^id: \d+\n\n(?::\n\n)*id: \d+\nevent: progress\ndata: \{"revision":\d+\}\n\n/);
+    await expect
+      .poll(heard)
+      .toMatch(/^id: \d+\nevent: progress\n.*\n\n(?::\n\n)*id: \d+\nevent: progress\ndata: \{"revision":\d+\}\n\n/);
     await other.stop();
     await expect.poll(() => response.complete).toBe(true);
   });

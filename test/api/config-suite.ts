@@ -118,7 +118,7 @@ export function describeConfig(api: () => TestApi): void {
     test("with both conditions, or one that is none, is refused", async () => {
       const both = await putJson(api(), "/v1/config/write/bad", "1", { "if-match": '"1"', "if-none-match": "*" });
       expect(both.body["code"]).toBe("invalid_request");
-      for (const tag of ['W/"1"', '"x"', '"1", "2"', "-1", '"99999999999999999"', '"9999999999999999"']) {
+      for (const tag of ['w/"1"', "x", '"1" "2"', "-1", '"1', "99999999999999999"]) {
         expect((await putJson(api(), "/v1/config/write/bad", "1", { "if-match": tag })).status).toBe(400);
       }
     });
@@ -213,6 +213,7 @@ export function describeConfig(api: () => TestApi): void {
     test("with the ETag it has already is 304", async () => {
       const created = await putJson(api(), "/v1/config/read/tag", "1");
       const tag = created.headers["etag"] ?? "";
+      expect((await send(api(), "GET", "/v1/config/read/tag", { headers: { "if-match": `W/${tag}` } })).status).toBe(412);
       const same = await send(api(), "GET", "/v1/config/read/tag", { headers: { "if-none-match": tag } });
       expect(same.status).toBe(304);
       expect(same.headers["etag"]).toBe(tag);

@@ -159,7 +159,8 @@ describe("requests", () => {
     });
     expect(put).toEqual({ ok: true, value: { key: "k", created: false, version: 4, createRevision: 7, modRevision: 42 } });
     const asked = fake.asked[0];
-    expect(`${asked?.method} ${asked?.path}`).toBe("PUT /v1/config/payments%2Fdb%20pool%2Fgr%C3%B6%C3%9Fe");
+    expect(`${asked?.method} ${asked?.path}`).toBe("PUT /v1/config/-");
+    expect(asked?.query.get("key")).toBe("payments/db pool/größe");
     expect(asked?.query.get("lease")).toBe("l44");
     expect(asked?.headers["content-type"]).toBe("text/plain");
     expect(asked?.headers["if-match"]).toBe('"41"');

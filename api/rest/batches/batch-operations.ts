@@ -14,11 +14,12 @@ import { invalidByContract, invalidRequest, type Problem } from "../../contract/
 import { hotEntryJson } from "../../contract/wire-format.ts";
 import { add } from "../config/add-route.ts";
 import { deleteEntry, readEntry, writeEntry } from "../config/config-routes.ts";
-import { preconditionOf, versionOf } from "../config/json-values.ts";
+import { versionOf } from "../config/json-values.ts";
 import { jsonText, readPosition } from "../exchange-options.ts";
 import { grant, renew, revoke } from "../locks/lease-routes.ts";
 import { acquire, neverAborted, release, verify } from "../locks/lock-routes.ts";
 import { originOf } from "../origin.ts";
+import { preconditionOf } from "../preconditions.ts";
 import type { Answer, Exchange } from "../routing.ts";
 
 /** An operation that satisfies the document. */
@@ -85,7 +86,11 @@ export function carryOut(
       return deleteEntry({ key: operation.key, precondition }, writeOptionsOf(operation, asked), context);
     }
     case "addConfig":
-      return add(operation, writeOptionsOf(operation, asked), context);
+      return add(
+        extended(operation, { precondition: preconditionOf(operation.expect) }),
+        writeOptionsOf(operation, asked),
+        context,
+      );
     case "acquireLock": {
       const options = extended(writeOptionsOf(operation, asked), { holdMs: 0, signal: neverAborted });
       return acquire({ name: operation.name, body: operation }, options, context);

@@ -12,9 +12,10 @@ import { keyOf } from "../../contract/labels.ts";
 import { invalidByContract, invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
 import { eachItem } from "../body-items.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
-import { preconditionOf, versionOf } from "../config/json-values.ts";
+import { versionOf } from "../config/json-values.ts";
 import { jsonText, refuse, writeOptionsOf } from "../exchange-options.ts";
 import { narrowKeysMax } from "../few-at-once.ts";
+import { preconditionOf } from "../preconditions.ts";
 import { type Answer, checkJsonType, type Exchange, type Router } from "../routing.ts";
 import { BatchAnswers } from "./batch-routes.ts";
 

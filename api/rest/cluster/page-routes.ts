@@ -3,6 +3,7 @@
  */
 import type { Express, Response } from "express";
 import type { ApiContext } from "../../context.ts";
+import { parseTagList } from "../../contract/entity-tags.ts";
 import type { Reply } from "../../contract/reply.ts";
 import type { AppResponse } from "../../native-classes.ts";
 
@@ -19,7 +20,8 @@ export function bindPages(app: Express, { pages, responder }: ApiContext): void 
   };
   for (const [path, { contentType, bytes, etag }] of pages) {
     app.get(path, (request, response) => {
-      const isKnown = request.headers["if-none-match"] === etag;
+      const known = parseTagList(request.headers["if-none-match"] ?? "") ?? [];
+      const isKnown = known === "*" || known.some(({ opaque }) => `"${opaque}"` === etag);
       const headers = ["Content-Type", contentType, "ETag", etag];
       send(response, path, { status: isKnown ? 304 : 200, headers, body: isKnown ? "" : bytes });
     });

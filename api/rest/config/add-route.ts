@@ -2,34 +2,35 @@
  * This file answers POST /v1/add/{key}: a key whose value is a number, and counts.
  */
 import { err, ok } from "../../../src/base/result.ts";
-import { commentFault, type WriteOptions } from "../../../src/node/service.ts";
+import { commentFault, type Precondition, type WriteOptions } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
 import { invalidRequest } from "../../contract/problem.ts";
 import { json, refuse, writeOptionsOf } from "../exchange-options.ts";
+import { writeConditionally } from "../preconditions.ts";
 import type { Answer, Router } from "../routing.ts";
-import { preconditionOf } from "./json-values.ts";
 
 /** Binds the operation. */
 export function bindAddRoute(router: Router, context: ApiContext): void {
   router.bind("addConfig", (exchange) => {
-    const { path, body } = exchange;
-    return add({ ...body, key: path.key }, writeOptionsOf(exchange), context);
+    const { path, headers, body } = exchange;
+    return writeConditionally({ headers, expect: body.expect }, (precondition) =>
+      add({ ...body, key: path.key, precondition }, writeOptionsOf(exchange), context),
+    );
   });
 }
 
 /** Adds to the number that a key has, and answers what an addition answers. */
 export async function add(
-  asked: Schemas["AddRequest"] & { readonly key: string },
+  asked: Omit<Schemas["AddRequest"], "expect"> & { readonly key: string; readonly precondition: Precondition },
   options: WriteOptions,
   context: ApiContext,
 ): Promise<Answer> {
-  const { key, by = 1, min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER, comment = null } = asked;
+  const { key, precondition, by = 1, min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER, comment = null } = asked;
   if (comment !== null && commentFault(comment) !== null) return err(invalidRequest("The comment is too long.", "body/comment"));
   const leaseId = asked.leaseId === undefined ? ok(null) : leaseIdOf(asked.leaseId);
   if (!leaseId.ok) return leaseId;
-  const precondition = preconditionOf(asked.expect);
   const added = await context.service.execute<"configAdd">(
     { kind: "configAdd", key, by, min, max, precondition, leaseId: leaseId.value, comment },
     options,

@@ -21,6 +21,7 @@ import {
 } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { matchesRevision } from "../../contract/entity-tags.ts";
 import { parseJson } from "../../contract/json-text.ts";
 import { keyOf } from "../../contract/labels.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
@@ -43,6 +44,7 @@ import {
   timeLeft,
   writeOptionsOf,
 } from "../exchange-options.ts";
+import { conditionsOf, writeConditionally } from "../preconditions.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
 import { awaitChange } from "./key-wait.ts";
 
@@ -65,16 +67,26 @@ export function valueSize({ limits }: ApiContext): { readonly bytesMax: number; 
 
 async function getConfig(exchange: Exchange<"getConfig">, context: ApiContext): Promise<Answer> {
   const { path, query, headers } = exchange;
+  const conditions = conditionsOf(headers);
+  if (!conditions.ok) return conditions;
   const options = readOptionsOf(exchange);
   const found = await readEntry({ key: path.key, revision: query.revision }, options, context);
   if (!found.ok) return found;
   const { record } = found.value;
   const shared = ["ETag", `"${record.modRevision}"`, ...readHeaders(options, context)];
-  const known = headers["If-None-Match"];
-  if (known !== undefined && tagRevision(known) === record.modRevision) return ok({ status: 304, headers: shared, body: "" });
+  const { ifMatch, ifNoneMatch } = conditions.value;
+  if (ifMatch !== undefined && !matchesRevision(ifMatch, record.modRevision, "strong"))
+    return refuse({ kind: "revisionMismatch", actual: record.modRevision }, context);
+  if (ifNoneMatch !== undefined && matchesRevision(ifNoneMatch, record.modRevision, "weak"))
+    return ok({ status: 304, headers: shared, body: "" });
   if (query.raw === true)
-    return ok({ status: 200, headers: ["Content-Type", record.contentType, ...shared], body: record.value });
+    return ok({ status: 200, headers: ["Content-Type", headerOf(record.contentType), ...shared], body: record.value });
   return jsonText(hotEntryJson(found.value), { headers: shared });
+}
+
+/** Earlier releases let a batch store a content type with a line break before its parameters, which no header can carry. */
+function headerOf(contentType: string): string {
+  return contentType.replaceAll(/[^\t\x20-\x7e]/g, "");
 }
 
 /** A long poll: reads again after each change of the key, until the client would be told something new. */
@@ -89,8 +101,8 @@ async function pollConfig(exchange: Exchange<"getConfig">, context: ApiContext):
       ? answer.value.status === 304
       : answer.error.code === "key_not_found" && headers["If-None-Match"] === undefined;
     if (!isKnown) return answer;
-    // A node that lagged has applied the client's version only for this read: that is no change to wait for.
-    const after = Math.max(reached, tagRevision(headers["If-None-Match"] ?? "0"));
+    // A lagging node may have applied the client's version only for this read. That is not a change to wait for.
+    const after = Math.max(reached, exchange.response.readRevision ?? 0);
     const changed = await awaitChange({ key: path.key, after, waitMs: leftMs(), isAwaited: () => true }, exchange, context);
     if (!changed.ok && changed.error.code !== "compacted") return changed;
     const isOver = changed.ok && changed.value === null;
@@ -151,26 +163,26 @@ async function putConfig(exchange: Exchange<"putConfig">, context: ApiContext): 
   const { path, query, headers, bytes, request } = exchange;
   const contentType = checkValue(request.headers["content-type"], bytes);
   if (!contentType.ok) return contentType;
-  const precondition = preconditionOf(headers["If-Match"], headers["If-None-Match"]);
-  if (!precondition.ok) return precondition;
   const comment = decodeComment(headers["Keyhold-Comment"]);
   if (!comment.ok) return comment;
   const leaseId = query.lease === undefined ? ok(null) : leaseIdOf(query.lease);
   if (!leaseId.ok) return leaseId;
   const guard = guardOf(query);
   if (!guard.ok) return guard;
-  return writeEntry(
-    {
-      key: path.key,
-      value: bytes,
-      contentType: contentType.value,
-      precondition: precondition.value,
-      leaseId: leaseId.value,
-      comment: comment.value,
-      ...guard.value,
-    },
-    extended(writeOptionsOf(exchange), { force: query.force === true }),
-    context,
+  return writeConditionally(exchange, (precondition) =>
+    writeEntry(
+      {
+        key: path.key,
+        value: bytes,
+        contentType: contentType.value,
+        precondition,
+        leaseId: leaseId.value,
+        comment: comment.value,
+        ...guard.value,
+      },
+      extended(writeOptionsOf(exchange), { force: query.force === true }),
+      context,
+    ),
   );
 }
 
@@ -211,12 +223,11 @@ export function writtenJson(key: string, { created, version, createRevision, mod
 }
 
 async function deleteConfig(exchange: Exchange<"deleteConfig">, context: ApiContext): Promise<Answer> {
-  const { path, headers } = exchange;
-  const precondition = preconditionOf(headers["If-Match"], undefined);
-  if (!precondition.ok) return precondition;
   const guard = guardOf(exchange.query);
   if (!guard.ok) return guard;
-  return deleteEntry({ key: path.key, precondition: precondition.value, ...guard.value }, writeOptionsOf(exchange), context);
+  return writeConditionally(exchange, (precondition) =>
+    deleteEntry({ key: exchange.path.key, precondition, ...guard.value }, writeOptionsOf(exchange), context),
+  );
 }
 
 /** Deletes an entry, and answers what a delete answers. */
@@ -308,7 +319,7 @@ function pageJson<Item>(
 }
 
 /** A content type header, in the commonly used part of RFC 9110's grammar. */
-const contentTypeGrammar = /^[\w!#$&^.+-]{1,100}\/[\w!#$&^.+-]{1,100}(\s*;[\x20-\x7e]{0,250})?$/;
+const contentTypeGrammar = /^[\w!#$&^.+-]{1,100}\/[\w!#$&^.+-]{1,100}([ \t]*;[\x20-\x7e]{0,250})?$/;
 const formTypes: ReadonlySet<string> = new Set(["application/x-www-form-urlencoded", "multipart/form-data"]);
 
 /** The content type to store with `bytes`, or the problem when they do not match it. */
@@ -338,24 +349,6 @@ export function checkValue(header: string | undefined, bytes: Buffer): Result<st
     default:
       return unreachable(kind);
   }
-}
-
-/** What `If-Match` or `If-None-Match` demands. */
-export function preconditionOf(ifMatch: string | undefined, ifNoneMatch: string | undefined): Result<Precondition, Problem> {
-  if (ifMatch !== undefined && ifNoneMatch !== undefined) {
-    return err(invalidRequest("If-Match and If-None-Match exclude each other.", "header/If-Match"));
-  }
-  if (ifNoneMatch !== undefined) return ok({ kind: "absent" });
-  if (ifMatch === undefined) return ok({ kind: "none" });
-  if (ifMatch === "*") return ok({ kind: "exists" });
-  const revision = tagRevision(ifMatch);
-  if (!Number.isSafeInteger(revision)) return err(invalidRequest("No revision is that large.", "header/If-Match"));
-  return ok({ kind: "modRevision", revision: toRevision(revision) });
-}
-
-/** The number in an ETag, whose quotes are optional. */
-function tagRevision(tag: string): number {
-  return Number(tag.replaceAll('"', ""));
 }
 
 /** The text of `Keyhold-Comment`. Node.js reads header bytes as Latin-1; here they are UTF-8, or percent-encoded. */

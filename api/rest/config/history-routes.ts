@@ -11,9 +11,9 @@ import { commentOf } from "../../contract/labels.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { shownJson } from "../../contract/wire-format.ts";
 import { heavy, json, jsonText, readHeaders, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
+import { writeConditionally } from "../preconditions.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
 import { checkWrite, writeEntry } from "./config-routes.ts";
-import { preconditionOf } from "./json-values.ts";
 
 /** Binds the operations. */
 export function bindHistoryRoutes(router: Router, context: ApiContext): void {
@@ -84,6 +84,8 @@ async function rollback(exchange: Exchange<"rollbackConfig">, context: ApiContex
   if (!old.ok) return old;
   if (old.value === undefined) return refuse({ kind: "keyNotFound" }, context);
   const { value, contentType } = old.value;
-  const entry = { key, value, contentType, precondition: preconditionOf(body.expect), leaseId: null, comment: comment.value };
-  return writeEntry(entry, { ...writeOptionsOf(exchange), timeoutMs: leftMs() }, context);
+  const entry = { key, value, contentType, leaseId: null, comment: comment.value };
+  return writeConditionally({ headers: exchange.headers, expect: body.expect }, (precondition) =>
+    writeEntry({ ...entry, precondition }, { ...writeOptionsOf(exchange), timeoutMs: leftMs() }, context),
+  );
 }

@@ -3,7 +3,7 @@
  */
 import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { commentFault, type Precondition, toRevision } from "../../../src/node/service.ts";
+import { commentFault } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
@@ -55,10 +55,4 @@ function jsonBytes(value: unknown): Buffer {
 function base64Bytes(value: unknown): Result<Buffer, Problem> {
   const isBase64 = typeof value === "string" && value.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(value);
   return isBase64 ? ok(Buffer.from(value, "base64")) : err(invalidRequest("The value is not base64.", "body/value"));
-}
-
-/** What must hold for a key, from `expect`. */
-export function preconditionOf(expect: "absent" | "exists" | number | undefined): Precondition {
-  if (expect === undefined) return { kind: "none" };
-  return typeof expect === "number" ? { kind: "modRevision", revision: toRevision(expect) } : { kind: expect };
 }

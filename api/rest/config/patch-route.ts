@@ -10,17 +10,9 @@ import { mediaTypeOf } from "../../contract/wire-format.ts";
 import { checkBlindWrites } from "../blind-writes.ts";
 import { readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
 import { type FewAtOnce, fewAtOnce } from "../few-at-once.ts";
+import { writeConditionally } from "../preconditions.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
-import {
-  checkWrite,
-  decodeComment,
-  preconditionOf,
-  readEntry,
-  refuseAsChanged,
-  valueSize,
-  writeEntry,
-  writtenJson,
-} from "./config-routes.ts";
+import { checkWrite, decodeComment, readEntry, refuseAsChanged, valueSize, writeEntry, writtenJson } from "./config-routes.ts";
 import { checkInTurn, mergedInto, type Pace } from "./patched-value.ts";
 
 /** The second is what most programs send with any JSON. */
@@ -40,7 +32,9 @@ export function bindPatchRoute(router: Router, context: ApiContext): void {
     queue.patches += 1;
     const pace = { bulkTurns: context.bulkTurns, largeMerges, leftMs: timeLeft(exchange.timeoutMs, context) };
     try {
-      return await queue.inTurn(exchange.timeoutMs, () => patchConfig(exchange, pace, context));
+      return await queue.inTurn(exchange.timeoutMs, () =>
+        writeConditionally(exchange, (asked) => patchConfig({ ...exchange, asked }, pace, context)),
+      );
     } finally {
       queue.patches -= 1;
       if (queue.patches === 0) queues.delete(key);
@@ -49,18 +43,20 @@ export function bindPatchRoute(router: Router, context: ApiContext): void {
   router.bind("patchConfig", patch, { rawBody: valueSize(context) });
 }
 
-async function patchConfig(exchange: Exchange<"patchConfig">, pace: Pace, context: ApiContext): Promise<Answer> {
+async function patchConfig(
+  exchange: Exchange<"patchConfig"> & { readonly asked: Precondition },
+  pace: Pace,
+  context: ApiContext,
+): Promise<Answer> {
   const { leftMs } = pace;
-  const { path, headers, bytes, caller, request, response } = exchange;
+  const { asked, path, headers, bytes, caller, request, response } = exchange;
   if (!patchTypes.has(mediaTypeOf(request.headers["content-type"] ?? "")))
     return err(unsupportedMediaType("A patch is a JSON merge patch: send it with Content-Type: application/merge-patch+json."));
   const isJson = await checkInTurn(bytes, pace);
   if (!isJson.ok) return isJson;
   const comment = decodeComment(headers["Keyhold-Comment"]);
   if (!comment.ok) return comment;
-  const asked = preconditionOf(headers["If-Match"], undefined);
-  if (!asked.ok) return asked;
-  const wanted = asked.value.kind === "modRevision" ? asked.value : null;
+  const wanted = asked.kind === "modRevision" ? asked : null;
   const write = writeOptionsOf(exchange);
   if (write.requestId !== null && wanted === null) return err(nameWithoutVersion);
   const mayWrite = await checkWrite({ ...exchange, timeoutMs: leftMs() }, context);
@@ -72,7 +68,8 @@ async function patchConfig(exchange: Exchange<"patchConfig">, pace: Pace, contex
     const isRepeat = write.requestId !== null && wanted !== null && !isAskedFor;
     const found = isRepeat ? await versionOrNewest({ key: path.key, revision: wanted.revision, newest }, reads, context) : newest;
     if (!found.ok) return found;
-    const mayBeBlind = await checkBlindWrites(asked.value.kind === "none" ? [path.key] : [], leftMs(), context);
+    if (asked.kind === "absent") return refuse({ kind: "revisionMismatch", actual: found.value.record.modRevision }, context);
+    const mayBeBlind = await checkBlindWrites(asked.kind === "none" ? [path.key] : [], leftMs(), context);
     if (!mayBeBlind.ok) return refuse(mayBeBlind.error, context);
     const { record } = found.value;
     const merged = await mergedInto(record, { patch: bytes, size: valueSize(context) }, pace);

@@ -24,10 +24,10 @@ import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.t
 import { checkBlindWrites } from "../blind-writes.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
 import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
+import { preconditionOf } from "../preconditions.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
 import { refuseAsChanged } from "./config-routes.ts";
 import { rollbackComment } from "./history-routes.ts";
-import { preconditionOf } from "./json-values.ts";
 
 /** A page of each of the two walks, which is what a request holds in memory. */
 const page = { limit: 256, bytesMax: 64 * 1024 };

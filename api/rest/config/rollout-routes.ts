@@ -17,9 +17,9 @@ import type { BodyOf } from "../../contract/contract.ts";
 import { commentOf, keyOf } from "../../contract/labels.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
 import { heavy, refuse, writeOptionsOf } from "../exchange-options.ts";
+import { writeConditionally } from "../preconditions.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
 import { writtenJson } from "./config-routes.ts";
-import { preconditionOf } from "./json-values.ts";
 
 /** Binds the operations on rollouts. */
 export function bindRolloutRoutes(router: Router, context: ApiContext): void {
@@ -42,18 +42,22 @@ async function start(exchange: Exchange<"startRollout">, context: ApiContext): P
   if (!plan.ok) return plan;
   const comment = commentOf(body.comment);
   if (!comment.ok) return comment;
-  const started = await context.service.execute<"rolloutStart">(
-    { kind: "rolloutStart", key, plan: plan.value, precondition: preconditionOf(body.expect), comment: comment.value },
-    writeOptionsOf(exchange),
-  );
-  return started.ok ? writtenJson(key, started.value) : refuse(started.error, context);
+  return writeConditionally({ headers: exchange.headers, expect: body.expect }, async (precondition) => {
+    const started = await context.service.execute<"rolloutStart">(
+      { kind: "rolloutStart", key, plan: plan.value, precondition, comment: comment.value },
+      writeOptionsOf(exchange),
+    );
+    return started.ok ? writtenJson(key, started.value) : refuse(started.error, context);
+  });
 }
 
-async function end(exchange: Exchange<"promoteRollout">, outcome: "promoted" | "aborted", context: ApiContext): Promise<Answer> {
+function end(exchange: Exchange<"promoteRollout">, outcome: "promoted" | "aborted", context: ApiContext): Promise<Answer> {
   const { key } = exchange.path;
-  const command = { kind: "rolloutEnd", key, outcome, precondition: preconditionOf(exchange.body.expect) } as const;
-  const ended = await context.service.execute<"rolloutEnd">(command, writeOptionsOf(exchange));
-  return ended.ok ? writtenJson(key, ended.value) : refuse(ended.error, context);
+  return writeConditionally({ headers: exchange.headers, expect: exchange.body.expect }, async (precondition) => {
+    const command = { kind: "rolloutEnd", key, outcome, precondition } as const;
+    const ended = await context.service.execute<"rolloutEnd">(command, writeOptionsOf(exchange));
+    return ended.ok ? writtenJson(key, ended.value) : refuse(ended.error, context);
+  });
 }
 
 function planOf(body: BodyOf<"startRollout">, { limits }: ApiContext): Result<Omit<Rollout, "step">, Problem> {

@@ -56,8 +56,8 @@ class AuditStream implements BodyStream {
     this.#watch = watch;
     this.#context = context;
     this.#after = watch.after;
-    // Where a client goes on that loses its connection before the first record.
-    this.#unsent = `id: ${watch.after}\n\n`;
+    // Lets a client resume if it disconnects before the first record. Some clients drop an id that comes without data.
+    this.#unsent = `id: ${watch.after}\nevent: progress\ndata: {"number":${watch.after}}\n\n`;
     this.#heardAtMs = context.ports.clock.monotonicMs();
   }
 

@@ -74,7 +74,9 @@ async function streamChanges(exchange: Asked, context: ApiContext): Promise<Resu
   }
   const visible = await service.visibleTargets([target], { caller, timeoutMs: leftMs() });
   if (!visible.ok) return refuse(visible.error, context);
-  const stream = new ChangeStream(context, visible.value, query.waitMs);
+  // A poll whose URL names its start can repeat that URL. Every other client needs an id before the first change.
+  const isPlaced = query.waitMs !== undefined && query.from !== undefined && last === undefined;
+  const stream = new ChangeStream(context, visible.value, { waitMs: query.waitMs, isPlaced });
   const opened = await openWhenReached({ service, from, timeoutMs: leftMs() }, () =>
     service.openWatch({ caller, targets: stream.targets, from, onReady: () => stream.wake() }),
   );
@@ -106,12 +108,16 @@ class ChangeStream implements BodyStream {
     this.wake();
   };
 
-  constructor(context: ApiContext, targets: readonly WatchTarget[], waitMs = Number.POSITIVE_INFINITY) {
+  constructor(
+    context: ApiContext,
+    targets: readonly WatchTarget[],
+    { waitMs = Number.POSITIVE_INFINITY, isPlaced }: { readonly waitMs: number | undefined; readonly isPlaced: boolean },
+  ) {
     this.#shared = context.targetSets.take(targets);
     this.targets = this.#shared?.targets ?? targets;
     this.#context = context;
     this.#waitMs = waitMs;
-    this.#isPlaced = Number.isFinite(waitMs);
+    this.#isPlaced = isPlaced;
     this.#heardAtMs = context.ports.clock.monotonicMs();
   }
 
@@ -128,11 +134,12 @@ class ChangeStream implements BodyStream {
 
   next(): Uint8Array | "" | null {
     const watch = this.#watch;
-    if (watch === undefined || this.#isOver) return null;
+    if (watch === undefined) return null;
     if (!this.#isPlaced) {
       this.#isPlaced = true;
-      return Buffer.from(`id: ${watch.revision}\n\n`);
+      return this.#position(watch.revision);
     }
+    if (this.#isOver) return null;
     const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax } = this.#context.limits.watch;
     const found = watch.next({ batchesMax, bytesMax });
     if (!found.ok) {
@@ -184,7 +191,11 @@ class ChangeStream implements BodyStream {
   #progress(revision: Revision): Uint8Array | "" {
     if (!this.#tellsProgress) return "";
     this.#tellsProgress = false;
-    if (revision <= this.#toldRevision) return Buffer.from(":\n\n");
+    return revision <= this.#toldRevision ? Buffer.from(":\n\n") : this.#position(revision);
+  }
+
+  /** The id comes with data, because some clients, such as npm's eventsource, drop a block that has none. */
+  #position(revision: Revision): Uint8Array {
     this.#toldRevision = revision;
     return Buffer.from(`id: ${revision}\nevent: progress\ndata: {"revision":${revision}}\n\n`);
   }

@@ -1,0 +1,57 @@
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+
+// Debian installs it in /usr/sbin, which is not on a user's PATH.
+const program = ["nginx", "/usr/sbin/nginx"].find((name) => spawnSync(name, ["-v"]).status === 0);
+
+/** False when nginx is missing outside CI. In CI the tests run anyway, and fail. */
+export const hasNginx = program !== undefined || process.env["CI"] === "true";
+if (!hasNginx) process.stderr.write("nginx is not installed, so the proxy tests are skipped (apt-get install nginx-light)\n");
+
+/** Starts a real nginx on a free loopback port. `server` is the body of its `server` block, such as some `location` blocks. */
+export async function startNginx(server: string): Promise<AsyncDisposable & { readonly url: string }> {
+  const directory = await mkdtemp(join(tmpdir(), "keyhold-nginx-"));
+  const port = await freePort();
+  const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((kind) => `${kind}_temp_path ${directory}/${kind};`);
+  const http = `access_log off; ${temporary.join(" ")} server { listen 127.0.0.1:${port}; ${server} }`;
+  const file = join(directory, "nginx.conf");
+  await writeFile(file, `daemon off; master_process off; pid ${directory}/pid; events {} http { ${http} }`);
+  const child = spawn(program ?? "nginx", ["-e", "stderr", "-c", file], { stdio: ["ignore", "ignore", "inherit"] });
+  await once(child, "spawn");
+  const closed = once(child, "close");
+  while (!(await accepts(port))) {
+    if (child.exitCode !== null) throw new Error(`nginx exited with code ${child.exitCode}`);
+    await delay(20);
+  }
+  return {
+    url: `http://127.0.0.1:${port}`,
+    async [Symbol.asyncDispose]() {
+      child.kill();
+      await closed;
+      await rm(directory, { recursive: true, force: true });
+    },
+  };
+}
+
+async function freePort(): Promise<number> {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), "close");
+  return port;
+}
+
+function accepts(port: number): Promise<boolean> {
+  const socket = connect(port, "127.0.0.1");
+  return once(socket, "connect")
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy());
+}
