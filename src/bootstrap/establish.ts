@@ -34,8 +34,8 @@ export type Established = {
   readonly leasePromiseMs: number;
   /** To be called once the state exists and before the node votes: from then on the folder is useless without its state. */
   readonly begin: () => void;
-  /** To be called when another node has let this run in: from then on it counts in the folder's line of runs. */
-  readonly admitted: () => void;
+  /** Call when the first peer has accepted this incarnation: the next one then gets a higher number. */
+  readonly reachedPeer: () => void;
   /** To be called when the promises of earlier runs have ended: the next run need only keep those of this one. */
   readonly promiseEnded: () => void;
   /** To be called when this folder was refused for good: each later start ends with `why`. */
@@ -83,7 +83,7 @@ export async function establish(config: BootstrapConfig, options: BootstrapOptio
     begin: () => {
       if (!isBegun) write({ line, standing: { kind: "established", ...cluster } });
     },
-    admitted: () => write({ line: withLastMet(identity.line) }),
+    reachedPeer: () => write({ line: withLastMet(identity.line) }),
     promiseEnded: () => {
       if (identity.leasePromiseMs !== ownPromiseMs) write({ leasePromiseMs: ownPromiseMs });
     },

@@ -6,8 +6,10 @@ import type { ConfigError } from "../config/values.ts";
 import { type NodeId, toNodeId } from "../raft/types.ts";
 import type { IdentityRecord } from "../storage/identity-file.ts";
 import type { GenesisFailure, InstanceSet } from "../transport/genesis.ts";
+import type { ForeignCaller } from "../transport/handshake.ts";
 import {
   beginFormation,
+  clusterIdOf,
   decide,
   type Formation,
   type FormationPlan,
@@ -59,7 +61,11 @@ export async function formCluster(
   const { log, signal, ports } = options;
   let formation = beginFormation(planOf(config, instanceId), standing);
   const others = config.members.filter(({ id }) => id !== config.nodeId);
-  const closePort = others.length === 0 ? undefined : await ports.answerOthers(() => genesisAnswerOf(formation), instanceId);
+  let onCaller: (caller: ForeignCaller) => void = () => undefined;
+  const closePort =
+    others.length === 0
+      ? undefined
+      : await ports.answerOthers(() => genesisAnswerOf(formation), { instanceId, onCaller: (caller) => onCaller(caller) });
   const ended = new AbortController();
   const end = ended.signal;
   const failures = new Map<NodeId, GenesisFailure>();
@@ -113,6 +119,19 @@ export async function formCluster(
         };
         askAgainAndAgain(ask, { ports, end }).catch(reject);
       }
+      // If this node was down since it locked, the other initial members may all have been replaced. Their successors call it.
+      const asking = new Set<NodeId>();
+      onCaller = ({ id, clusterId, peerUrl }) => {
+        const { standing } = formation;
+        if (standing.kind !== "locked" || clusterId !== clusterIdOf(config.clusterName, standing.set) || asking.has(id)) return;
+        asking.add(id);
+        ports.ask(peerUrl, id).then((answer) => {
+          asking.delete(id);
+          if (end.aborted || !answer.ok || answer.value.kind !== "established") return;
+          formation = heardFrom(formation, id, answer.value);
+          stepOrFail();
+        }, reject);
+      };
       logWhileWaiting(
         () => {
           const order = decide(formation);
@@ -121,7 +140,9 @@ export async function formCluster(
             return failures.get(obstacle.id)?.kind === "unauthorized" ? { ...obstacle, why: "otherSecret" } : obstacle;
           });
           const lastErrors = [...failures].map(([id, { detail }]) => `${id}: ${detail}`).join("; ");
-          log.warn(lastErrors === "" ? {} : { lastErrors }, waitingText(formation, obstacles));
+          const cause = waitingText(formation, obstacles);
+          log.warn(lastErrors === "" ? {} : { lastErrors }, cause);
+          options.onWaiting?.(cause);
         },
         { ports, end },
       ).catch(reject);

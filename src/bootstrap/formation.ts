@@ -145,12 +145,12 @@ function decideNew({ plan, heard }: Formation): FormationOrder {
 }
 
 function decideLocked({ plan, heard }: Formation, set: InstanceSet): FormationOrder {
+  // A member of the running cluster, whether an initial one or not, proves that all were locked.
+  if ([...heard.values()].some(({ kind }) => kind === "established")) return { kind: "open", set };
   const obstacles: Obstacle[] = [];
   for (const { id } of othersOf(plan)) {
     const answer = heard.get(id);
-    // That member has seen that all are locked.
-    if (answer?.kind === "established") return { kind: "open", set };
-    if (answer === undefined) obstacles.push({ id, why: "silent" });
+    if (answer === undefined || answer.kind === "established") obstacles.push({ id, why: "silent" });
     else if (answer.instanceId !== own(set, id)) obstacles.push({ id, why: "otherFolder" });
     else if (answer.kind === "new") obstacles.push({ id, why: "notYet" });
     else if (!sameSet(answer.set, set)) obstacles.push({ id, why: "otherSet" });
@@ -160,10 +160,7 @@ function decideLocked({ plan, heard }: Formation, set: InstanceSet): FormationOr
 
 /** Why this folder must not take part; undefined when no answer speaks against it. */
 function refusalIn({ plan, standing, heard }: Formation): string | undefined {
-  const answers = othersOf(plan).flatMap(({ id }) => {
-    const answer = heard.get(id);
-    return answer === undefined ? [] : [{ id, answer }];
-  });
+  const answers = [...heard].map(([id, answer]) => ({ id, answer })).sort((a, b) => (a.id < b.id ? -1 : 1));
   for (const { id, answer } of answers) {
     if (answer.kind === "established") {
       const refusal = refusedBy({ plan, standing }, { id, answer });

@@ -21,7 +21,7 @@ class NoMemberAnswered extends Error {
  */
 export async function findCluster(
   { joinUrls }: Pick<BootstrapConfig, "joinUrls">,
-  { log, signal, ports }: BootstrapOptions,
+  { log, onWaiting, signal, ports }: BootstrapOptions,
 ): Promise<Genesis> {
   const deadlineMs = ports.monotonicMs() + joinMsMax;
   let last = "";
@@ -35,7 +35,10 @@ export async function findCluster(
       if (!answer.ok && answer.error.kind !== "unreachable") refusals += 1;
       // An address may belong to another program by now; only when all refuse is it final.
       if (refusals === joinUrls.length) throw new NotAdmitted(`no member lets this node in: ${detail}`);
-      if (last !== detail) log.warn({ detail }, "waiting for a member to answer");
+      if (last !== detail) {
+        log.warn({ detail }, "waiting for a member to respond");
+        onWaiting?.("waiting for a member to respond. Check KEYHOLD_JOIN, and this node's log for the last error");
+      }
       last = detail;
     }
     await ports.pause(retryMs, signal);

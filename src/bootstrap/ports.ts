@@ -6,6 +6,7 @@ import type { Result } from "../base/result.ts";
 import type { Config } from "../config/config.ts";
 import type { NodeId } from "../raft/types.ts";
 import type { GenesisAnswer, GenesisFailure } from "../transport/genesis.ts";
+import type { ForeignCaller } from "../transport/handshake.ts";
 import type { FolderRecords } from "./folder-records.ts";
 
 /** The settings that a start looks at before its node takes part. */
@@ -35,15 +36,20 @@ export type BootstrapPorts = {
   /** Asks the node at `peerUrl`, which must be `expected`; null takes any node. Settles in bounded time; never rejects. */
   readonly ask: (peerUrl: string, expected: NodeId | null) => Promise<Result<GenesisAnswer, GenesisFailure>>;
   /**
-   * Opens the peer port, where others are told `answer()`, and nothing else is done, until the function returned is called. That settles when
-   * the port is free.
+   * Opens the peer port for formation only: it responds with `answer()`, and reports each authenticated node that tries to open a stream.
+   * The returned function closes the port, and resolves when it is free.
    */
-  readonly answerOthers: (answer: () => GenesisAnswer, instanceId: string) => Promise<() => Promise<void>>;
+  readonly answerOthers: (
+    answer: () => GenesisAnswer,
+    options: { readonly instanceId: string; readonly onCaller: (caller: ForeignCaller) => void },
+  ) => Promise<() => Promise<void>>;
 };
 
 /** How a start reports, waits, and ends early. */
 export type BootstrapOptions = {
   readonly log: BootstrapLog;
+  /** Called with the cause while the node waits to form or join a cluster, and so cannot vote. */
+  readonly onWaiting?: (cause: string) => void;
   readonly signal: AbortSignal;
   readonly ports: BootstrapPorts;
 };

@@ -6,6 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Config } from "../config/config.ts";
 import { toNodeId } from "../raft/types.ts";
 import { askGenesis, type GenesisAnswer } from "../transport/genesis.ts";
+import type { ForeignCaller } from "../transport/handshake.ts";
 import { PeerAgents, type PeerCredentials } from "../transport/peer-connection.ts";
 import { PeerServer } from "../transport/peer-server.ts";
 import { accessOf } from "../transport/proof.ts";
@@ -29,8 +30,8 @@ export function realPorts(config: Config, credentials: PeerCredentials | undefin
     monotonicMs: () => performance.now(),
     pause: (delayMs, end) => delay(delayMs, undefined, { signal: end }).catch(() => undefined),
     ask: (peerUrl, expected) => askGenesis(peerUrl, { ...caller, expected }),
-    answerOthers: async (genesisAnswer, instanceId) => {
-      const server = await answerOthers(config, { genesisAnswer, instanceId, credentials });
+    answerOthers: async (genesisAnswer, options) => {
+      const server = await answerOthers(config, { ...options, genesisAnswer, credentials });
       return () => server.close();
     },
   };
@@ -42,10 +43,12 @@ function answerOthers(
   {
     genesisAnswer,
     instanceId,
+    onCaller,
     credentials,
   }: {
     readonly genesisAnswer: () => GenesisAnswer;
     readonly instanceId: string;
+    readonly onCaller: (caller: ForeignCaller) => void;
     readonly credentials: PeerCredentials | undefined;
   },
 ): Promise<PeerServer> {
@@ -66,6 +69,7 @@ function answerOthers(
     isRemoved: () => false,
     admit: () => ({ kind: "refused", forGood: false, code: "starting", detail: "this node has no cluster yet" }),
     onGenesis: genesisAnswer,
+    onForeignCaller: onCaller,
     onOpened: () => undefined,
     onClosed: () => undefined,
     onRefused: () => undefined,

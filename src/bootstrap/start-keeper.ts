@@ -1,119 +1,93 @@
 /**
- * This file judges the starts of other nodes for the transport, and makes what is remembered of them durable before it takes
- * effect.
+ * Checks the incarnations of peers for the transport, and stores the latest one of each member in `PEERS`.
+ *
+ * A node without a record of a peer (it has just joined, or has lost `PEERS`) accepts any incarnation of that peer. It does not store
+ * that incarnation until another member has reported what it knows. Otherwise an old copy that connects first would become the record, and
+ * the node would then reject the original.
  */
-import { own } from "../base/own.ts";
 import type { NodeId } from "../raft/types.ts";
-import type { PeerStart } from "../storage/peer-starts-file.ts";
-import type { Admit, SelfClaim, StartNews } from "../transport/claim.ts";
+import type { Admit, Claim, SelfClaim, StartNews } from "../transport/claim.ts";
 import type { FolderRecords } from "./folder-records.ts";
-import { type KnownStart, outdatedDetail, StartRegister, supersedes } from "./starts.ts";
-import { type MembersNow, UncountedRuns } from "./uncounted-runs.ts";
+import { outdatedDetail, StartRegister, supersedes } from "./starts.ts";
 
-/** Peer timeouts for which an older start must be heard beside a newer one, until that is a copy; what a dead one still sends takes less. */
+/**
+ * For this many peer timeouts an incarnation must keep sending beside a newer one before the newer one is rejected as a copy. Data that a
+ * dead process left in transit arrives sooner.
+ */
 const patienceTimeouts = 8;
 
-/** This node, its view of the membership, and whom to call. */
 export type StartKeeperOptions = {
-  /** This node, and its present run. */
   readonly nodeId: NodeId;
+  /** This node's current incarnation. */
   readonly self: SelfClaim;
-  /** The data folders of the first members, by id. */
-  readonly first: Readonly<Record<string, string>>;
   readonly records: Pick<FolderRecords, "readPeerStarts" | "writePeerStarts">;
   readonly peerTimeoutMs: number;
-  /** The instance that the replicated state has for a node; undefined when it has none. */
+  /** The instance id that the replicated state has for a node, if any. */
   readonly instanceOf: (id: NodeId) => string | undefined;
-  /** Whether the node is a member, as far as this one knows. Nothing is remembered of others, which may use any id. */
-  readonly isMember: (id: NodeId) => boolean;
-  /** All members, as far as this node knows. */
-  readonly members: () => MembersNow["members"];
-  readonly admissionsWanted: () => number;
-  readonly onRefused: (fields: object, message: string) => void;
-  /** Another node has seen a later start of this node's folder, so this run is one of an older copy. */
+  /** The members that this node knows. Nothing is stored about other nodes, because they may use any id. */
+  readonly memberIds: () => readonly NodeId[];
+  readonly warn: (fields: object, message: string) => void;
+  /** A member has seen a later incarnation of this node, so this process runs on an old copy of the data directory. */
   readonly onOutdated: (by: NodeId, detail: string) => void;
 };
 
-/** What the transport needs to judge peers and to exchange starts with them. */
+/** What the transport needs to check peers and to exchange incarnations with them. */
 export type StartKeeper = { readonly admit: Admit; readonly starts: StartNews };
 
-/** Reads `PEERS` and makes a keeper. Both its functions write to disk and throw the disk's errors. */
+/** Reads `PEERS`. The returned `admit` and `starts.receive` write that file, and throw if the write fails. */
 export function createStartKeeper(options: StartKeeperOptions): StartKeeper {
-  const { records, peerTimeoutMs } = options;
-  const { starts, lostIn } = recall(options);
-  const register = new StartRegister(starts, { patienceMs: patienceTimeouts * peerTimeoutMs });
-  const isFirst = own(options.first, options.nodeId) !== undefined;
-  const uncounted = new UncountedRuns(options.nodeId, register, {
-    vouched: vouchedIn(starts),
-    remembersBeginning: isFirst && lostIn === undefined,
-    formedWith: isFirst && lostIn === undefined && options.self.start === 1 ? options.first : {},
-  });
-  const keep = (nodeId: NodeId, start: KnownStart, vouches: "vouches" | null = null) => {
-    const kept = new Map<NodeId, PeerStart>(lostIn === undefined ? [] : [[options.nodeId, lostIn]]);
-    for (const [id, known] of new Map(register.known).set(nodeId, start)) {
-      kept.set(id, { ...known, vouched: (id === nodeId && vouches !== null) || uncounted.isVouched(id, known) });
-    }
-    records.writePeerStarts(kept);
+  const { records, peerTimeoutMs, self, memberIds, warn } = options;
+  const { starts: stored, damaged } = records.readPeerStarts();
+  if (damaged !== undefined) warn({ damaged }, "the PEERS file is damaged; rebuilding it from the other members");
+  // Release 0.1 noted the loss of the file under the node's own id.
+  const others = [...stored].filter(([id]) => id !== options.nodeId);
+  const register = new StartRegister(new Map(others), { patienceMs: patienceTimeouts * peerTimeoutMs });
+  /** The members that have sent a report to this process. */
+  const reporters = new Set<NodeId>();
+
+  const store = ({ nodeId, ...start }: Claim): void => {
+    const all = new Map(register.known).set(nodeId, start);
+    records.writePeerStarts(new Map([...all].map(([id, known]) => [id, { ...known, vouched: true }])));
     register.remember(nodeId, start);
-    if (vouches !== null) uncounted.vouch(nodeId, start);
   };
-  const now = (): MembersNow => ({ ...options, members: options.members() });
+  const hasRecordOf = ({ nodeId, instanceId }: Claim): boolean => register.known.get(nodeId)?.instanceId === instanceId;
+  const isNews = (claim: Claim): boolean =>
+    memberIds().includes(claim.nodeId) && register.isNews(claim, { instanceId: options.instanceOf(claim.nodeId) });
+  /** Whether a peer's own claim may become the first record of it. A first incarnation cannot be an old copy. */
+  const mayBeFirstRecord = ({ nodeId, ancestors }: Claim): boolean => {
+    const witnesses = memberIds().filter((id) => id !== nodeId && id !== options.nodeId);
+    return ancestors.length === 0 || witnesses.length === 0 || witnesses.some((id) => reporters.has(id));
+  };
+
   const admit: Admit = (claim, situation) => {
-    const { nodeId } = claim;
-    const verdict = register.judge(claim, { ...situation, instanceId: options.instanceOf(nodeId) });
-    if (verdict.kind === "refused") {
-      // Only a node that remembers an earlier run knows which of two living runs is the copy.
-      if (verdict.code === "start_duplicate" && !uncounted.isConclusive(claim, now())) return { ...verdict, forGood: false };
-      if (verdict.forGood)
-        options.onRefused({ peer: nodeId, code: verdict.code, detail: verdict.detail }, "a peer is refused for good");
-      return verdict;
+    const verdict = register.judge(claim, { ...situation, instanceId: options.instanceOf(claim.nodeId) });
+    if (verdict.kind === "admitted") {
+      if (verdict.remember !== null && hasRecordOf(claim)) store(claim);
+      return { kind: "admitted" };
     }
-    if (verdict.remember === null && uncounted.isVouched(nodeId, claim)) return { kind: "admitted", counts: true };
-    const counts = uncounted.admitRun(claim, now());
-    const { nodeId: _nodeId, ...start } = claim;
-    if (counts) keep(nodeId, start, "vouches");
-    return { kind: "admitted", counts };
+    // Without a record, this node cannot know which of two live processes is the copy.
+    if (verdict.code === "start_duplicate" && !hasRecordOf(claim)) return { ...verdict, forGood: false };
+    if (verdict.forGood) warn({ peer: claim.nodeId, code: verdict.code, detail: verdict.detail }, "rejected a peer permanently");
+    return verdict;
   };
-  const receive: StartNews["receive"] = (from, starts) => {
-    // Only members may report starts of others: a stranger may use any id.
-    if (!options.isMember(from)) return [];
-    uncounted.reportedBy(from);
-    const news = starts.filter((claim) => {
-      const { nodeId, ...said } = claim;
-      if (nodeId === options.nodeId) {
-        const { self } = options;
-        const isOvertaken = said.instanceId === self.instanceId && supersedes(said, self);
-        if (isOvertaken) options.onOutdated(from, outdatedDetail({ nodeId, ...self }, said));
-        return false;
+
+  const receive: StartNews["receive"] = (sender, starts) => {
+    if (!memberIds().includes(sender.nodeId)) return [];
+    reporters.add(sender.nodeId);
+    const news: Claim[] = [];
+    for (const claim of starts) {
+      if (claim.nodeId === options.nodeId) {
+        if (claim.instanceId === self.instanceId && supersedes(claim, self))
+          options.onOutdated(sender.nodeId, outdatedDetail({ ...self, nodeId: options.nodeId }, claim));
+      } else if (isNews(claim)) {
+        store(claim);
+        news.push(claim);
       }
-      if (!options.isMember(nodeId) || !register.isNews(claim, { instanceId: options.instanceOf(nodeId) })) return false;
-      keep(nodeId, said);
-      return true;
-    });
-    for (const { nodeId, ...start } of uncounted.takeCountedRuns(now())) keep(nodeId, start, "vouches");
+    }
+    // Reports are repeated, so a sender that cannot be stored yet is stored with a later one.
+    if (!hasRecordOf(sender) && mayBeFirstRecord(sender) && isNews(sender)) store(sender);
     return news;
   };
-  const counts: StartNews["counts"] = (nodeId) => {
-    const known = register.known.get(nodeId);
-    return known !== undefined && uncounted.isVouched(nodeId, known);
-  };
-  return { admit, starts: { known: () => register.known, counts, receive } };
-}
 
-/**
- * The starts of others in `PEERS`, and the run in which this node found them lost, if it ever did. That run stays in the file under the node's
- * own id: what is gathered again must not look like a whole memory after the next restart.
- */
-function recall({ records, nodeId, self, onRefused }: StartKeeperOptions) {
-  const { starts: found, damaged } = records.readPeerStarts();
-  if (damaged !== undefined) onRefused({ damaged }, "what was remembered of other nodes' starts is lost; it is gathered again");
-  const { instanceId, start, runId, ancestors, forgotten } = self;
-  // A run that could send messages was let in by others, which are remembered since; so one without any has lost them.
-  const isLost = damaged !== undefined || (found.size === 0 && start > 1);
-  const lostIn = isLost ? { instanceId, start, runId, ancestors, forgotten, vouched: false } : found.get(nodeId);
-  return { starts: new Map([...found].filter(([id]) => id !== nodeId)), lostIn };
-}
-
-function vouchedIn(starts: ReadonlyMap<NodeId, PeerStart>): readonly NodeId[] {
-  return [...starts].flatMap(([nodeId, { vouched }]) => (vouched ? [nodeId] : []));
+  return { admit, starts: { known: () => register.known, receive } };
 }

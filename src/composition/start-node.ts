@@ -11,7 +11,7 @@ import { type Bootstrapped, bootstrap } from "../bootstrap/bootstrap.ts";
 import type { Established } from "../bootstrap/establish.ts";
 import { recordsIn } from "../bootstrap/folder-records.ts";
 import { createStartKeeper } from "../bootstrap/start-keeper.ts";
-import { admissionsWanted, refusedStartAdvice, type StartRefusalCode } from "../bootstrap/starts.ts";
+import { refusedStartAdvice, type StartRefusalCode } from "../bootstrap/starts.ts";
 import { addressWatch, adviceFor, reachAdvice } from "../config/address-advice.ts";
 import type { Config } from "../config/config.ts";
 import { lostForGoodAdvice } from "../node/members/lost-for-good.ts";
@@ -270,7 +270,6 @@ async function openTransport(
   const { clusterId, nodeId } = established;
   const peerTimeoutMs = config.tickMs * config.electionTicks;
   established.begin();
-  const wanted = () => admissionsWanted(service.inside.raft.status);
   const refusedForGood = (by: string, code: string, detail: string) =>
     retire(refusalOf(code), refusedStartAdvice(nodeId, by, detail));
   return HttpTransport.open({
@@ -291,20 +290,14 @@ async function openTransport(
     ...createStartKeeper({
       nodeId,
       self: established,
-      first: established.first,
       records: recordsIn(config.dataDir),
       peerTimeoutMs,
       instanceOf: (id) => service.instanceOf(id),
-      isMember: (id) => service.isMember(id),
-      members: () => service.membership(),
-      admissionsWanted: wanted,
-      onRefused: (fields, message) => logger.warn(fields, message),
+      memberIds: service.memberIds,
+      warn: (fields, message) => logger.warn(fields, message),
       onOutdated: (by, detail) => refusedForGood(by, "start_outdated" satisfies StartRefusalCode, detail),
     }),
-    admissionsWanted: wanted,
-    commitIndex: () => service.inside.raft.status.commitIndex,
-    members: service.memberIds,
-    onAdmitted: established.admitted,
+    onFirstContact: established.reachedPeer,
     onRefusedForGood: refusedForGood,
     onGenesis: () => {
       const view = service.genesis();

@@ -361,9 +361,10 @@ export class KeyholdNode implements KeyholdService {
   /** Whether `id` was a member once. */
   readonly isRemoved = (id: NodeId): boolean => isRemoved(this.#driver.tables, id);
 
-  /** Where others reach this node, by the membership in force; undefined when it is not in it. */
+  /** Where others reach this node, by the latest membership that has it; a node whose removal is not committed may still have to campaign. */
   ownAddress(): MemberAddress | undefined {
-    return own(this.#driver.raft.status.membership.addresses, this.#options.driver.raft.id);
+    const { id, memberships } = this.#driver.raft.status;
+    return memberships.map(({ membership }) => own(membership.addresses, id)).findLast((address) => address !== undefined);
   }
 
   status(): NodeStatus {

@@ -1,53 +1,49 @@
 /**
- * This file is the line of runs of one data folder, as the folder itself knows it: each run that may have asked other nodes
- * to let it in, and whether one did. A copy of the folder has the same line up to the moment when it was made, and another one after it.
+ * The incarnation history of a data directory. Each process that starts on the directory is an incarnation (a "run") with a random id. A copy
+ * of the directory shares the history up to the moment of the copy, and diverges after it.
+ *
+ * Invariant: each earlier incarnation is either still listed, or has a number of at most `forgotten`. Whichever incarnation a peer
+ * remembers, it can therefore recognize a later one of the same directory, however often and wherever the node crashed in between.
  */
 import { at } from "../base/at.ts";
 
-/** One run of the folder. */
+/** One incarnation. */
 export type FolderRun = {
   readonly runId: string;
-  /** One more than the number of the last run before it that could send messages: others do not count. */
+  /** The incarnation number. It rises only after an incarnation that reached a peer, so restarting an isolated copy gains little. */
   readonly start: number;
-  /** Whether enough other nodes let it in, so that it could send messages. */
+  /** Whether a peer accepted this incarnation. */
   readonly isMet: boolean;
 };
 
-/** The line of runs of a folder; the last one is the present run. */
 export type FolderRuns = {
-  /** Oldest first, at most `folderRunsMax`. */
+  /** Oldest first, at most `folderRunsMax`. The last one is the current incarnation. */
   readonly runs: readonly FolderRun[];
-  /** Runs that were let in, up to this number, are not listed any more; 0 when all are listed. */
+  /** The highest number of an incarnation that is no longer listed; 0 when all are listed. */
   readonly forgotten: number;
 };
 
-/** The line of a new folder. */
+/** The history of a new data directory. */
 export const noRuns: FolderRuns = { runs: [], forgotten: 0 };
 
-/**
- * Runs that a folder keeps. A peer that missed more than so many runs compares their numbers. Kept small because all ids
- * are sent in each handshake, whose headers have 8 KiB.
- */
+/** The length of the history. It is small because each handshake carries all ids, in at most 8 KiB of headers. */
 export const folderRunsMax = 32;
 
-/** The line with a new run at its end. It must be durable before the run contacts another node. */
-export function withRun({ runs, forgotten }: FolderRuns, runId: string): FolderRuns {
+/** Appends a new incarnation. The result must be durable before the process contacts a peer. */
+export function withRun(history: FolderRuns, runId: string): FolderRuns {
+  const isFull = history.runs.length >= folderRunsMax;
+  const runs = isFull ? history.runs.slice(1) : history.runs;
+  const forgotten = isFull ? Math.max(history.forgotten, at(history.runs, 0).start) : history.forgotten;
   const start = 1 + runs.reduce((last, run) => (run.isMet ? Math.max(last, run.start) : last), forgotten);
-  const kept = [...runs, { runId, start, isMet: false }];
-  if (kept.length <= folderRunsMax) return { runs: kept, forgotten };
-  // Any run may be remembered, also one that never heard that it was let in. So the oldest goes, and its number is kept; but starts in
-  // vain must not push out all those that were let in.
-  const unmet = runs.filter((run) => !run.isMet);
-  if (unmet.length > folderRunsMax / 2) return { runs: kept.filter((run) => run !== unmet[0]), forgotten };
-  return { runs: kept.slice(1), forgotten: Math.max(forgotten, at(runs, 0).start) };
+  return { runs: [...runs, { runId, start, isMet: false }], forgotten };
 }
 
-/** The line after another node let the present run in. */
+/** Notes that a peer accepted the current incarnation. */
 export function withLastMet({ runs, forgotten }: FolderRuns): FolderRuns {
   return { runs: runs.map((run, index) => (index === runs.length - 1 ? { ...run, isMet: true } : run)), forgotten };
 }
 
-/** The present run, its number and its ancestors, as it sends them to other nodes. There must be one. */
+/** The current incarnation as it is presented to peers. The history must not be empty. */
 export function presentRun({ runs, forgotten }: FolderRuns): {
   readonly start: number;
   readonly runId: string;

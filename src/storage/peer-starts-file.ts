@@ -14,7 +14,7 @@ export type PeerStart = {
   readonly runId: string;
   readonly ancestors: readonly string[];
   readonly forgotten: number;
-  /** Whether this node knows all runs of that folder that were ever let in, as far as a member can. */
+  /** Always written as true. Only release 0.1 reads it, and that release takes a file without it for damaged. */
   readonly vouched: boolean;
 };
 

@@ -1,22 +1,21 @@
 /**
- * This file is what a node claims besides its id, in every call and every answer: its data folder, the number
- * of this start of it, the id of this run, and the runs it descends from. The receiver may refuse it: by these
- * a restored folder, or a second copy of one, is distinguished from the node that it pretends to be.
+ * What a node presents besides its id in each request and response: its data directory's instance id, its incarnation, and that
+ * incarnation's ancestors. The receiver uses them to reject a restored or duplicated data directory (`bootstrap/starts.ts`).
  */
 import type { IncomingHttpHeaders } from "node:http";
-import { isNodeId, type NodeId } from "../raft/types.ts";
+import type { NodeId } from "../raft/types.ts";
 
 /** What this node claims. Both ids are 1 to 64 of `A-Z a-z 0-9 . _ -`; `start` counts from 1. */
 export type SelfClaim = {
-  /** The id of the data folder. */
+  /** The id of the data directory. */
   readonly instanceId: string;
-  /** One more than the number of the last run before this one that another node let in. */
+  /** The incarnation number (`storage/folder-runs.ts`). */
   readonly start: number;
   /** Random, new in each process. */
   readonly runId: string;
-  /** The runs of the folder before this one, oldest first, at most `ancestorsMax`: those that asked to be let in. */
+  /** The ids of earlier incarnations, oldest first, at most `ancestorsMax`. */
   readonly ancestors: readonly string[];
-  /** Runs that were let in, up to this number, are not among the ancestors any more; 0 when all are. */
+  /** Incarnations up to this number may be missing from the ancestors; 0 when none is. */
   readonly forgotten: number;
 };
 
@@ -31,37 +30,24 @@ export type Situation = {
   readonly heardMs: number;
 };
 
-/** How many of which members must let a run in by the log of one node, and how much of that log is committed. */
-export type Quorum = { readonly admissions: number; readonly commitIndex: number; readonly members: readonly NodeId[] };
-
-/** What a node tells a run that it lets in. */
-export type Welcome = {
-  /** This node is among those that must let a run in before it sends messages, and remembers it durably. */
-  readonly counts: boolean;
-  /** Older software does not tell it. */
-  readonly quorum?: Quorum | undefined;
-};
-
 /** Whether a node may talk to this one. */
 export type Admission =
-  | ({ readonly kind: "admitted" } & Welcome)
+  | { readonly kind: "admitted" }
   /** `forGood`: calling again in this run cannot help. `code` and `detail` are sent to the caller. */
   | { readonly kind: "refused"; readonly forGood: boolean; readonly code: string; readonly detail: string };
 
 /** Decides about each node that calls, and about each that answers a call. Called often, so it must be fast. */
 export type Admit = (claim: Claim, situation: Situation) => Admission;
 
-/** Admits every node and counts; the default, for tests and tools. */
-export const admitAll: Admit = () => ({ kind: "admitted", counts: true });
+/** Accepts every node; the default, for tests and tools. */
+export const admitAll: Admit = () => ({ kind: "admitted" });
 
-/** What this node knows of the starts of other nodes, and how it takes their reports. */
+/** This node's records of its peers' incarnations. */
 export type StartNews = {
-  /** The last start that was seen of each other node. */
+  /** The latest known incarnation of each peer. The map is replaced whenever it changes. */
   readonly known: () => ReadonlyMap<NodeId, SelfClaim>;
-  /** Whether the start that is known of that node counts this one among those that let it in. */
-  readonly counts: (nodeId: NodeId) => boolean;
-  /** `from`, whose stream was admitted, reports `starts`. Returns those that are new and are durable now. */
-  readonly receive: (from: NodeId, starts: readonly Claim[]) => readonly Claim[];
+  /** Takes a report from the accepted stream of `sender`. Returns the reported incarnations that were new and are durable now. */
+  readonly receive: (sender: Claim, starts: readonly Claim[]) => readonly Claim[];
 };
 
 const header = {
@@ -90,20 +76,13 @@ export function claimHeaders({ instanceId, start, runId, ancestors, forgotten }:
   };
 }
 
-/** A welcome as headers of the answer that opens a stream; `welcomeIn` reads them. */
-export function welcomeHeaders({ counts, quorum }: Welcome): Record<string, string> {
-  const headers: Record<string, string> = { [header.remembers]: counts ? "yes" : "no" };
-  if (quorum !== undefined) headers[header.quorum] = `${quorum.admissions} at ${quorum.commitIndex} of ${quorum.members.join()}`;
-  return headers;
-}
-
-/** The welcome in the headers of an answer. What is missing or malformed does not count, and tells no quorum. */
-export function welcomeIn(headers: IncomingHttpHeaders): Welcome {
-  const told = /^(\d{1,3}) at (\d{1,15}) of (\S+)$/.exec(String(headers[header.quorum]));
-  const members = told?.[3]?.split(",");
-  const isValid = told !== null && members?.every(isNodeId) === true;
-  const quorum = isValid ? { admissions: Number(told[1]), commitIndex: Number(told[2]), members } : undefined;
-  return { counts: headers[header.remembers] === "yes", quorum };
+/**
+ * Headers for the response that accepts a stream. Only release 0.1 reads them: its nodes send no Raft message until a quorum of peers has
+ * approved their start, and they adopt the quorum of the peer with the highest commit index. These values say that the approval of
+ * `nodeId` alone is enough, so such a node can restart during a rolling upgrade.
+ */
+export function approvalHeaders(nodeId: NodeId): Record<string, string> {
+  return { [header.remembers]: "yes", [header.quorum]: `1 at 999999999999999 of ${nodeId}` };
 }
 
 /** The claim in the headers of a call or an answer of `nodeId`; undefined when it is missing or not complete. */

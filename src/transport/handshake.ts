@@ -74,6 +74,17 @@ export function callerUrl(headers: IncomingHttpHeaders): string | undefined {
   return typeof url === "string" && url.length <= 256 && URL.canParse(url) && /^https?:/.test(url) ? url : undefined;
 }
 
+/** An authenticated caller that presents a cluster id which this node does not have. */
+export type ForeignCaller = { readonly id: NodeId; readonly clusterId: string; readonly peerUrl: string };
+
+/** Undefined when the headers lack the caller's id, cluster or URL. */
+export function foreignCallerIn(headers: IncomingHttpHeaders): ForeignCaller | undefined {
+  const { clusterId, nodeId: id } = answererOf(headers);
+  const peerUrl = callerUrl(headers);
+  if (clusterId === undefined || peerUrl === undefined || id === undefined || !isNodeId(id)) return undefined;
+  return { id, clusterId, peerUrl };
+}
+
 /** The headers by which the called node shows who it is. */
 export function answerHeaders(identity: Identity): Record<string, string> {
   return {

@@ -5,9 +5,10 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { MalformedBytes } from "../codec/byte-cursor.ts";
 import type { Message, NodeId } from "../raft/types.ts";
+import type { Claim } from "./claim.ts";
 import { createFrameReader, readFrames } from "./frame.ts";
 import { silentBeatsMax } from "./pulse.ts";
-import { type StartsReport, startsIn } from "./starts-frame.ts";
+import { startsIn } from "./starts-frame.ts";
 import { decodeMessage } from "./wire.ts";
 
 /** Takes a message and returns null, or why it is refused, without its values; then the sender's stream is ended. */
@@ -20,6 +21,8 @@ export type IncomingOptions = {
   readonly sender: NodeId;
   /** The headers of the answer that accepts the stream. */
   readonly headers: Readonly<Record<string, string>>;
+  /** Where the sender can be reached, if it said so. */
+  readonly peerUrl: string | undefined;
   /** The run of the sender. */
   readonly runId: string;
   /** Beats of this node in one beat of the sender. */
@@ -28,7 +31,7 @@ export type IncomingOptions = {
   readonly response: ServerResponse;
   readonly onMessage: OnMessage;
   /** The sender reports which starts of other nodes it has seen. */
-  readonly onStarts: (report: StartsReport) => void;
+  readonly onStarts: (starts: readonly Claim[]) => void;
   /** The stream is over; called once, never for `destroy`. */
   readonly onClosed: (reason: string) => void;
 };
@@ -64,6 +67,10 @@ export class IncomingStream {
     response.writeHead(200, options.headers);
     response.flushHeaders();
     return stream;
+  }
+
+  get peerUrl(): string | undefined {
+    return this.#options.peerUrl;
   }
 
   get runId(): string {

@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import { type AnswerGuard, UnwantedAnswer } from "../intake/answer-guard.ts";
 import type { NodeId } from "../raft/types.ts";
-import { type Admission, type Claim, type Welcome, welcomeIn } from "./claim.ts";
+import type { Admission, Claim } from "./claim.ts";
 import { momentMs, type Patience } from "./companions.ts";
 import { pingFrame } from "./frame.ts";
 import { callerHeaders, checkAnswerer, type Identity, refusedForGoodStatus, streamPath } from "./handshake.ts";
@@ -29,8 +29,8 @@ export type OutgoingOptions = {
   readonly random: () => number;
   /** Frames accepted for the peer are lost, or will be. Never called from within `send`. */
   readonly onBroken: () => void;
-  /** The peer has let this run in. */
-  readonly onOpened: (welcome: Welcome) => void;
+  /** The peer has accepted the stream. */
+  readonly onOpened: () => void;
   /** Where this node can be answered, when it knows. */
   readonly ownUrl: () => string | null;
   /** Whether this node talks to the node that answers. */
@@ -56,6 +56,8 @@ export type OutgoingStats = {
 type Attempt = {
   /** An agent of its own, because a pooled socket would be shared, and may be half dead. */
   readonly agent: Agent;
+  /** The URL of this node, as it was sent to the peer. */
+  readonly ownUrl: string | null;
   call: PeerCall | null;
   /** The stream itself; null before the challenge came. */
   request: ClientRequest | null;
@@ -150,6 +152,9 @@ export class OutgoingStream {
     attempt.silentBeats += 1;
     if (attempt.silentBeats > silentBeatsMax * attempt.slowness) {
       this.#fail(attempt, attempt.open ? "peer stopped answering" : "peer did not accept the stream in time");
+    } else if (attempt.open && attempt.ownUrl === null && this.#options.ownUrl() !== null) {
+      // A peer whose log lacks this node's addition needs the URL to respond to its vote requests.
+      this.#fail(attempt, "reconnecting to announce this node's URL");
     } else if (attempt.open) {
       if (attempt.beats >= provenBeats) this.#backoffMs = backoffMsMin;
       attempt.guard?.allow(beatBytesMax);
@@ -220,15 +225,16 @@ export class OutgoingStream {
   #connect(): void {
     const { identity, peer, peerUrl, peerTimeoutMs } = this.#options;
     this.#attempts += 1;
+    const ownUrl = this.#options.ownUrl();
     const headers = {
-      ...callerHeaders(identity, peer, this.#options.ownUrl()),
+      ...callerHeaders(identity, peer, ownUrl),
       ...pulseHeaders(peerTimeoutMs),
       "content-type": "application/octet-stream",
     };
     let attempt: Attempt | undefined;
     try {
       const agent = agentTo({ peerUrl, expected: peer, credentials: identity.credentials });
-      const begun: Attempt = { ...idleAttempt, agent };
+      const begun: Attempt = { ...idleAttempt, agent, ownUrl };
       attempt = begun;
       this.#state = { kind: "trying", attempt };
       attempt.call = openCall(
@@ -285,7 +291,7 @@ export class OutgoingStream {
     attempt.slowness = slownessIn(response.headers, this.#options.peerTimeoutMs);
     attempt.silentBeats = 0;
     this.#lastError = null;
-    this.#options.onOpened(welcomeIn(response.headers));
+    this.#options.onOpened();
   }
 
   #refused(attempt: Attempt, response: IncomingMessage, answer: { readonly nonce: string; readonly body: string }): void {

@@ -14,13 +14,15 @@ import { callerNodeOf } from "../tls/verified-callers.ts";
 import { guardRefusal } from "./caller-guard.ts";
 import { snapshotPath } from "./chunk.ts";
 import { ChunkRoute, type OnSnapshotChunk } from "./chunk-route.ts";
-import { type Admit, type Claim, type Situation, type Welcome, welcomeHeaders } from "./claim.ts";
+import { type Admit, approvalHeaders, type Claim, type Situation } from "./claim.ts";
 import { type GenesisAnswer, genesisPath } from "./genesis.ts";
 import {
   answerHeaders,
   callerUrl,
   checkCaller,
   checkStranger,
+  type ForeignCaller,
+  foreignCallerIn,
   type Identity,
   memberRemoved,
   protocolVersion,
@@ -32,7 +34,6 @@ import { IncomingStream, type OnMessage } from "./incoming-stream.ts";
 import { challengePath } from "./peer-call.ts";
 import { Challenges, challengeHeaders, type PeerAccess, proveAnswer, provenCaller } from "./proof.ts";
 import { beatMs, pulseHeaders, slownessIn } from "./pulse.ts";
-import type { StartsReport } from "./starts-frame.ts";
 import { admitByCertificate } from "./tls-callers.ts";
 
 /** Where to listen; port 0 takes a free one. */
@@ -48,7 +49,7 @@ export type PeerServerOptions = {
   readonly ownUrl: () => string | null;
   readonly onMessage: OnMessage;
   /** A peer reports which starts of other nodes it has seen; default: ignored. */
-  readonly onStarts?: (from: NodeId, report: StartsReport) => void;
+  readonly onStarts?: (sender: Claim, starts: readonly Claim[]) => void;
   readonly onSnapshotChunk: OnSnapshotChunk;
   /** Whether a caller was removed from the cluster; it is answered so. */
   readonly isRemoved: (caller: NodeId) => boolean;
@@ -56,8 +57,9 @@ export type PeerServerOptions = {
   readonly admit: Admit;
   /** The answer to a node that wants to join; undefined while there is none. */
   readonly onGenesis: () => GenesisAnswer | undefined;
-  /** `peerUrl` is where the peer says that it can be answered. */
-  readonly onOpened: (peer: NodeId, peerUrl: string | undefined) => void;
+  /** A caller was rejected because its cluster id differs. */
+  readonly onForeignCaller?: (caller: ForeignCaller) => void;
+  readonly onOpened: (peer: NodeId) => void;
   /** The peer's stream is over, and no newer one took its place. */
   readonly onClosed: (peer: NodeId, reason: string) => void;
   readonly onRefused: (refusal: PeerRefusal) => void;
@@ -83,9 +85,9 @@ export class PeerListenError extends Error {
 type Totals = { frames: number; bytes: number };
 /** A request whose caller has proven itself; the answer is proven for `nonce`. */
 type ProvenCall = { readonly request: IncomingMessage; readonly response: ServerResponse; readonly nonce: string };
-type Call = ProvenCall & { readonly sender: NodeId; readonly runId: string; readonly welcome: Welcome };
+type Call = ProvenCall & { readonly sender: NodeId; readonly claim: Claim };
 type Handler = (call: Call) => void;
-type Admitted = { readonly claim: Claim; readonly handle: Handler; readonly welcome: Welcome };
+type Admitted = { readonly claim: Claim; readonly handle: Handler };
 type Refusal = Omit<PeerRefusal, "remote">;
 
 /** Connections in all: more than any cluster needs, and a bound on the memory that strangers can take. */
@@ -186,6 +188,11 @@ export class PeerServer {
     return { alive: true, heardMs: stream.heardBeats * beatMs(this.#options.peerTimeoutMs) };
   }
 
+  /** The URL that `peer` gave when it opened its current stream, if it has one. */
+  urlOf(peer: NodeId): string | undefined {
+    return this.#streams.get(peer)?.peerUrl;
+  }
+
   /** Connections of callers that have proven nothing yet, and how many were closed to make room for others. */
   unproven(): { readonly open: number; readonly closed: number } {
     return { open: this.#unproven.size, closed: this.#unproven.closed };
@@ -256,11 +263,13 @@ export class PeerServer {
     }
     const admitted = this.#admit(request);
     if (!admitted.ok) {
+      const foreign = admitted.error.code === "cluster_mismatch" ? foreignCallerIn(request.headers) : undefined;
+      if (foreign !== undefined) this.#options.onForeignCaller?.(foreign);
       this.#refuse(call, admitted.error);
       return;
     }
-    const { handle, claim, welcome } = admitted.value;
-    handle({ ...call, sender: claim.nodeId, runId: claim.runId, welcome });
+    const { handle, claim } = admitted.value;
+    handle({ ...call, sender: claim.nodeId, claim });
   }
 
   /** The caller and the route that serves it, or a refusal. */
@@ -278,29 +287,30 @@ export class PeerServer {
     }
     const admission = this.#options.admit(claim, this.situationOf(claim));
     if (admission.kind === "refused") return err(refusalOf(admission));
-    return ok({ claim, handle, welcome: admission });
+    return ok({ claim, handle });
   }
 
   #acceptStream(call: Call): void {
-    const { request, response, sender, runId, welcome } = call;
+    const { request, response, sender, claim } = call;
     const replaced = this.#streams.get(sender);
     if (replaced !== undefined) {
       this.#addToTotals(sender, replaced);
       replaced.destroy();
     }
     const { identity, peerTimeoutMs } = this.#options;
-    const more = { ...welcomeHeaders(welcome), ...pulseHeaders(peerTimeoutMs) };
+    const more = { ...approvalHeaders(identity.nodeId), ...pulseHeaders(peerTimeoutMs) };
     const stream = IncomingStream.open({
       receiver: identity.nodeId,
       headers: this.#headers(call, { status: 200, type: "application/octet-stream", body: "" }, more),
       slowness: slownessIn(request.headers, peerTimeoutMs),
       sender,
-      runId,
+      peerUrl: callerUrl(request.headers),
+      runId: claim.runId,
       request,
       response,
       onMessage: (message) => (this.#closed ? null : this.#options.onMessage(message)),
-      onStarts: (report) => {
-        if (!this.#closed) this.#options.onStarts?.(sender, report);
+      onStarts: (starts) => {
+        if (!this.#closed) this.#options.onStarts?.(claim, starts);
       },
       onClosed: (reason) => {
         this.#streams.delete(sender);
@@ -309,7 +319,7 @@ export class PeerServer {
       },
     });
     this.#streams.set(sender, stream);
-    this.#options.onOpened(sender, callerUrl(request.headers));
+    this.#options.onOpened(sender);
   }
 
   #giveChallenge(response: ServerResponse): void {

@@ -32,15 +32,8 @@ export const startsMax = 256;
 const fixedBytesMin = 3;
 const fixedRoom = fixedBytesMin * integerBytesMax;
 
-/** The content of one such frame. */
-export type StartsReport = {
-  readonly starts: readonly Claim[];
-  /** Whether the sender counts among the nodes that let in the receiver's start, which is in the list. */
-  readonly counts: boolean;
-};
-
 /** Encodes a whole frame with its header. */
-export function encodeStarts(starts: ReadonlyMap<NodeId, SelfClaim>, counts: boolean): Buffer {
+export function encodeStarts(starts: ReadonlyMap<NodeId, SelfClaim>): Buffer {
   const reported = [...starts].slice(0, startsMax);
   const room = reported.reduce(
     (sum, [id, { instanceId, runId, ancestors }]) =>
@@ -50,7 +43,8 @@ export function encodeStarts(starts: ReadonlyMap<NodeId, SelfClaim>, counts: boo
   const writer = createWriter(frameHeaderBytes + room);
   writer.offset = frameHeaderBytes;
   putByte(writer, startsKind);
-  putByte(writer, counts ? 1 : 0);
+  // Release 0.1 reads this byte as approval of its start; see `approvalHeaders`.
+  putByte(writer, 1);
   putInteger(writer, reported.length);
   for (const [id, { instanceId, start, runId, ancestors, forgotten }] of reported) {
     putText(writer, id);
@@ -65,13 +59,13 @@ export function encodeStarts(starts: ReadonlyMap<NodeId, SelfClaim>, counts: boo
 }
 
 /** The report in the payload of a frame; undefined when it is a message. Throws MalformedBytes when it is malformed. */
-export function startsIn(payload: Buffer): StartsReport | undefined {
+export function startsIn(payload: Buffer): readonly Claim[] | undefined {
   if (payload[0] !== startsKind) return undefined;
   const reader = createReader(payload);
   takeByte(reader);
-  const counts = takeByte(reader) === 1;
+  takeByte(reader);
   const count = takeCount(reader, 3 + fixedBytesMin);
-  if (count > startsMax) throw new MalformedBytes(`${count} starts, at most ${startsMax} are taken`);
+  if (count > startsMax) throw new MalformedBytes(`${count} incarnations in one report; the limit is ${startsMax}`);
   const claims: Claim[] = [];
   for (let taken = 0; taken < count; taken += 1) {
     const nodeId = takeText(reader);
@@ -79,9 +73,9 @@ export function startsIn(payload: Buffer): StartsReport | undefined {
     const forgotten = takeInteger(reader);
     const ancestors = Array.from({ length: takeCount(reader, 1) }, () => takeText(reader));
     const claim = { ...named, ancestors, forgotten };
-    if (!isNodeId(nodeId) || !isClaim(claim)) throw new MalformedBytes("a start that no node can have");
+    if (!isNodeId(nodeId) || !isClaim(claim)) throw new MalformedBytes("invalid incarnation");
     claims.push({ nodeId, ...claim });
   }
   takeEnd(reader);
-  return { starts: claims, counts };
+  return claims;
 }

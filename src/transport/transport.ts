@@ -8,7 +8,7 @@ import type { MemberAddress, Message, NodeId } from "../raft/types.ts";
 import type { ChunkAnswer, ChunkHeader } from "./chunk.ts";
 import { ChunkClient } from "./chunk-client.ts";
 import type { OnSnapshotChunk } from "./chunk-route.ts";
-import { type Admission, type Admit, admitAll, type Claim, type SelfClaim, type StartNews } from "./claim.ts";
+import { type Admission, type Admit, admitAll, type Claim, type SelfClaim, type Situation, type StartNews } from "./claim.ts";
 import { Companions } from "./companions.ts";
 import { frameBytesMax } from "./frame.ts";
 import type { GenesisAnswer } from "./genesis.ts";
@@ -57,14 +57,8 @@ export type HttpTransportOptions = {
   readonly admit?: Admit;
   /** The starts of other nodes, to be exchanged with peers; default: none are. */
   readonly starts?: StartNews;
-  /** The first other node has let this run in: must be durable before anything is sent. */
-  readonly onAdmitted?: () => void;
-  /** Nothing is sent before so many other nodes have let this run in. Default: 0. */
-  readonly admissionsWanted?: () => number;
-  /** How far this node knows its log to be committed: a run goes by the quorum of a peer that knows more. Default: 0. */
-  readonly commitIndex?: () => number;
-  /** Only these count towards the quorum that this node tells. Default: this node. */
-  readonly members?: () => readonly NodeId[];
+  /** Called once, when the first peer has accepted this incarnation and before any message is sent. */
+  readonly onFirstContact?: () => void;
   /** A peer refuses this run for good: `member_removed`, or the code of its `admit`. May be called often. */
   readonly onRefusedForGood?: (by: NodeId, code: string, detail: string) => void;
   /** The answer to nodes that want to join; default: none. */
@@ -129,17 +123,12 @@ export class HttpTransport implements AsyncDisposable {
     this.#server = parts.server;
     this.#timer = parts.timer;
     this.#starts = new StartExchange({
-      nodeId: options.nodeId,
-      self: options.self,
       starts: options.starts,
-      onAdmitted: options.onAdmitted ?? (() => undefined),
-      admissionsWanted: options.admissionsWanted ?? (() => 0),
-      commitIndex: options.commitIndex ?? (() => 0),
-      members: options.members ?? (() => [options.nodeId]),
+      onFirstContact: options.onFirstContact ?? (() => undefined),
       peers: () => this.#outgoing.keys(),
-      send: (peer, { starts, counts }) => {
+      send: (peer, starts) => {
         const stream = this.#outgoing.get(peer);
-        if (stream?.accepts === true) stream.send(encodeStarts(starts, counts));
+        if (stream?.accepts === true) stream.send(encodeStarts(starts));
       },
       cut: (news) => this.#server.cutUnless(news),
     });
@@ -158,12 +147,12 @@ export class HttpTransport implements AsyncDisposable {
         transport.#companions.received(message, performance.now());
         return options.onMessage(message);
       },
-      onStarts: (from, report) => transport.#starts.receive(from, report),
+      onStarts: (sender, starts) => transport.#starts.receive(sender, starts),
       onSnapshotChunk: options.onSnapshotChunk ?? refuseChunk,
       isRemoved: options.isRemoved ?? (() => false),
-      admit: (claim, situation) => transport.#starts.answer((options.admit ?? admitAll)(claim, situation)),
+      admit: (claim, situation) => transport.#admit(claim, situation),
       onGenesis: options.onGenesis ?? (() => undefined),
-      onOpened: (peer, peerUrl) => transport.#incomingOpened(peer, peerUrl),
+      onOpened: (peer) => transport.#incomingOpened(peer),
       onClosed: (peer, reason) => transport.#incomingClosed(peer, reason),
       onRefused: (refusal) => transport.#callerRefused(refusal),
     });
@@ -180,11 +169,7 @@ export class HttpTransport implements AsyncDisposable {
 
   /** Never blocks. A message that cannot be sent is dropped, and `onUnreachable` is called after this turn. */
   send(message: Message): void {
-    const stream = this.#outgoing.get(message.to);
-    if (!this.#starts.maySpeak()) {
-      stream?.drop();
-      return;
-    }
+    const stream = this.#streamTo(message.to);
     if (stream === undefined || !this.#sendTo(stream, message)) this.#reportUnreachable(message.to);
   }
 
@@ -256,21 +241,21 @@ export class HttpTransport implements AsyncDisposable {
       random: random ?? Math.random,
       onBroken: () => this.#reportUnreachable(peer),
       ownUrl: this.#options.ownUrl ?? (() => null),
-      admit: (claim) => this.#admit(claim),
+      admit: (claim) => this.#admit(claim, this.#server.situationOf(claim)),
       // A node that is not a member, as far as this one knows, cannot refuse it for good.
       onRefusedForGood: (code, detail) => {
         if (!this.#guests.has(peer)) this.#options.onRefusedForGood?.(peer, code, detail);
       },
-      onOpened: (welcome) => {
-        this.#starts.opened(peer, welcome);
+      onOpened: () => {
+        this.#starts.opened(peer);
         onEvent?.({ kind: "outgoingOpened", peer });
       },
       onClosed: (reason) => onEvent?.({ kind: "outgoingClosed", peer, reason }),
     });
   }
 
-  #admit(claim: Claim): Admission {
-    const admission = (this.#options.admit ?? admitAll)(claim, this.#server.situationOf(claim));
+  #admit(claim: Claim, situation: Situation): Admission {
+    const admission = (this.#options.admit ?? admitAll)(claim, situation);
     this.#starts.sendNews();
     return admission;
   }
@@ -297,13 +282,21 @@ export class HttpTransport implements AsyncDisposable {
     if (suppressed !== undefined) this.#options.onEvent?.({ kind: "callerRefused", suppressed, ...refusal });
   }
 
-  #incomingOpened(peer: NodeId, peerUrl: string | undefined): void {
+  #incomingOpened(peer: NodeId): void {
     this.#options.onEvent?.({ kind: "incomingOpened", peer });
-    if (this.#closed === null && peerUrl !== undefined && !this.#outgoing.has(peer)) {
-      this.#guests.add(peer);
-      this.#outgoing.set(peer, this.#connect(peer, peerUrl));
-    }
-    this.#outgoing.get(peer)?.reconnectNow();
+    this.#streamTo(peer)?.reconnectNow();
+  }
+
+  /** The stream to `peer`. Opens one to a caller that is not among the peers, or no longer is because its addition was truncated. */
+  #streamTo(peer: NodeId): OutgoingStream | undefined {
+    const existing = this.#outgoing.get(peer);
+    if (existing !== undefined || this.#closed !== null) return existing;
+    const peerUrl = this.#server.urlOf(peer);
+    if (peerUrl === undefined) return undefined;
+    const stream = this.#connect(peer, peerUrl);
+    this.#guests.add(peer);
+    this.#outgoing.set(peer, stream);
+    return stream;
   }
 
   #incomingClosed(peer: NodeId, reason: string): void {

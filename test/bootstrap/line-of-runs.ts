@@ -2,16 +2,12 @@
  * This file is a data folder for the tests of starts: a line of runs that goes on with each start and can be copied, as `IDENTITY`
  * holds it.
  */
-import { admissionsWanted, type StartClaim } from "../../src/bootstrap/starts.ts";
+
 import type { NodeId } from "../../src/raft/types.ts";
 import { type FolderRuns, noRuns, presentRun, withLastMet, withRun } from "../../src/storage/folder-runs.ts";
+import type { Claim } from "../../src/transport/claim.ts";
 
 let runs = 0;
-
-/** How many others must let a run in while no change of that membership is under way. */
-export function wantedBy(voters: readonly NodeId[], votersOutgoing: readonly NodeId[] = []): number {
-  return admissionsWanted({ commitIndex: 1, memberships: [{ index: 1, membership: { voters, votersOutgoing } }] });
-}
 
 /** One folder of `nodeId` and its line of runs. */
 export class LineOfRuns {
@@ -24,7 +20,7 @@ export class LineOfRuns {
   }
 
   /** What the next run says of itself; it is in the line before it says so. */
-  start(): StartClaim {
+  start(): Claim {
     runs += 1;
     this.line = withRun(this.line, `run${runs}`);
     return { nodeId: this.#nodeId, instanceId: "folder", ...presentRun(this.line) };
@@ -36,7 +32,7 @@ export class LineOfRuns {
   }
 
   /** As many runs as that, all of which were let in. The claim of the last one. */
-  startAndMeet(times: number): StartClaim {
+  startAndMeet(times: number): Claim {
     let claim = this.start();
     this.met();
     for (let more = 1; more < times; more += 1) {

@@ -179,8 +179,8 @@ class Run {
     // The slowest clock of the unbounded regime runs at half the speed.
     const slowest = (options.readLeases ? slowestElections : 1) * (options.clockRegime === "bounded" ? 1 : 2);
     const electionMs = options.tickMs * options.electionTicks * 2 * slowest;
-    this.#cluster.operators.retireRemoved();
-    if (!(await this.#form())) return;
+    // Only formation needs all initial members. Once one of them takes part, a majority is enough.
+    if (this.#cluster.living.every(({ folder }) => folder.cluster === null) && !(await this.#form())) return;
     const core = this.#drawCore();
     this.#trace.tell(scheduler.nowMs, `faults end; the core is ${[...core].join(",")}`);
     this.#cluster.calmDown(core);
@@ -234,15 +234,21 @@ class Run {
     return false;
   }
 
-  /** A random part of the living that can decide, whichever membership turns out to be in force. */
+  /**
+   * A random set of nodes with a majority of intact voters. Mostly it is minimal, so that each of its nodes is needed. Otherwise it may also
+   * hold learners and nodes that were removed and do not know it.
+   */
   #drawCore(): ReadonlySet<number> {
     const { living, operators, streams } = this.#cluster;
-    const numbers = living.map((node) => node.index);
-    for (let attempt = 0; attempt < 20; attempt++) {
-      const core = new Set(streams.checks.sample(numbers, streams.checks.integer(1, numbers.length)));
-      if (operators.canDecide(core)) return core;
+    const isMinimal = streams.checks.chance(0.7);
+    let core = living;
+    for (const left of streams.checks.sample(living, living.length)) {
+      if (!isMinimal && streams.checks.chance(0.5)) continue;
+      const rest = core.filter((node) => node !== left);
+      const hasBegun = rest.some(({ folder }) => folder.cluster !== null);
+      if (hasBegun && operators.canDecide(new Set(rest.map(({ index }) => index)), rest)) core = rest;
     }
-    return new Set(numbers);
+    return new Set(core.map(({ index }) => index));
   }
 
   #isSomebodyQueued(): boolean {

@@ -21,7 +21,7 @@ afterEach(async () => {
   await Promise.all(opened.splice(0).map(({ transport }) => transport.close()));
 });
 
-const admitted: Admission = { kind: "admitted", counts: true };
+const admitted: Admission = { kind: "admitted" };
 const refused = (forGood: boolean): Admission => ({
   kind: "refused",
   forGood,

@@ -1,10 +1,6 @@
-/**
- * This file tests that nodes tell each other which starts they have seen, before anything else, and that a run says nothing before
- * enough others have let it in.
- */
 import { afterEach, expect, test } from "vitest";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
-import { type Claim, type SelfClaim, type StartNews, welcomeHeaders, welcomeIn } from "../../src/transport/claim.ts";
+import { approvalHeaders, type Claim, type SelfClaim, type StartNews } from "../../src/transport/claim.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";
 import { encodeStarts, startsIn } from "../../src/transport/starts-frame.ts";
 import type { HttpTransportOptions } from "../../src/transport/transport.ts";
@@ -28,7 +24,6 @@ function memory(heard: Claim[] = []): StartNews & { learn: (nodeId: NodeId, star
   let known: ReadonlyMap<NodeId, SelfClaim> = new Map();
   return {
     known: () => known,
-    counts: () => true,
     learn: (nodeId, start) => {
       known = new Map(known).set(nodeId, start);
     },
@@ -43,9 +38,8 @@ test("known starts are sent first on each stream, and again before the next mess
   const order: string[] = [];
   const heard: StartNews = {
     known: () => new Map(),
-    counts: () => false,
     receive: (from, starts) => {
-      order.push(`${from} knows ${starts.map(({ nodeId, start }) => `${nodeId} ${start}`).join()}`);
+      order.push(`${from.nodeId} knows ${starts.map(({ nodeId, start }) => `${nodeId} ${start}`).join()}`);
       return [];
     },
   };
@@ -82,56 +76,45 @@ test("the stream of a run is cut when a later one was seen elsewhere", async () 
   expect(node.unreachable).toContain(n3);
 });
 
-test("a run says nothing before enough others have let it in, and does then; only that counts in the line of its folder", async () => {
+test("a node sends to the first peer that accepts it, and notes that contact once", async () => {
   const [a, b] = [await open("n1"), await open("n2")];
-  const met: string[] = [];
-  const run = await open("n3", { admissionsWanted: () => 2, onAdmitted: () => met.push("met") });
-  await connect(run, "n1", a.address.peerUrl);
-  run.transport.send(numbered("n3", "n1", 1));
-  expect(met).toEqual([]);
-  run.transport.setPeers(
-    new Map([
-      [n1, a.address],
-      [n2, b.address],
-    ]),
-  );
-  await until(() => run.transport.stats().get(n2)?.connected === true);
-  run.transport.send(numbered("n3", "n1", 2));
-  await until(() => a.received.length > 0);
-  expect([met, a.received]).toEqual([["met"], [numbered("n3", "n1", 2)]]);
-  // That one of them is gone again does not matter: it remembers.
-  await b.transport.close();
-  run.transport.send(numbered("n3", "n1", 3));
-  await until(() => a.received.length === 2);
+  let contacts = 0;
+  const node = await open("n3", { onFirstContact: () => contacts++ });
+  await connect(node, "n1", a.address.peerUrl);
+  node.transport.send(numbered("n3", "n1", 1));
+  await until(() => a.received.length === 1);
+  await connect(node, "n2", b.address.peerUrl);
+  expect(contacts).toBe(1);
 });
 
-test("a node that lets a run in without counting is counted once it says that it remembers the run", async () => {
-  const starts = memory();
-  const newcomer = await open("n1", { starts, admit: () => ({ kind: "admitted", counts: false }) });
-  const met: string[] = [];
-  const run = await open("n3", { admissionsWanted: () => 1, starts: memory(), onAdmitted: () => met.push("met") });
-  await connect(run, "n1", newcomer.address.peerUrl);
-  await connect(newcomer, "n3", run.address.peerUrl);
-  run.transport.send(numbered("n3", "n1", 1));
-  starts.learn(n3, { ...testClaim("n3"), runId: "another" });
-  newcomer.transport.setPeers(new Map());
-  await connect(newcomer, "n3", run.address.peerUrl);
-  run.transport.send(numbered("n3", "n1", 2));
-  expect(met).toEqual([]);
-  // Told again after a while, without a new stream.
-  starts.learn(n3, testClaim("n3"));
+test("a node that learns its own URL announces it, so that a peer that does not know the node can respond", async () => {
+  let isAdded = false;
+  const lagging = await open("n1");
+  const added: Recorded = await open("n4", { ownUrl: () => (isAdded ? added.address.peerUrl : null), peerTimeoutMs: 400 });
+  await connect(added, "n1", lagging.address.peerUrl);
+  isAdded = true;
   await until(() => {
-    run.transport.send(numbered("n3", "n1", 3));
-    return newcomer.received.length > 0;
+    lagging.transport.send(numbered("n1", "n4", 1));
+    return added.received.length > 0;
   });
-  expect([met, newcomer.received[0]]).toEqual([["met"], numbered("n3", "n1", 3)]);
+});
+
+test("a node can still respond to a caller that has dropped out of its membership", async () => {
+  const lagging = await open("n1");
+  const added: Recorded = await open("n4", { ownUrl: () => added.address.peerUrl });
+  await connect(lagging, "n4", added.address.peerUrl);
+  await connect(added, "n1", lagging.address.peerUrl);
+  lagging.transport.setPeers(new Map());
+  await until(() => {
+    lagging.transport.send(numbered("n1", "n4", 1));
+    return added.received.length > 0;
+  });
 });
 
 test("a node that has seen no start says so, and again to one that did not know it as a member", async () => {
   const frames: number[] = [];
   const hearing: StartNews = {
     known: () => new Map(),
-    counts: () => false,
     receive: (_from, starts) => {
       frames.push(starts.length);
       return [];
@@ -144,67 +127,9 @@ test("a node that has seen no start says so, and again to one that did not know 
   expect(frames).toEqual([0, 0, 0]);
 });
 
-test("a run that speaks goes on when the cluster grows by members that have not let it in yet", async () => {
-  let wanted = 1;
-  const a = await open("n1");
-  const run = await open("n3", { admissionsWanted: () => wanted });
-  await connect(run, "n1", a.address.peerUrl);
-  run.transport.send(numbered("n3", "n1", 1));
-  wanted = 2;
-  run.transport.send(numbered("n3", "n1", 2));
-  await until(() => a.received.length === 2);
-});
-
-test("a run goes by the quorum of a peer that knows more of the log, and not of one that knows less", async () => {
-  const a = await open("n1", { admissionsWanted: () => 1, commitIndex: () => 20 });
-  let commitIndex = 20;
-  const run = await open("n3", { admissionsWanted: () => 3, commitIndex: () => commitIndex });
-  await connect(run, "n1", a.address.peerUrl);
-  run.transport.send(numbered("n3", "n1", 1));
-  commitIndex = 19;
-  run.transport.send(numbered("n3", "n1", 2));
-  await until(() => a.received.length > 0);
-  expect(a.received).toEqual([numbered("n3", "n1", 2)]);
-});
-
-test("a node that was removed does not count towards the quorum that a peer tells", async () => {
-  const shrunk = { admissionsWanted: () => 1, commitIndex: () => 20, members: () => [n1, n2, n3] };
-  const forgetful = await open("n1", { ...shrunk, admit: () => ({ kind: "admitted", counts: false }) });
-  const [member, removed] = [await open("n2", shrunk), await open("n4")];
-  const run = await open("n3", { admissionsWanted: () => 3 });
-  await connect(run, "n4", removed.address.peerUrl);
-  await connect(run, "n1", forgetful.address.peerUrl);
-  run.transport.send(numbered("n3", "n1", 1));
-  run.transport.setPeers(
-    new Map([
-      [n1, forgetful.address],
-      [n2, member.address],
-    ]),
-  );
-  await until(() => run.transport.stats().get(n2)?.connected === true);
-  run.transport.send(numbered("n3", "n1", 2));
-  await until(() => forgetful.received.length > 0);
-  expect(forgetful.received[0]).toEqual(numbered("n3", "n1", 2));
-});
-
-test("a run that is told a quorum of none still waits for one node that counts", async () => {
-  const alone = await open("n1", { commitIndex: () => 20, admit: () => ({ kind: "admitted", counts: false }) });
-  let wanted = 1;
-  const run = await open("n3", { admissionsWanted: () => wanted });
-  await connect(run, "n1", alone.address.peerUrl);
-  run.transport.send(numbered("n3", "n1", 1));
-  wanted = 0;
-  run.transport.send(numbered("n3", "n1", 2));
-  await until(() => alone.received.length > 0);
-  expect(alone.received).toEqual([numbered("n3", "n1", 2)]);
-});
-
-test("a welcome comes back as it was written, and a malformed quorum is none", () => {
-  const welcome = { counts: true, quorum: { admissions: 2, commitIndex: 477, members: [n1, n2] } };
-  expect(welcomeHeaders(welcome)).toEqual({ "keyhold-remembers": "yes", "keyhold-quorum": "2 at 477 of n1,n2" });
-  expect(welcomeIn(welcomeHeaders(welcome))).toEqual(welcome);
-  for (const told of [undefined, "", "-1 at 5 of a", "1 at 5", "1 at 1e9 of a", "1 at 5 of a,", "1 at 5 of a, 1 at 6 of a"])
-    expect(welcomeIn({ "keyhold-quorum": told })).toEqual({ counts: false, quorum: undefined });
+test("the headers and the report approve the start of a node of release 0.1", () => {
+  expect(approvalHeaders(n1)).toEqual({ "keyhold-remembers": "yes", "keyhold-quorum": "1 at 999999999999999 of n1" });
+  expect([...encodeStarts(new Map()).subarray(frameHeaderBytes)]).toEqual([255, 1, 0]);
 });
 
 test("a frame of starts comes back as it was written, and a start that no node can have is refused", () => {
@@ -212,15 +137,14 @@ test("a frame of starts comes back as it was written, and a start that no node c
     [n1, testClaim("n1")],
     [n2, { instanceId: "f", start: 2 ** 40, runId: "r", ancestors: ["p", "q"], forgotten: 2 ** 39 }],
   ]);
-  const payload = encodeStarts(starts, true).subarray(frameHeaderBytes);
-  expect(startsIn(payload)).toEqual({ starts: [...starts].map(([nodeId, claim]) => ({ nodeId, ...claim })), counts: true });
-  expect(startsIn(encodeStarts(starts, false).subarray(frameHeaderBytes))?.counts).toBe(false);
-  expect(() =>
-    startsIn(encodeStarts(new Map([[n1, { ...testClaim("n1"), runId: "\n" }]]), true).subarray(frameHeaderBytes)),
-  ).toThrow("a start that no node can have");
+  const payload = encodeStarts(starts).subarray(frameHeaderBytes);
+  expect(startsIn(payload)).toEqual([...starts].map(([nodeId, claim]) => ({ nodeId, ...claim })));
+  expect(() => startsIn(encodeStarts(new Map([[n1, { ...testClaim("n1"), runId: "\n" }]])).subarray(frameHeaderBytes))).toThrow(
+    "invalid incarnation",
+  );
   for (const broken of [{ ancestors: ["a b"] }, { ancestors: Array.from({ length: 65 }, () => "a") }, { forgotten: 1 }]) {
-    const frame = encodeStarts(new Map([[n1, { ...testClaim("n1"), ...broken }]]), true);
-    expect(() => startsIn(frame.subarray(frameHeaderBytes))).toThrow("a start that no node can have");
+    const frame = encodeStarts(new Map([[n1, { ...testClaim("n1"), ...broken }]]));
+    expect(() => startsIn(frame.subarray(frameHeaderBytes))).toThrow("invalid incarnation");
   }
   expect(() => startsIn(payload.subarray(0, payload.byteLength - 1))).toThrow();
 });

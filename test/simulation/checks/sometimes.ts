@@ -93,7 +93,7 @@ export const sometimes = [
   "chunksRepeated",
   "chunksRefused",
   "transfersBegunAnew",
-  "admissionsUncounted",
+  "peersFilesLost",
   "crashesAtRecord",
   "lies.heartbeat",
   "lies.appendEntries",

@@ -55,5 +55,10 @@ export function drawFolderFaults(options: RunOptions, random: RandomStream): Tap
       add(random.between(0.05, 1) * durationMs, { kind: "strangers", times: random.integer(10, 200), salt });
     }
   }
+  if (random.chance(0.3)) {
+    const atMs = random.between(0.05, 1) * durationMs;
+    const share = random.pick([0.3, 1]);
+    for (let node = 0; node < nodes + options.spares; node++) if (random.chance(share)) add(atMs, { kind: "forget", node });
+  }
   return items;
 }

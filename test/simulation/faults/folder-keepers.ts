@@ -8,11 +8,11 @@ import type { ClusterView } from "../world/cluster-view.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import type { Fault } from "./plan.ts";
 
-type Act = Extract<Fault, { readonly kind: "wipe" | "takeBack" | "backup" | "restore" | "clone" }>;
+type Act = Extract<Fault, { readonly kind: "wipe" | "forget" | "takeBack" | "backup" | "restore" | "clone" }>;
 
 /** Carries out what a tape does to data folders. */
 export class FolderKeepers {
-  readonly counts = { wiped: 0, wipedAtFirst: 0, restored: 0, begunAnew: 0 };
+  readonly counts = { wiped: 0, wipedAtFirst: 0, restored: 0, begunAnew: 0, peersFilesLost: 0 };
   readonly #cluster: ClusterView;
   readonly #tell: (line: string) => void;
   /** First members whose folder was lost after it had agreed to begin: the others may still begin with it. */
@@ -31,6 +31,9 @@ export class FolderKeepers {
       case "wipe":
         this.#wipe(node);
         return;
+      case "forget":
+        this.forget(node);
+        return;
       case "takeBack":
         this.#takeBack(node, fault);
         return;
@@ -46,6 +49,14 @@ export class FolderKeepers {
       default:
         unreachable(fault);
     }
+  }
+
+  /** Restarts `node` without its `PEERS` file. */
+  forget(node: SimNode): void {
+    this.counts.peersFilesLost++;
+    this.#tell(`${node.id} loses its PEERS file`);
+    node.crash({ downMs: this.#cluster.streams.folders.magnitude(1, 20) });
+    node.folder.known = new Map();
   }
 
   /**

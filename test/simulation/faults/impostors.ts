@@ -1,9 +1,10 @@
 /**
- * This file is machines that pretend to be a node of the cluster: an empty folder in the place of a lost one, a folder that was
- * put back from a backup, a second copy of one that lives. Nobody may believe them, and each must be told to stop.
+ * Machines that pretend to be a member: an empty data directory in place of a lost one, a restored backup, or a second live copy. Each peer that
+ * has evidence must reject them, and they must not cause the original to be rejected.
+ *
+ * A peer without evidence accepts an impostor, and Keyhold promises nothing about what follows. Impostors therefore only connect. Their
+ * messages are dropped, and one that was accepted exits after an election timeout.
  */
-import { admissionsWanted } from "../../../src/bootstrap/starts.ts";
-import type { Message } from "../../../src/raft/types.ts";
 import type { Admission } from "../../../src/transport/claim.ts";
 import type { Report } from "../checks/finding.ts";
 import type { DiskModel } from "../world/disk-model.ts";
@@ -22,8 +23,8 @@ export type ImpostorWorld = {
   readonly nodes: readonly SimNode[];
   readonly nodeWorld: NodeWorld<SimNode>;
   readonly random: RandomStream;
-  /** Whether the others can go on without `node` until it has heard of them again. */
-  readonly mayForget: (node: SimNode) => boolean;
+  /** Restarts `node` without its `PEERS` file. */
+  readonly forget: (node: SimNode) => void;
   readonly tell: (line: string) => void;
   readonly report: Report;
 };
@@ -39,8 +40,6 @@ export class Impostors {
   readonly counts: Record<string, number> = {};
   readonly #world: ImpostorWorld;
   readonly #all: Impostor[] = [];
-  /** Who has lost what it remembered, until it knows again of all. */
-  #forgetful: SimNode | null = null;
   readonly #backups: { readonly of: SimNode; readonly image: FolderImage }[] = [];
 
   constructor(world: ImpostorWorld) {
@@ -77,18 +76,6 @@ export class Impostors {
     return this.#all.some((one) => one.node === node);
   }
 
-  /**
-   * Whether `node` has lost what it remembered of the starts of others, and does not know all again: as long as it hears of too few,
-   * nobody can count on it to let in another run.
-   */
-  isForgetful(node: SimNode): boolean {
-    if (this.#forgetful !== node) return false;
-    const { process, folder } = node;
-    const others = this.#world.nodes.filter((other) => other !== node && !other.gone && process?.service.isMember(other.id));
-    if (process !== null && others.every(({ id }) => folder.known.get(id)?.vouched === true)) this.#forgetful = null;
-    return this.#forgetful === node;
-  }
-
   backUp(node: SimNode): void {
     if (node.gone || node.folder.cluster === null) return;
     if (this.#backups.length >= backupsMax) this.#backups.shift();
@@ -122,24 +109,15 @@ export class Impostors {
     this.#add(old === undefined ? "clone" : "oldClone", node, (disk) => Folder.copyOf(image, disk));
   }
 
-  /**
-   * Nobody promises to notice the second copy of a folder where the first one is not connected, or an old one in a cluster of one
-   * where its later starts were never met. The one who made it is lucky then, and it ends before it is heard.
-   */
+  /** A copy of the current directory looks like a restart to a peer that is not connected to the original. It exits before that happens. */
   isUnseen(run: SimRun, by: SimNode): boolean {
     const impostor = this.#impostorOf(run);
-    if (impostor === undefined || impostor.kind === "replacement") return false;
-    const isSeen =
-      impostor.kind === "clone"
-        ? this.#world.nodeWorld.calls().isLinked(run, by)
-        : by.folder.known.has(impostor.of.id) || needsOthers(by);
-    if (isSeen) return false;
+    if (impostor?.kind !== "clone" || this.#world.nodeWorld.calls().isLinked(run, by)) return false;
     if (!impostor.node.gone) this.#count("clonesUnseen");
     impostor.node.retire();
     return true;
   }
 
-  /** Who cannot tell a copy from the node, as one that has just joined, may let it in, and does not count for it then. */
   onVerdict(by: SimNode, run: SimRun, admission: Admission): void {
     if (admission.kind === "refused") {
       this.#count(`refused.${admission.code}`);
@@ -147,17 +125,13 @@ export class Impostors {
     }
     const impostor = this.#impostorOf(run);
     if (impostor === undefined || this.isImpostor(by)) return;
-    if (!admission.counts) this.#count("letInUncounted");
-    else
-      this.#world.report(
-        "copies kept out",
-        `${by.id} lets in a ${impostor.kind} of ${impostor.of.id} (${run.instanceId} start ${run.start})`,
-      );
-  }
-
-  /** A run that is one of a copy says something. */
-  onSpoken(node: SimNode, { kind, to }: Message): void {
-    if (needsOthers(node)) this.#world.report("copies kept out", `a copy of ${node.id} (${node.index}) says ${kind} to ${to}`);
+    const { node, of, kind } = impostor;
+    const isRegistered = kind === "replacement" && by.process?.service.instanceOf(of.id) !== undefined;
+    if (kind === "clone" || isRegistered || by.folder.known.has(of.id))
+      this.#world.report("copies kept out", `${by.id} accepts a ${kind} of ${of.id} (${run.instanceId} start ${run.start})`);
+    this.#count("acceptedWithoutEvidence");
+    const { scheduler, options } = this.#world.nodeWorld;
+    scheduler.after(options.tickMs * options.electionTicks, () => node.retire());
   }
 
   #impostorOf({ index }: SimRun): Impostor | undefined {
@@ -202,18 +176,12 @@ export class Impostors {
 
   /** One member comes up about when a copy of `of` does, without what it remembered of the starts of others: as one that has just joined. */
   #forget(of: SimNode, inMs: number): void {
-    const { nodes, nodeWorld, random, tell } = this.#world;
+    const { nodes, nodeWorld, random } = this.#world;
     const others = nodes.filter((node) => node !== of && node.alive);
     if (others.length === 0) return;
     const forgetful = random.pick(others);
     nodeWorld.scheduler.after(inMs - random.between(0, 20), () => {
-      if (!forgetful.alive || !nodeWorld.strikes() || !this.#world.mayForget(forgetful)) return;
-      if (isFirstAndUnheard(forgetful)) return;
-      this.#count("forgot");
-      tell(`${forgetful.id} loses what it remembers of the starts of others`);
-      forgetful.crash({ downMs: random.magnitude(1, 20) });
-      forgetful.folder.known = new Map();
-      this.#forgetful = forgetful;
+      if (forgetful.alive && nodeWorld.strikes()) this.#world.forget(forgetful);
     });
   }
 
@@ -225,14 +193,4 @@ export class Impostors {
 
 function runsOf({ identity }: FolderImage): readonly string[] {
   return (identity?.line.runs ?? []).map(({ runId }) => runId);
-}
-
-/** Without `PEERS`, its folder is a copy of itself from before it met anybody, and that counts for others. */
-function isFirstAndUnheard({ id, folder }: SimNode): boolean {
-  return folder.cluster?.first[id] !== undefined && folder.line.forgotten === 0 && !folder.line.runs.some((run) => run.isMet);
-}
-
-/** Whether a run must be let in by others before it says anything, as far as that node knows. */
-function needsOthers({ process }: SimNode): boolean {
-  return process !== null && admissionsWanted(process.service.inside.raft.status) > 0;
 }

@@ -76,19 +76,24 @@ export class Operators {
     for (const node of this.#cluster.living) if (!members.includes(node.id)) node.retire();
   }
 
-  /** Whether `core` holds a majority of every membership that may be in force anywhere, now or by a change that is under way. */
-  canDecide(core: ReadonlySet<number>): boolean {
-    const isForgetful = (node: SimNode): boolean => this.#cluster.impostors.isForgetful(node);
+  /**
+   * Whether `core` holds a majority of intact voters: of the last committed membership, and of each later one that is in the log of one of
+   * `holders` or was requested. Older memberships, which lagging nodes still go by, do not matter.
+   */
+  canDecide(core: ReadonlySet<number>, holders: readonly SimNode[] = this.#cluster.living): boolean {
     const holds = (half: readonly NodeId[]): boolean => {
       const there = half.filter((id) => {
         const node = this.#nodeOf(id);
-        return core.has(node.index) && !node.gone && !node.quarantined && !node.disk.isRotten && !isForgetful(node);
+        return core.has(node.index) && !node.gone && !node.quarantined && !node.disk.isRotten;
       });
       return half.length === 0 || 2 * there.length > half.length;
     };
-    const { nowMs } = this.#cluster.scheduler;
-    return this.#memberships().every(
-      ({ voters, votersOutgoing }) => possibleVoters(voters, this.#open, nowMs).every(holds) && holds(votersOutgoing),
+    const { scheduler, invariants } = this.#cluster;
+    const entries = invariants.committedEntries();
+    const committed = entries.flatMap(({ payload }) => (payload.kind === "membership" ? [payload.membership] : [])).at(-1);
+    const later = this.#memberships(holders).filter(({ index }) => index > entries.length);
+    return [committed ?? this.#cluster.membership, ...later.map(({ membership }) => membership)].every(
+      ({ voters, votersOutgoing }) => possibleVoters(voters, this.#open, scheduler.nowMs).every(holds) && holds(votersOutgoing),
     );
   }
 
@@ -283,11 +288,11 @@ export class Operators {
     return possible.length === 0 ? null : random.pick(possible);
   }
 
-  /** Whether those that are left could still decide, with one to spare where there are three or more. */
+  /** Whether a majority of the resulting voters still has its disks. */
   #bearable(change: MembershipChange, voters: readonly NodeId[]): boolean {
     const next = votersAfter(change, voters);
     const living = next.filter((id) => !this.#nodeOf(id).gone).length;
-    return next.length >= 2 && 2 * living > next.length;
+    return 2 * living > next.length;
   }
 
   #rot(fault: Extract<Act, { readonly kind: "rot" }>): void {
@@ -306,7 +311,9 @@ export class Operators {
     const { base, lastIndex } = node.disk.bare;
     return (
       lastIndex > base.lastIncludedIndex &&
-      this.#memberships().every(({ voters, votersOutgoing }) => voters.length >= 3 && ![1, 2].includes(votersOutgoing.length))
+      this.#memberships(this.#cluster.living).every(
+        ({ membership: { voters, votersOutgoing } }) => voters.length >= 3 && ![1, 2].includes(votersOutgoing.length),
+      )
     );
   }
 
@@ -365,20 +372,19 @@ export class Operators {
 
   /** Whether a disk has lost something that is not back yet. */
   #isDamaged(): boolean {
-    return this.#cluster.living.some(
-      (node) => node.quarantined || node.disk.isRotten || this.#cluster.impostors.isForgetful(node),
-    );
+    return this.#cluster.living.some((node) => node.quarantined || node.disk.isRotten);
   }
 
-  /** Every membership that is in force, or may be after a restart or a truncation. */
-  #memberships(): readonly Membership[] {
-    return this.#cluster.living.flatMap((node) => {
+  /** Every membership in the logs of `nodes`. */
+  #memberships(nodes: readonly SimNode[]): readonly { readonly index: number; readonly membership: Membership }[] {
+    return nodes.flatMap((node) => {
+      if (node.process !== null) return node.process.service.inside.raft.status.memberships;
       const { base, lastIndex } = node.disk.bare;
-      const found: Membership[] = node.alive ? [...node.memberships] : [base.membership];
-      if (node.alive || lastIndex <= base.lastIncludedIndex) return found;
+      const found = [{ index: base.lastIncludedIndex, membership: base.membership }];
+      if (lastIndex <= base.lastIncludedIndex) return found;
       const from = (base.lastIncludedIndex + 1) as typeof lastIndex;
-      for (const { payload } of node.disk.bare.entries({ from, to: lastIndex, bytesMax: Number.MAX_SAFE_INTEGER }))
-        if (payload.kind === "membership") found.push(payload.membership);
+      for (const { index, payload } of node.disk.bare.entries({ from, to: lastIndex, bytesMax: Number.MAX_SAFE_INTEGER }))
+        if (payload.kind === "membership") found.push({ index, membership: payload.membership });
       return found;
     });
   }

@@ -53,6 +53,8 @@ export type Fault =
   | { readonly kind: "takeBack"; readonly node: number; readonly afterMs: number; readonly downMs: number }
   /** The disk is lost for good, and the node with it; a machine with an empty one is started in its place. */
   | { readonly kind: "wipe"; readonly node: number }
+  /** The node restarts without its `PEERS` file. */
+  | { readonly kind: "forget"; readonly node: number }
   /** The folder is copied while its node is up. */
   | { readonly kind: "backup"; readonly node: number }
   /** The machine is put back to a backup. */
@@ -314,7 +316,7 @@ function drawFault(kind: Exclude<Fault["kind"], FolderKind>, options: RunOptions
   }
 }
 
-type FolderKind = "backup" | "restore" | "clone" | "strangers" | "crowd" | "takeBack" | "lies" | "hoard";
+type FolderKind = "forget" | "backup" | "restore" | "clone" | "strangers" | "crowd" | "takeBack" | "lies" | "hoard";
 type TargetedKind = "crashLoop" | "ambush" | "transfer" | "membership" | "rot" | "wipe";
 
 function drawTargeted(kind: TargetedKind, node: number, options: RunOptions, random: RandomStream): Fault {

@@ -2,16 +2,23 @@
  * This file is a cluster as those see it who do things to it.
  */
 
+import type { Membership } from "../../../src/raft/types.ts";
+import type { Invariants } from "../checks/invariants.ts";
 import type { Impostors } from "../faults/impostors.ts";
 import type { Operators } from "../faults/operators.ts";
 import type { NetworkModel } from "./network-model.ts";
 import type { Spoken } from "./peer-links.ts";
+import type { RandomStreams } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimNode } from "./sim-node.ts";
 
 /** What faults and operators use of a cluster. */
 export interface ClusterView {
   readonly scheduler: Scheduler;
+  readonly streams: RandomStreams;
+  readonly invariants: Invariants;
+  /** The initial membership. */
+  readonly membership: Membership;
   readonly network: NetworkModel<Spoken>;
   readonly impostors: Impostors;
   readonly operators: Operators;

@@ -94,7 +94,7 @@ export class Cluster implements ClusterView {
       ask: (from, to, answered) => this.calls.ask(from, to, answered),
       onOpen: (node, cluster) => this.#onOpen(node, cluster),
       onRefused: (node, why) => this.#onRefused(node, why),
-      onSpoken: () => undefined,
+      isMuted: false,
       onRole: (node, told) => {
         this.#termLeaders.note(node.id, told);
         this.ambushes.onRole(node, told.role);
@@ -119,10 +119,10 @@ export class Cluster implements ClusterView {
         invariants: () => noChecks,
         report: (_, detail) => tell(detail),
         onRole: () => undefined,
-        onSpoken: (node, message) => this.impostors.onSpoken(node, message),
+        isMuted: true,
       },
       random: this.streams.folders,
-      mayForget: (node) => this.operators.mayLose(node),
+      forget: (node) => this.folderKeepers.forget(node),
       tell,
       report: world.report,
     });
@@ -240,6 +240,7 @@ export class Cluster implements ClusterView {
         this.liars.speak(fault);
         return;
       case "wipe":
+      case "forget":
       case "takeBack":
       case "backup":
       case "restore":

@@ -7,7 +7,7 @@ import type { Established } from "../../../src/bootstrap/establish.ts";
 import type { ProtocolFault } from "../../../src/node/driver-options.ts";
 import type { KeyholdNode, NodeOptions } from "../../../src/node/node.ts";
 import { type StateWriteLimits, stateWriteLimits } from "../../../src/node/writes/state-writer.ts";
-import type { Membership, Message, NodeId, Role, Term } from "../../../src/raft/types.ts";
+import type { Membership, NodeId, Role, Term } from "../../../src/raft/types.ts";
 import type { FirstMember, GenesisAnswer } from "../../../src/transport/genesis.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Invariants } from "../checks/invariants.ts";
@@ -74,8 +74,8 @@ export type NodeWorld<Node> = {
   readonly onRefused: (node: Node, why: string) => void;
   /** Calls the API at an address of the cluster, as the API of `from` does. */
   readonly callNode: (from: Node, call: NodeCall) => ReturnType<CallNode>;
-  /** Something that is no member says something to somebody. */
-  readonly onSpoken: (node: Node, message: Message) => void;
+  /** True for impostors: they connect to peers, but what they send is dropped (`faults/impostors.ts`). */
+  readonly isMuted: boolean;
   readonly link: () => SnapshotLink;
   readonly calls: () => StreamCalls;
   /** Whether faults last. */

@@ -1,20 +1,18 @@
 /**
- * This file is the streams of one simulated process to its peers and from them. Who is let in, what the peers tell each other of starts, and
- * when the run may speak, is decided by the production code; here it is given a folder, a clock, and streams.
+ * This file is the streams of one simulated process to its peers and from them. Which peers are accepted, and which incarnations are
+ * reported to them, is decided by the production code; here it is given a folder, a clock, and streams.
  */
 import { createStartKeeper, type StartKeeper, type StartKeeperOptions } from "../../../src/bootstrap/start-keeper.ts";
-import { admissionsWanted, type StartClaim } from "../../../src/bootstrap/starts.ts";
 import type { KeyholdNode } from "../../../src/node/node.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
-import type { Admission, Welcome } from "../../../src/transport/claim.ts";
+import type { Admission, Claim } from "../../../src/transport/claim.ts";
 import { StartExchange } from "../../../src/transport/start-exchange.ts";
-import type { StartsReport } from "../../../src/transport/starts-frame.ts";
 
 /** One run of one machine, as it shows itself to others. */
-export type SimRun = StartClaim & { readonly index: number };
+export type SimRun = Claim & { readonly index: number };
 
 /** What was sent of starts on a stream; each report holds those before it. */
-type SentReport = { readonly number: number; readonly report: StartsReport };
+type SentReport = { readonly number: number; readonly report: readonly Claim[] };
 
 /** From one run to another. It stands until one of them ends, or does not hear the other any more. */
 export type SimStream = { readonly from: SimRun; readonly to: SimRun; sent: SentReport | null; received: number };
@@ -27,13 +25,12 @@ export type Spoken = {
   readonly speaker: PeerLinks;
 };
 
-type LinksWorld = Pick<StartKeeperOptions, "first" | "records" | "peerTimeoutMs" | "onOutdated"> & {
+type LinksWorld = Pick<StartKeeperOptions, "records" | "peerTimeoutMs" | "onOutdated"> & {
   readonly nowMs: () => number;
   readonly service: () => KeyholdNode;
   /** Another process of that id is connected and heard. */
   readonly isAliveElsewhere: (run: SimRun) => boolean;
-  /** The first other node has let this run in: to be kept durably. */
-  readonly onAdmitted: () => void;
+  readonly onFirstContact: () => void;
   /** Brings a report to the other end. */
   readonly carry: (spoken: Spoken) => void;
   /** Something for that peer was dropped. */
@@ -56,29 +53,21 @@ export class PeerLinks {
     this.run = run;
     this.#world = world;
     const { service } = world;
-    const wanted = () => admissionsWanted(service().inside.raft.status);
     this.#keeper = createStartKeeper({
       ...world,
       nodeId: run.nodeId,
       self: run,
       instanceOf: (id) => service().instanceOf(id),
-      isMember: (id) => service().isMember(id),
-      members: () => service().membership(),
-      admissionsWanted: wanted,
-      onRefused: () => undefined,
+      memberIds: () => service().memberIds(),
+      warn: () => undefined,
     });
     this.#exchange = new StartExchange({
-      nodeId: run.nodeId,
-      self: run,
       starts: this.#keeper.starts,
-      onAdmitted: world.onAdmitted,
-      admissionsWanted: wanted,
-      commitIndex: () => service().inside.raft.status.commitIndex,
-      members: () => service().memberIds(),
+      onFirstContact: world.onFirstContact,
       peers: () => this.#outgoing.keys(),
-      send: (peer, { starts, counts }) => {
+      send: (peer, starts) => {
         const claims = [...starts].map(([nodeId, start]) => ({ nodeId, ...start }));
-        this.#send(peer, { number: ++this.#reports, report: { starts: claims, counts } });
+        this.#send(peer, { number: ++this.#reports, report: claims });
       },
       cut: ({ nodeId, runId }) => {
         if (this.#incoming.get(nodeId)?.runId !== runId) this.#incoming.delete(nodeId);
@@ -101,7 +90,9 @@ export class PeerLinks {
     const { index: _index, ...claim } = run;
     // Here a run is heard for as long as it is linked.
     const situation = { alive: this.#world.isAliveElsewhere(run), heardMs: this.#world.nowMs() };
-    return this.#exchange.answer(this.#keeper.admit(claim, situation));
+    const admission = this.#keeper.admit(claim, situation);
+    this.#exchange.sendNews();
+    return admission;
   }
 
   /** From now on that run is heard, and no other one of its node. */
@@ -110,15 +101,15 @@ export class PeerLinks {
   }
 
   /** A stream to that run stands, which has let this process in. */
-  opened(run: SimRun, welcome: Welcome): void {
+  opened(run: SimRun): void {
     this.#outgoing.set(run.nodeId, { from: this.run, to: run, sent: null, received: 0 });
-    this.#exchange.opened(run.nodeId, welcome);
+    this.#exchange.opened(run.nodeId);
   }
 
   /** How a message to `peer` is sent now; null when it is not. */
   speakTo(peer: NodeId): Spoken | null {
     const stream = this.#outgoing.get(peer);
-    if (!this.#exchange.maySpeak() || stream === undefined) {
+    if (stream === undefined) {
       this.#world.onDropped(peer);
       return null;
     }
@@ -133,7 +124,8 @@ export class PeerLinks {
     }
     if (sent !== null && sent.number > stream.received) {
       stream.received = sent.number;
-      this.#exchange.receive(stream.from.nodeId, sent.report);
+      const { index: _index, ...sender } = stream.from;
+      this.#exchange.receive(sender, sent.report);
     }
     return true;
   }

@@ -48,15 +48,16 @@ export function openLinks(
   const { clock } = node;
   const { streams, options, calls } = world;
   return new PeerLinks(run, {
-    first: established.first,
     records: recordsOf(node, world),
     nowMs: () => clock.monotonicMs(),
     peerTimeoutMs: options.tickMs * options.electionTicks,
     service: () => process().service,
     isAliveElsewhere: (other) => calls().isLinked(other, node),
-    onAdmitted: established.admitted,
+    onFirstContact: established.reachedPeer,
     onOutdated: (by, detail) => void node.later(0, () => node.refused(`${by}: ${detail}`)),
-    carry: (spoken) => calls().carry(node, spoken),
+    carry: (spoken) => {
+      if (!world.isMuted) calls().carry(node, spoken);
+    },
     onDropped: (peer) => {
       if (streams.net.chance(options.network.unreachableReport))
         node.enter(process(), () => void node.later(streams.net.exponential(20), () => process().service.unreachable(peer)));

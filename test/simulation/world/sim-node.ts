@@ -9,6 +9,7 @@ import type { KeyholdNode } from "../../../src/node/node.ts";
 import type { Membership, Message, NodeId, Role } from "../../../src/raft/types.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 import type { GenesisAnswer } from "../../../src/transport/genesis.ts";
+import { addressOf } from "../faults/operators.ts";
 import { ClockModel } from "./clock-model.ts";
 import type { DiskModel } from "./disk-model.ts";
 import { DiedAtWrite, Folder, type FolderNature, newInstanceId } from "./folder.ts";
@@ -163,6 +164,12 @@ export class SimNode implements NodeView {
   get genesisAnswer(): GenesisAnswer | null {
     if (this.#starting !== null) return this.#starting.saying;
     return this.process === null || this.#paused !== null ? null : establishedAnswer(this.process, this.folder);
+  }
+
+  /** `caller` tries to open a stream while this node does not take part yet. */
+  calledBy({ id, folder }: SimNode): void {
+    if (folder.cluster !== null)
+      this.#starting?.calledBy({ id, clusterId: folder.cluster.clusterId, peerUrl: addressOf(id).peerUrl });
   }
 
   /** An empty folder takes the place of the one that there was. Only for a node that never took part. */
@@ -341,8 +348,7 @@ export class SimNode implements NodeView {
   #send(message: Message, process: Process): void {
     this.#world.invariants().onSend(this, message);
     const spoken = process.links.speakTo(message.to);
-    if (spoken === null) return;
-    this.#world.onSpoken(this, message);
+    if (spoken === null || this.#world.isMuted) return;
     const { trace, scheduler } = this.#world;
     trace.detail(scheduler.nowMs, () => `${message.from} -> ${message.to} ${message.kind} of term ${message.term}`);
     this.#world.network().send(message, spoken);

@@ -9,6 +9,7 @@ import { NotAdmitted } from "../../../src/bootstrap/form.ts";
 import type { BootstrapConfig, BootstrapPorts } from "../../../src/bootstrap/ports.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { FirstMember, GenesisAnswer } from "../../../src/transport/genesis.ts";
+import type { ForeignCaller } from "../../../src/transport/handshake.ts";
 import type { ClockModel } from "./clock-model.ts";
 import { DiedAtWrite } from "./folder.ts";
 import { messageOf } from "./node-world.ts";
@@ -48,6 +49,7 @@ export class Starting {
   readonly #self: NodeId;
   readonly #world: StartingWorld;
   #answer: (() => GenesisAnswer) | null = null;
+  #onCaller: ((caller: ForeignCaller) => void) | null = null;
   #ended = false;
 
   constructor(self: NodeId, world: StartingWorld) {
@@ -58,6 +60,11 @@ export class Starting {
   /** What it tells those who ask; null when it has nothing to say. */
   get saying(): GenesisAnswer | null {
     return this.#ended ? null : (this.#answer?.() ?? null);
+  }
+
+  /** A node that takes part in a cluster tries to open a stream. */
+  calledBy(caller: ForeignCaller): void {
+    if (!this.#ended) this.#onCaller?.(caller);
   }
 
   begin(): void {
@@ -131,7 +138,8 @@ export class Starting {
             this.#later(0, () => resolve(answer === null ? err({ kind: "unreachable", detail: "no answer" }) : ok(answer))),
           );
         }),
-      answerOthers: (answer) => {
+      answerOthers: (answer, { onCaller }) => {
+        this.#onCaller = onCaller;
         this.#answer = answer;
         return Promise.resolve(() => {
           this.#answer = null;

@@ -24,7 +24,7 @@ const repeatedDials = 8;
 
 /** All calls by which streams are opened in a cluster. */
 export class StreamCalls {
-  readonly counts = { streamsOpened: 0, admissionsUncounted: 0 };
+  readonly counts = { streamsOpened: 0 };
   readonly #world: StreamCallsWorld;
   /** Calls that are under way: the process that calls, and the machine that it calls. */
   readonly #calling = new Map<Process, Set<SimNode>>();
@@ -82,7 +82,6 @@ export class StreamCalls {
   judge(by: SimNode, process: Process, run: SimRun): Admission | null {
     if (this.#world.isUnseen(run, by)) return null;
     const admission = process.links.judge(run);
-    if (admission.kind === "admitted" && !admission.counts) this.counts.admissionsUncounted++;
     this.#world.onVerdict(by, run, admission);
     return admission;
   }
@@ -93,7 +92,9 @@ export class StreamCalls {
 
   #call(from: SimNode, to: SimNode): void {
     const caller = from.process;
-    if (caller === null || from.paused || to.process === null || caller.links.isOpenTo(to.process.run)) return;
+    if (caller === null || from.paused) return;
+    if (to.process === null && !this.#world.network().isBlocked(from.index, to.index)) to.calledBy(from);
+    if (to.process === null || caller.links.isOpenTo(to.process.run)) return;
     const calling = this.#calling.get(caller) ?? new Set();
     if (calling.has(to)) return;
     this.#calling.set(caller, calling.add(to));
@@ -144,6 +145,6 @@ export class StreamCalls {
     }
     if (this.judge(from, caller, answerer.run)?.kind !== "admitted") return;
     this.counts.streamsOpened++;
-    caller.links.opened(answerer.run, admission);
+    caller.links.opened(answerer.run);
   }
 }
