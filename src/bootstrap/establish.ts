@@ -141,14 +141,14 @@ function checkOwner({ nodeId, standing }: IdentityRecord, config: BootstrapConfi
   const began = Object.keys(first).sort();
   const named = members.map(({ id }) => id);
   if (began.join() !== named.join() && (initialCluster !== "" || standing.kind === "locked")) {
-    const wayOut = standing.kind === "locked" ? "Name the same members" : "Name the same members, or leave the setting out";
+    const wayOut = standing.kind === "locked" ? "List the same members" : "List the same members or remove the setting";
     const message =
-      `initialCluster (KEYHOLD_INITIAL_CLUSTER): ${dataDir} began a cluster of ${began.join()}, and the settings name ${named.join()}. ` +
-      `${wayOut}; and check that dataDir is this node's`;
+      `initialCluster (KEYHOLD_INITIAL_CLUSTER): ${dataDir} was initialized with the members ${began.join()}, but the setting lists ${named.join()}. ` +
+      `${wayOut}, and check that this is the node's own data directory`;
     throw new SettingContradicted({ message, exitCode: 2 });
   }
   if (standing.kind === "established" && standing.clusterId !== clusterIdOf(clusterName, first)) {
-    const message = `${dataDir} belongs to a cluster of another name than ${JSON.stringify(clusterName)}. ${advice}`;
+    const message = `${dataDir} belongs to a cluster whose name is not ${JSON.stringify(clusterName)}. ${advice}`;
     throw new StorageError("foreignCluster", message);
   }
 }

@@ -167,8 +167,8 @@ function refusalIn({ plan, standing, heard }: Formation): string | undefined {
       if (refusal !== undefined) return refusal;
     } else if (planText(answer) !== planText(plan)) {
       return (
-        `this node and ${id} were told to begin different clusters. This node: ${planText(plan)}. ${id}: ${planText(answer)}. ` +
-        "Give all first members the same --cluster-name and the same --initial-cluster"
+        `this node and ${id} are configured to form different clusters. This node: ${planText(plan)}. ${id}: ${planText(answer)}. ` +
+        "Give all initial members the same --cluster-name and the same --initial-cluster"
       );
     }
   }
@@ -177,8 +177,8 @@ function refusalIn({ plan, standing, heard }: Formation): string | undefined {
   if (standing.kind !== "new" || foreign.length === 0 || answers.length < plan.members.length - 1) return undefined;
   const ids = foreign.map(({ id }) => id).join(", ");
   return (
-    `${ids} chose to begin with another data folder of ${plan.self} than this one, which was made later. None of the members has ` +
-    `served: to begin anew, stop all of them, delete the data folders of ${ids}, and start all of them again`
+    `${ids} agreed to form the cluster with an earlier data directory of ${plan.self}. No member has served requests yet. ` +
+    `To start over, stop all members, delete the data directories of ${ids}, and start all members again`
   );
 }
 
@@ -189,10 +189,10 @@ function refusedBy(
 ): string | undefined {
   const { self, instanceId } = plan;
   const reason = notAdmittedTo(answer, self, instanceId);
-  if (reason !== undefined) return `${id} says: ${reason}`;
+  if (reason !== undefined) return `${id} rejected this node: ${reason}`;
   const first = own(answer.first, self);
   if (first === undefined) {
-    return `${id} says that the cluster has begun without ${self}: add it with POST /v1/cluster/members, and start it with --join`;
+    return `${id} reports that the cluster was formed without ${self}: add it with POST /v1/cluster/members, and start it with --join`;
   }
   if (standing.kind === "locked" && sameSet(standing.set, answer.first)) {
     const { addresses } = answer.membership;
@@ -200,11 +200,11 @@ function refusedBy(
       ({ id: one, peerUrl, apiUrl }) => own(addresses, one)?.peerUrl === peerUrl && own(addresses, one)?.apiUrl === apiUrl,
     );
     if (same && answer.clusterId === clusterIdOf(plan.clusterName, answer.first)) return undefined;
-    return `${id} says that the cluster has begun under another name or with other addresses than this node was given: ${planText(plan)}`;
+    return `${id} reports that the cluster's name or addresses differ from this node's settings: ${planText(plan)}`;
   }
   return (
-    `${id} says that ${self} has served with this data folder, and the folder does not know it: it is an older copy. Remove ${self} from ` +
-    "the cluster, and add this node under an id that was never used, with an empty folder"
+    `${id} reports that ${self} has already been a member, but this data directory has no record of it, so it is an old copy. ` +
+    `Remove ${self} from the cluster, and add this node under a new id with an empty data directory`
   );
 }
 
@@ -215,7 +215,7 @@ export function notAdmittedTo(
   instanceId: string,
 ): string | undefined {
   if (removed.includes(self)) {
-    return `${self} was removed from this cluster and its id is not used again: take an id that was never used`;
+    return `${self} was removed from this cluster and its id cannot be reused: choose a new id`;
   }
   const known = own(instances, self) ?? own(first, self);
   return known === undefined || known === instanceId ? undefined : lostDataAdvice(self);
@@ -224,8 +224,8 @@ export function notAdmittedTo(
 /** Advice for the operator of a node whose id is known with another folder. */
 export function lostDataAdvice(self: string): string {
   return (
-    `the cluster knows ${self} with another data folder, so this one took the place of one that was lost, and with it the votes that ` +
-    `${self} gave. Remove ${self} from the cluster, and add this node under an id that was never used`
+    `${self} is registered with a different data directory. This one lacks the votes and writes that ${self} acknowledged. ` +
+    `Remove ${self} from the cluster, and add this node under a new id`
   );
 }
 
@@ -239,33 +239,34 @@ export function waitingText({ plan, standing }: Pick<Formation, "plan" | "standi
   const texts: string[] = [];
   const [silent, replaced, elsewhere] = [those("silent"), those("otherFolder"), those("otherSet")];
   const strange = those("otherSecret");
+  const startOver =
+    `${plan.self} has never served requests. If no other member has either, stop all members, delete their data directories, ` +
+    "and start them again";
   if (strange !== "") {
     texts.push(
-      `waiting for ${strange}, where calls of this node are refused: ${strange} and ${plan.self} were given different peer secrets. Give every node ` +
-        "the same KEYHOLD_PEER_SECRET (or KEYHOLD_PEER_SECRET_FILE), and start those again that had another",
+      `waiting for ${strange}: peer authentication failed, because ${strange} and ${plan.self} have different peer secrets. Give every node ` +
+        "the same KEYHOLD_PEER_SECRET (or KEYHOLD_PEER_SECRET_FILE), and restart the nodes that you changed",
     );
   }
   if (silent !== "" && standing.kind === "new") {
     texts.push(
-      `waiting for ${silent}, because a cluster begins when all of its first members have been seen. Start ${silent}, or take ${silent} out of ` +
+      `waiting for ${silent}, because a new cluster needs all of its initial members to form. Start ${silent}, or remove ${silent} from ` +
         "--initial-cluster on every node and add it later with POST /v1/cluster/members",
     );
   } else if (silent !== "") {
-    texts.push(`waiting for ${silent}, with which this node agreed to begin. Start ${silent} with the data folder that it had`);
+    texts.push(`waiting for ${silent} to finish forming the cluster. Start ${silent} with its original data directory`);
   }
   if (replaced !== "") {
     texts.push(
-      `${replaced} came with another data folder than the one that ${plan.self} agreed to begin with. ${plan.self} has never served: if no ` +
-        `other member has, either, stop all of them, delete their data folders, and start all of them again`,
+      `${replaced} changed its data directory while the cluster was forming. ${startOver}`,
     );
   }
   if (elsewhere !== "") {
     texts.push(
-      `${elsewhere} agreed to begin with another set of data folders. ${plan.self} has never served: if no other member has, either, stop all ` +
-        "of them, delete their data folders, and start all of them again",
+      `${elsewhere} agreed to form the cluster with a different set of data directories. ${startOver}`,
     );
   }
-  return texts.length === 0 ? "the first members agree to begin" : texts.join("; ");
+  return texts.length === 0 ? "waiting for the other initial members to reach each other" : texts.join("; ");
 }
 
 /** Whether two sets name the same folder for each of the same ids. */

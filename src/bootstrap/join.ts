@@ -31,10 +31,10 @@ export async function findCluster(
       signal.throwIfAborted();
       const answer = await ports.ask(url, null);
       if (answer.ok && answer.value.kind === "established") return answer.value;
-      const detail = answer.ok ? `${url}: its cluster has not begun yet` : answer.error.detail;
+      const detail = answer.ok ? `${url}: its cluster has not formed yet` : answer.error.detail;
       if (!answer.ok && answer.error.kind !== "unreachable") refusals += 1;
       // An address may belong to another program by now; only when all refuse is it final.
-      if (refusals === joinUrls.length) throw new NotAdmitted(`no member lets this node in: ${detail}`);
+      if (refusals === joinUrls.length) throw new NotAdmitted(`cannot join, because every member rejected this node: ${detail}`);
       if (last !== detail) {
         log.warn({ detail }, "waiting for a member to respond");
         onWaiting?.("waiting for a member to respond. Check KEYHOLD_JOIN, and this node's log for the last error");
@@ -44,5 +44,5 @@ export async function findCluster(
     await ports.pause(retryMs, signal);
     signal.throwIfAborted();
   }
-  throw new NoMemberAnswered(`no member answered within ${joinMsMax / 1000} s; the last try: ${last}`);
+  throw new NoMemberAnswered(`cannot join, because no member responded within ${joinMsMax / 1000} s; last error: ${last}`);
 }

@@ -96,7 +96,7 @@ async function fill(
   const storeId = storeIdOf(clusterId);
   const store = new RestoredStore(saved, { storeId, membership, instances, wallTimeMs });
   if (store.revision <= saved.revision)
-    throw new ClockBehind(`the clock says ${new Date(wallTimeMs).toISOString()}, and the store is newer`);
+    throw new ClockBehind(`the system clock (${new Date(wallTimeMs).toISOString()}) is behind the time of the snapshot`);
   try {
     for (const owner of owners)
       store.begin({ ...owner, clusterId, mapSizeBytes, logSegmentBytes, cipher: openDataKeys(owner.directory, masterKeys) });

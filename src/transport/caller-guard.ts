@@ -21,31 +21,31 @@ const formTypes = ["application/x-www-form-urlencoded", "multipart/form-data", "
 /** Headers that browsers set, and that scripts cannot change. */
 const browserHeaders = ["origin", "referer", "cookie"];
 /** Mostly it is a client that was given the wrong port: fetch sends headers as a browser does. */
-const forNodes = "clients use the API port; this one is for nodes, which";
+const forNodes = "this is the peer port, and clients must use the API port; peers";
 
 /** Why this is no call of a node; null when it may be one. */
 export function guardRefusal(request: IncomingMessage, access: PeerAccess, names: OwnNames): GuardRefusal | null {
   for (const name of Object.keys(request.headers)) {
     if (browserHeaders.includes(name) || name.startsWith("sec-")) {
-      return { status: 403, code: "browser_refused", detail: `${forNodes} send no header ${name}` };
+      return { status: 403, code: "browser_refused", detail: `${forNodes} do not send the header ${name}` };
     }
   }
   const type = request.headers["content-type"]?.split(";")[0]?.trim().toLowerCase();
   if (type !== undefined && formTypes.includes(type)) {
-    return { status: 403, code: "browser_refused", detail: `${forNodes} send nothing of type ${type}` };
+    return { status: 403, code: "browser_refused", detail: `${forNodes} do not send the content type ${type}` };
   }
   return hostRefusal(request, access, names);
 }
 
 function hostRefusal(request: IncomingMessage, access: PeerAccess, { listenHost, ownUrl }: OwnNames): GuardRefusal | null {
   const name = hostNameIn(request);
-  if (name === undefined) return { status: 400, code: "host_invalid", detail: "header host is missing, doubled or wrong" };
+  if (name === undefined) return { status: 400, code: "host_invalid", detail: "the Host header is missing, duplicated or invalid" };
   // A caller that proves that it knows the secret may use any name (an alias that `join` was given).
   // While this node joins it does not know its own name, and must be reachable under it.
   if (access.kind !== "open" || ownUrl === null) return null;
   // A name that a stranger lets point at our address (DNS rebinding) is none of these.
   if (isIP(name) !== 0 || name === "localhost" || name === listenHost || name === hostOf(ownUrl)) return null;
-  return { status: 421, code: "host_foreign", detail: "header host names another machine" };
+  return { status: 421, code: "host_foreign", detail: "the Host header does not name this node" };
 }
 
 /** The host without port and brackets; undefined when there is not exactly one, or it is none. */

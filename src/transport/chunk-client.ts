@@ -55,7 +55,7 @@ export class ChunkClient {
         underWay?.destroy();
       };
       this.#underWay.add(fail);
-      const timer = setTimeout(() => fail(`no answer within ${timeoutMs} ms`), timeoutMs);
+      const timer = setTimeout(() => fail(`no response within ${timeoutMs} ms`), timeoutMs);
       underWay = this.#open(call, {
         onFailed: fail,
         onRequest: (request, nonce) => {
@@ -112,10 +112,10 @@ export class ChunkClient {
     { nonce, body }: { readonly nonce: string; readonly body: string },
   ): ChunkAnswer | string {
     if (response.statusCode !== 200) return `refused with ${response.statusCode}: ${body}`;
-    if (body.length >= answerBytesMax) return "the answer is too long";
+    if (body.length >= answerBytesMax) return "the response is too long";
     const fault = unproven(accessTo(peerUrl, this.#identity.access), response, { nonce, body });
     if (fault !== null) return fault;
     const answerer = checkAnswerer(response.headers, { clusterId: this.#identity.clusterId, to });
-    return answerer.ok ? (parseAnswer(body) ?? "the answer makes no sense") : answerer.error;
+    return answerer.ok ? (parseAnswer(body) ?? "the response is malformed") : answerer.error;
   }
 }

@@ -65,7 +65,7 @@ export class ChunkRoute {
 
   #admit(request: IncomingMessage): Result<AnnouncedChunk, ChunkRefused> {
     if (this.#underWay < chunksMax) return parseChunkHeaders(request.headers);
-    return err({ status: 503, code: "busy", detail: `${chunksMax} chunks are under way` });
+    return err({ status: 503, code: "busy", detail: `${chunksMax} snapshot chunks are already in flight` });
   }
 
   async #serve(call: Parameters<ChunkRoute["take"]>[0], { bytes, ...header }: AnnouncedChunk): Promise<void> {
@@ -83,7 +83,7 @@ export class ChunkRoute {
 
   #failed(call: Parameters<ChunkRoute["take"]>[0], error: unknown): void {
     call.response.on("error", () => undefined);
-    const detail = `the chunk could not be taken: ${error instanceof Error ? error.message : String(error)}`;
+    const detail = `failed to store the snapshot chunk: ${error instanceof Error ? error.message : String(error)}`;
     this.#options.refuse(call, { status: 500, code: "chunk_failed", detail });
   }
 }

@@ -58,7 +58,7 @@ export type ChunkRefusal = {
 /** The chunk that a request announces, or why it is refused before a byte of it is read. */
 export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<AnnouncedChunk, ChunkRefusal> {
   const invalid = (name: string) =>
-    err({ status: 400, code: "chunk_invalid", detail: `header ${name} is missing or wrong` } as const);
+    err({ status: 400, code: "chunk_invalid", detail: `header ${name} is missing or invalid` } as const);
   const transferId = headers[header.transfer];
   if (typeof transferId !== "string" || !/^[A-Za-z0-9_-]{1,64}$/.test(transferId)) return invalid(header.transfer);
   const term = countIn(headers[header.term]);
@@ -67,9 +67,9 @@ export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<Announce
   if (sequence === undefined) return invalid(header.sequence);
   // Node has checked that it is a number; without the header the length of the body is unknown.
   const bytes = countIn(headers[header.length]);
-  if (bytes === undefined) return err({ status: 411, code: "length_required", detail: "a chunk says how long it is" });
+  if (bytes === undefined) return err({ status: 411, code: "length_required", detail: "a snapshot chunk requires Content-Length" });
   if (bytes > chunkBytesMax) {
-    return err({ status: 413, code: "chunk_too_large", detail: `${bytes} bytes, at most ${chunkBytesMax} are taken` });
+    return err({ status: 413, code: "chunk_too_large", detail: `the chunk has ${bytes} bytes; the limit is ${chunkBytesMax}` });
   }
   return ok({ transferId, term: toTerm(term), sequence, bytes });
 }

@@ -67,7 +67,7 @@ function wholeFrameAt(chunk: Buffer, offset: number): number | null {
 
 function frameLength(bytes: Buffer, offset: number): number {
   const length = frameHeaderBytes + bytes.readUInt32BE(offset);
-  if (length > frameBytesMax) throw new MalformedBytes(`frame of ${length} bytes, at most ${frameBytesMax} are taken`);
+  if (length > frameBytesMax) throw new MalformedBytes(`frame of ${length} bytes exceeds the limit of ${frameBytesMax}`);
   return length;
 }
 

@@ -92,7 +92,7 @@ function ask(peerUrl: string, caller: GenesisCaller, agent: Agent): Promise<Resu
     const { access, timeoutMs, expected } = caller;
     let call: PeerCall | undefined;
     const timer = setTimeout(() => {
-      fail("unreachable", `no answer within ${timeoutMs} ms`);
+      fail("unreachable", `no response within ${timeoutMs} ms`);
       // The next question would wait for its connection.
       call?.destroy();
     }, timeoutMs);
@@ -150,10 +150,10 @@ function believed(
   const answer = parseAnswer(body);
   const { clusterId, nodeId } = answererOf(response.headers);
   if (answer === undefined || !isConsistent(answer, clusterId)) {
-    return err({ kind: "refused", detail: "what answers there is no node of Keyhold, or of another version" });
+    return err({ kind: "refused", detail: "the server at this address is not a Keyhold node, or runs an incompatible version" });
   }
   if (expected !== null && nodeId !== expected) {
-    return err({ kind: "refused", detail: `${nodeId ?? "nobody"} answers there instead of ${expected}` });
+    return err({ kind: "refused", detail: `expected node ${expected} at this address, but found ${nodeId ?? "no node id"}` });
   }
   return ok(answer);
 }

@@ -110,12 +110,12 @@ export function checkCaller(
   }
   const to = headers[header.to];
   if (to !== identity.nodeId) {
-    return err({ status: 421, code: "wrong_receiver", detail: `caller means node ${shown(to)}, this is ${identity.nodeId}` });
+    return err({ status: 421, code: "wrong_receiver", detail: `the request is for node ${shown(to)}, but this is ${identity.nodeId}` });
   }
   const sender = checkSender(headers, identity, certified);
   if (!sender.ok) return sender;
   const claim = claimIn(headers, sender.value);
-  return claim === undefined ? err(senderInvalid(`${sender.value} does not say in which run of which folder it is`)) : ok(claim);
+  return claim === undefined ? err(senderInvalid(`${sender.value} sent no valid instance id and incarnation`)) : ok(claim);
 }
 
 /** The id of a caller that is not in a cluster yet, or why it is refused; `certified` as in `checkCaller`. */
@@ -130,7 +130,7 @@ export function checkStranger(
 
 /** The refusal of a caller that was removed from the cluster: it may not know that. */
 export function memberRemoved(caller: NodeId): Extract<Admission, { kind: "refused" }> {
-  const detail = `${caller} was removed from the cluster; its id is not used again`;
+  const detail = `${caller} was removed from the cluster; its id cannot be reused`;
   return { kind: "refused", forGood: true, code: memberRemovedCode, detail };
 }
 
@@ -141,15 +141,15 @@ export function refusalOf({ forGood, code, detail }: Extract<Admission, { kind: 
 
 /** The refusal of a caller without TLS that did not prove that it knows the secret. It reveals nothing of the cluster. */
 export function unauthorized(access: PeerAccess): HandshakeRefusal {
-  const unset = "this node was given no peer secret and takes no calls: set KEYHOLD_PEER_SECRET (or KEYHOLD_PEER_SECRET_FILE)";
-  const unproven = `the caller did not prove that it knows the peer secret (peer protocol ${protocolVersion}): set the same on every node`;
+  const unset = "this node has no peer secret and accepts no peer connections: set KEYHOLD_PEER_SECRET (or KEYHOLD_PEER_SECRET_FILE)";
+  const unproven = `peer authentication failed (peer protocol ${protocolVersion}): set the same peer secret on every node`;
   return { status: 401, code: "unauthorized", detail: access.kind === "closed" ? unset : unproven };
 }
 
 function checkProtocol(headers: IncomingHttpHeaders): Result<null, HandshakeRefusal> {
   const protocol = headers[header.protocol];
   if (protocol !== String(protocolVersion)) {
-    const detail = `peer protocol is ${shown(protocol)}, this node speaks ${protocolVersion}`;
+    const detail = `peer protocol is ${shown(protocol)}, but this node requires ${protocolVersion}`;
     return err({ status: 400, code: "protocol_version_unsupported", detail });
   }
   return ok(null);
@@ -162,10 +162,10 @@ function checkSender(
 ): Result<NodeId, HandshakeRefusal> {
   const from = headers[header.from];
   if (typeof from !== "string" || !isNodeId(from) || from === identity.nodeId) {
-    return err(senderInvalid(`sender is ${shown(from)}`));
+    return err(senderInvalid(`invalid sender id ${shown(from)}`));
   }
   if (certified !== undefined && certified !== from) {
-    const detail = `the caller says that it is ${from}, and shows the certificate of ${shown(certified)}`;
+    const detail = `the caller claims to be ${from}, but presents the certificate of ${shown(certified)}`;
     return err({ status: 403, code: "certificate_mismatch", detail });
   }
   return ok(from);
@@ -181,11 +181,11 @@ export function checkAnswerer(
   { clusterId, to }: { readonly clusterId: string; readonly to: NodeId },
 ): Result<Claim, string> {
   const cluster = headers[header.cluster];
-  if (cluster !== clusterId) return err(`answered by cluster ${shown(cluster)} instead of ${shown(clusterId)}`);
+  if (cluster !== clusterId) return err(`response from cluster ${shown(cluster)} instead of ${shown(clusterId)}`);
   const from = headers[header.from];
-  if (from !== to) return err(`answered by node ${shown(from)} instead of ${to}`);
+  if (from !== to) return err(`response from node ${shown(from)} instead of ${to}`);
   const claim = claimIn(headers, to);
-  return claim === undefined ? err(`${to} does not say in which run of which folder it is`) : ok(claim);
+  return claim === undefined ? err(`${to} sent no valid instance id and incarnation`) : ok(claim);
 }
 
 /** The node and cluster that an answer names, unchecked. */

@@ -135,7 +135,7 @@ export class IncomingStream {
     if (message.to !== receiver) throw new MalformedBytes(`message to ${message.to} at ${receiver}`);
     // Proposals name the run that made them, and their end is reported to it: a node must not propose in the name of another run.
     if (message.kind === "proposeRequest" && message.proposals.some(({ id }) => id.runId !== runId)) {
-      throw new MalformedBytes(`a proposal of another run on the stream of ${sender}`);
+      throw new MalformedBytes(`a proposal from another incarnation on the stream of ${sender}`);
     }
     this.#receivedFrames += 1;
     const fault = this.#options.onMessage(message);
@@ -147,7 +147,7 @@ export class IncomingStream {
     if (this.#answered) return;
     this.#answered = true;
     const { response } = this.#options;
-    if (response.writableLength > answerBytesMax) this.#end("peer does not read answers");
+    if (response.writableLength > answerBytesMax) this.#end("peer does not read responses");
     else response.write(answerByte);
   }
 

@@ -151,7 +151,7 @@ export class OutgoingStream {
     attempt.beats += 1;
     attempt.silentBeats += 1;
     if (attempt.silentBeats > silentBeatsMax * attempt.slowness) {
-      this.#fail(attempt, attempt.open ? "peer stopped answering" : "peer did not accept the stream in time");
+      this.#fail(attempt, attempt.open ? "peer stopped responding" : "peer did not accept the stream in time");
     } else if (attempt.open && attempt.ownUrl === null && this.#options.ownUrl() !== null) {
       // A peer whose log lacks this node's addition needs the URL to respond to its vote requests.
       this.#fail(attempt, "reconnecting to announce this node's URL");
@@ -279,7 +279,7 @@ export class OutgoingStream {
     }
     const admission = this.#options.admit(answerer.value);
     if (admission.kind === "refused") {
-      this.#fail(attempt, `the node that answers is not admitted here: ${admission.code}: ${admission.detail}`);
+      this.#fail(attempt, `rejected the responding node: ${admission.code}: ${admission.detail}`);
       return;
     }
     response.on("data", () => {

@@ -68,7 +68,7 @@ function askThenSend(options: PeerCallOptions, events: PeerCallEvents): PeerCall
             underWay = sendCall(options, given, events);
           } catch (error) {
             // Called by a socket, so an error here would end the process.
-            events.onFailed(`cannot be called: ${String(error)}`, false);
+            events.onFailed(`request failed: ${String(error)}`, false);
           }
         });
       }
@@ -123,5 +123,5 @@ export function unproven(
   const { statusCode = 0, headers } = response;
   if (isProvenAnswer(access, { status: statusCode, headers, body }, nonce)) return null;
   if (statusCode !== 200) return `refused with ${statusCode}: ${body}`;
-  return "the answer is not proven: whoever listens there does not know the peer secret";
+  return "the response failed authentication: the server at this address does not have the peer secret";
 }

@@ -35,7 +35,7 @@ export function agentTo({ peerUrl, expected, credentials }: ConnectionOptions): 
   const kept = { keepAlive: true, maxSockets: 1, maxFreeSockets: 1 };
   if (!peerUrl.startsWith("https:")) return new Agent(kept);
   if (credentials === undefined) {
-    throw new Error("it is called by TLS, and this node has no certificate for that (KEYHOLD_PEER_CERT_FILE)");
+    throw new Error("the peer URL uses TLS, but this node has no peer certificate (KEYHOLD_PEER_CERT_FILE)");
   }
   return new TlsAgent({
     ...kept,
@@ -44,7 +44,7 @@ export function agentTo({ peerUrl, expected, credentials }: ConnectionOptions): 
     checkServerIdentity: (_host, { subjectaltname }) => {
       const found = nodeIn(urisIn(subjectaltname));
       if (found !== undefined && (expected === null || found === expected)) return undefined;
-      return new Error(`the certificate there is that of ${found ?? "no node"} instead of ${expected ?? "a node"}`);
+      return new Error(`the peer's certificate names ${found ?? "no node"} instead of ${expected ?? "a node"}`);
     },
   });
 }

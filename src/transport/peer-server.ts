@@ -340,7 +340,7 @@ export class PeerServer {
   /** A later start of that node was seen elsewhere: ends the stream of an earlier run. Its next call will be refused. */
   cutUnless({ nodeId, runId }: Claim): void {
     const stream = this.#streams.get(nodeId);
-    if (stream !== undefined && stream.runId !== runId) this.#cut(nodeId, stream, "a later start of it was seen");
+    if (stream !== undefined && stream.runId !== runId) this.#cut(nodeId, stream, "a later incarnation of the peer has started");
   }
 
   #cut(peer: NodeId, stream: IncomingStream, reason: string): void {

@@ -41,7 +41,7 @@ export function admitByCertificate(server: Server, options: TlsCallersOptions): 
     waiting,
     onPlain: (socket, enter) => {
       if (plain.kind === "secret") enter();
-      else refuse(socket, "tls_required", "this node takes calls by TLS only: its URL begins with https://");
+      else refuse(socket, "tls_required", "this node accepts peer connections over TLS only: use an https:// URL");
     },
     onWrongCertificate: (socket, why) => refuse(socket, "certificate_refused", why),
     onFailed: (remote, why) => onRefused({ remote, status: 0, code: "handshake_failed", detail: why }),

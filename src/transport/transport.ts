@@ -95,7 +95,7 @@ const lingerMsMax = 200;
 /** Beats between two reports of starts, a few KiB each: a receiver ignores them while it does not know the sender as a member. */
 const startsRepeatedBeats = 2 * beatsPerTimeout;
 
-const refuseChunk: OnSnapshotChunk = () => Promise.resolve({ kind: "refused", reason: "this node takes no snapshots" });
+const refuseChunk: OnSnapshotChunk = () => Promise.resolve({ kind: "refused", reason: "this node does not accept snapshots" });
 
 /** Ordered, lossy delivery between the nodes of one cluster. */
 export class HttpTransport implements AsyncDisposable {

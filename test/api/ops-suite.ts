@@ -85,7 +85,7 @@ export function describeOps(api: () => TestApi): void {
       const checks = ready.body["checks"] as { name: string; ok: boolean; detail: string }[];
       const { ok, detail } = checks.find(({ name }) => name === "state") ?? {};
       expect(ok).toBe(false);
-      expect(detail).toMatch(/^part of the log was lost, and no other node can bring it back: .* only voter/);
+      expect(detail).toMatch(/^part of the log was lost, and no other node can restore it, .* no other voter/);
       expect(ready.body["detail"]).toContain(`state: ${detail}`);
     } finally {
       api().service.show({});

@@ -248,23 +248,23 @@ describe("what a person reads", () => {
 
   test("who was given another secret, without the advice to go on without it", () => {
     const text = waitingText(begin, [{ id: n3, why: "otherSecret" }]);
-    expect(text).toMatch(/^waiting for n3, .*n3 and n1 were given different peer secrets.*KEYHOLD_PEER_SECRET/);
-    expect(text).not.toContain("take n3 out");
+    expect(text).toMatch(/^waiting for n3: .*n3 and n1 have different peer secrets.*KEYHOLD_PEER_SECRET/);
+    expect(text).not.toContain("remove n3");
   });
 
   test("who is missing, and how to say that it will not come", () => {
     const formation = heardFrom(begin, n2, { kind: "new", instanceId: "b", clusterName: "c", members });
     expect(textOfOrder(formation)).toContain(
-      "waiting for n3, because a cluster begins when all of its first members have been seen. Start n3, or take n3 out of " +
+      "waiting for n3, because a new cluster needs all of its initial members to form. Start n3, or remove n3 from " +
         "--initial-cluster on every node and add it later with POST /v1/cluster/members",
     );
     expect(textOfOrder(heardFrom(formation, n3, { ...locked, instanceId: "c", set: { n1: "a", n2: "b", n3: "c" } }))).toBe(
       "lock",
     );
     const lockedFormation = lockedOn(formation, { n1: "a", n2: "b", n3: "c" });
-    expect(textOfOrder(lockedFormation)).toContain("Start n3 with the data folder that it had");
+    expect(textOfOrder(lockedFormation)).toContain("Start n3 with its original data directory");
     const replaced = heardFrom(lockedFormation, n3, { kind: "new", instanceId: "d", clusterName: "c", members });
-    expect(textOfOrder(replaced)).toContain("n3 came with another data folder");
+    expect(textOfOrder(replaced)).toContain("n3 changed its data directory");
   });
 
   test("that two nodes were told to begin different clusters, with both", () => {
@@ -278,7 +278,7 @@ describe("what a person reads", () => {
     const set = { n1: "before", n2: "b", n3: "c" };
     const one = heardFrom(begin, n2, { ...locked, instanceId: "b", set });
     expect(decide(one).kind).toBe("wait");
-    expect(textOfOrder(heardFrom(one, n3, { ...locked, instanceId: "c", set }))).toContain("delete the data folders of n2, n3");
+    expect(textOfOrder(heardFrom(one, n3, { ...locked, instanceId: "c", set }))).toContain("delete the data directories of n2, n3");
   });
 
   test("that a cluster has begun: with another folder, without this node, or with a folder that is newer than this copy", () => {
@@ -286,10 +286,10 @@ describe("what a person reads", () => {
     const cluster = { kind: "established", clusterId: "x", membership, removed: [] } as const;
     const told = (first: Record<string, string>, instances = first, removed: readonly string[] = []) =>
       textOfOrder(heardFrom(begin, n2, { ...cluster, first, instances, removed }));
-    expect(told({ n1: "before", n2: "b" })).toContain("the cluster knows n1 with another data folder");
-    expect(told({ n2: "b" }, { n1: "before" })).toContain("the cluster knows n1 with another data folder");
-    expect(told({ n2: "b" })).toContain("the cluster has begun without n1");
-    expect(told({ n1: "a", n2: "b" })).toContain("it is an older copy");
+    expect(told({ n1: "before", n2: "b" })).toContain("n1 is registered with a different data directory");
+    expect(told({ n2: "b" }, { n1: "before" })).toContain("n1 is registered with a different data directory");
+    expect(told({ n2: "b" })).toContain("the cluster was formed without n1");
+    expect(told({ n1: "a", n2: "b" })).toContain("it is an old copy");
     expect(told({ n2: "b" }, {}, ["n1"])).toContain("n1 was removed from this cluster and its id is not used again");
   });
 });
@@ -312,7 +312,7 @@ test("a node that is called what every plain object has is judged by what was sa
     removed: [],
   };
   expect(notAdmittedTo(begun, self, "a")).toBeUndefined();
-  expect(notAdmittedTo({ ...begun, instances: { constructor: "other" } }, self, "a")).toContain("another data folder");
+  expect(notAdmittedTo({ ...begun, instances: { constructor: "other" } }, self, "a")).toContain("a different data directory");
   const told = decide(heardFrom(beginFormation(plan, { kind: "new" }), toNodeId("n2"), begun));
-  expect(told).toMatchObject({ kind: "refuse", message: expect.stringContaining("begun without constructor") });
+  expect(told).toMatchObject({ kind: "refuse", message: expect.stringContaining("formed without constructor") });
 });

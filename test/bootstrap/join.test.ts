@@ -57,6 +57,6 @@ test("a member that is starting is asked again, beside an address that refuses",
 
 test("it ends with the reason when all addresses refuse", async () => {
   await expect(join(await stranger(), await stranger())).rejects.toThrow(
-    /^no member lets this node in: .*refused with 401: unauthorized: the caller did not prove that it knows the peer secret/,
+    /^cannot join, because every member rejected this node: .*refused with 401: unauthorized: peer authentication failed/,
   );
 });

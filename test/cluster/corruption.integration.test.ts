@@ -182,7 +182,7 @@ test("a lone node that finds its log damaged says once, and to whoever asks, tha
   await node.stop();
   damageLog(node);
   node.start();
-  const advice = "part of the log was lost, and no other node can bring it back";
+  const advice = "part of the log was lost, and no other node can restore it,";
   await until("it is said", waitMsMax, () => (node.lastOutput.includes(advice) ? true : undefined));
   const lines = node.lastOutput.split("\n").filter((line) => line.includes(advice));
   expect(lines).toHaveLength(1);

@@ -8,7 +8,6 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createClient, type Watch, type WatchItem } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/at.ts";
-import { readPeerStarts } from "../../src/storage/peer-starts-file.ts";
 import { RotatingCaller } from "./rest.ts";
 import { TestCluster } from "./test-cluster.ts";
 import type { TestNode } from "./test-node.ts";
@@ -50,7 +49,7 @@ test("a write that two of three acknowledged outlives a replaced disk, whoever s
   n3.start();
   n2.start();
   // Between the two of them they would be a majority.
-  await untilSays(n3, "the cluster knows n3 with another data folder");
+  await untilSays(n3, "n3 is registered with a different data directory");
   expect(await n3.untilEnded(endMsMax)).toBe(78);
   n1.start();
   await Promise.all([n1.untilReady(), n2.untilReady()]);
@@ -95,7 +94,7 @@ test("two members that lost their disks begin nothing beside a slow third, which
   n3.start();
   for (const node of [n1, n2]) {
     expect(await node.untilEnded(endMsMax)).toBe(78);
-    expect(node.lastOutput).toContain(`the cluster knows ${node.id} with another data folder`);
+    expect(node.lastOutput).toContain(`${node.id} is registered with a different data directory`);
   }
   expect(n3.isRunning).toBe(true);
 });
@@ -136,12 +135,12 @@ test("a folder that is restored from an older copy is refused by those that saw 
   copyFolder(copy, node.dataDir);
   node.start();
   expect(await node.untilEnded(endMsMax)).toBe(78);
-  expect(node.output).toContain("never from a copy");
+  expect(node.output).toContain("never run on a copied or restored data directory");
   // A supervisor that starts it again and again does not make it a later start than those that were seen.
   for (let start = 0; start < 4; start += 1) {
     node.start();
     expect(await node.untilEnded(endMsMax)).toBe(78);
-    expect(node.lastOutput).toContain("never from a copy");
+    expect(node.lastOutput).toContain("never run on a copied or restored data directory");
   }
   expect(await read(others, "later/1")).toBe("later/1");
 }, 120_000);
@@ -169,7 +168,7 @@ test("an older copy never gets in, also when it was started ten times while nobo
   await Promise.all(others.map((other) => other.untilReady()));
   node.start();
   expect(await node.untilEnded(endMsMax)).toBe(78);
-  expect(node.lastOutput).toContain("never from a copy");
+  expect(node.lastOutput).toContain("never run on a copied or restored data directory");
   expect(await read(others, "later")).toBe("later");
 }, 120_000);
 
@@ -197,27 +196,18 @@ test("with five nodes, an older copy is refused also by those that never met the
   await Promise.all(knowing.map((other) => other.kill()));
   node.start();
   expect(await node.untilEnded(endMsMax)).toBe(78);
-  expect(node.output).toContain("never from a copy");
+  expect(node.output).toContain("never run on a copied or restored data directory");
 }, 120_000);
 
-test("members that have all forgotten each other's runs begin again when they are all there, and go on with two from then on", async () => {
+test("two of three members elect a leader after all have lost their PEERS files", async () => {
   await using cluster = await TestCluster.start();
-  const [n1, n2, n3] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];
   await put(cluster.nodes, "kept");
   await Promise.all(cluster.nodes.map((node) => node.kill()));
-  for (const node of cluster.nodes) {
-    rmSync(join(node.dataDir, "PEERS"));
-    node.start();
-  }
-  await Promise.all(cluster.nodes.map((node) => node.untilReady()));
-  expect(await read([n1], "kept")).toBe("kept");
-  const vouchesForAll = ({ dataDir }: TestNode) =>
-    [...readPeerStarts(dataDir).starts.values()].filter(({ vouched }) => vouched).length === 2;
-  await until("each vouches for both others", endMsMax, () => (cluster.nodes.every(vouchesForAll) ? true : undefined));
-  await Promise.all(cluster.nodes.map((node) => node.kill()));
-  for (const node of [n2, n3]) node.start();
-  await Promise.all([n2.untilReady(), n3.untilReady()]);
-  expect(await read([n3], "kept")).toBe("kept");
+  for (const node of cluster.nodes) rmSync(join(node.dataDir, "PEERS"));
+  const majority = cluster.nodes.slice(1);
+  for (const node of majority) node.start();
+  await Promise.all(majority.map((node) => node.untilReady()));
+  expect(await read(majority, "kept")).toBe("kept");
 }, 120_000);
 
 test("a second live copy of a folder is refused, the first serves on, and nothing is lost", async () => {
@@ -233,7 +223,7 @@ test("a second live copy of a folder is refused, the first serves on, and nothin
     for (let index = 0; index < 50; index += 1) await put(cluster.nodes, `beside/${index}`);
   })();
   expect(await twin.untilEnded(endMsMax)).toBe(78);
-  expect(twin.output).toContain("never from a copy");
+  expect(twin.output).toContain("never run on a copied or restored data directory");
   await written;
   expect(node.isRunning).toBe(true);
   for (let index = 0; index < 50; index += 10) expect(await read([node], `beside/${index}`)).toBe(`beside/${index}`);

@@ -5,6 +5,7 @@
 import { rmSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
+import { at } from "../../src/base/at.ts";
 import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { RotatingCaller } from "./rest.ts";
 import { TestCluster } from "./test-cluster.ts";
@@ -157,7 +158,7 @@ test("a dead voter is replaced, and when it comes back it is told, stops by itse
   rmSync(dead.dataDir, { recursive: true });
   returning.node.start();
   expect(await returning.node.untilEnded(endMsMax)).toBe(78);
-  expect(returning.node.output).toContain(`${dead.id} was removed from this cluster and its id is not used again`);
+  expect(returning.node.output).toContain(`${dead.id} was removed from this cluster and its id cannot be reused`);
 });
 
 test("a voter that was down while others came, and one of them leads, finds its way back", async () => {
@@ -177,6 +178,22 @@ test("a voter that was down while others came, and one of them leads, finds its 
   await absent.untilReady();
   const reply = await new RotatingCaller([absent.apiUrl], 0).repeat({ path: "/v1/config/unheard" });
   expect(reply.body["value"]).toBe("unheard");
+});
+
+test("three of four voters serve when one missed the addition of another that has restarted since", async () => {
+  await using cluster = await TestCluster.start();
+  const [n1, n3] = [at(cluster.nodes, 0), at(cluster.nodes, 2)];
+  using client = clientOf(cluster, n3);
+  await n3.stop();
+  const { node: n4, member } = await cluster.newcomer("n4");
+  expect((await client.cluster.addLearner(member)).ok).toBe(true);
+  n4.start();
+  await promote(client, "n4");
+  await n1.kill();
+  await n4.kill();
+  for (const node of [n4, n3]) node.start();
+  await Promise.all([n4.untilReady(), n3.untilReady()]);
+  await write(cluster, n1, "with-three-of-four");
 });
 
 test("a leader that is removed answers, stops by itself, and writes go on", async () => {
@@ -201,7 +218,7 @@ test("a voter whose folder was wiped is not let in again, whatever it is told", 
   for (let start = 1; start <= 2; start += 1) {
     wiped.start();
     expect(await wiped.untilEnded(endMsMax)).toBe(78);
-    expect(wiped.output).toContain(`the cluster knows ${wiped.id} with another data folder`);
+    expect(wiped.output).toContain(`${wiped.id} is registered with a different data directory`);
   }
   const joining = await cluster.newcomer(wiped.id);
   joining.node.start();
@@ -219,6 +236,6 @@ test("a wiped voter that starts before anybody can tell it waits for them, and i
   expect((await fetch(`${wiped.apiUrl}/livez`).catch(() => undefined))?.status).toBe(undefined);
   for (const node of cluster.nodes) if (node !== wiped) node.start();
   expect(await wiped.untilEnded(20_000)).toBe(78);
-  expect(wiped.output).toContain(`the cluster knows ${wiped.id} with another data folder`);
+  expect(wiped.output).toContain(`${wiped.id} is registered with a different data directory`);
   await write(cluster, wiped, "goes-on");
 });

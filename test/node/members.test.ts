@@ -62,9 +62,9 @@ test("a node that is no member is not promoted, removed or replaced", async () =
 test("a member has addresses that others can call", async () => {
   const { change, stop } = await started();
   const cases = [
-    { given: { peerUrl: "http://127.0.0.1:70000" }, field: "peerUrl", fault: "is not a URL that can be called" },
-    { given: { apiUrl: "127.0.0.1" }, field: "apiUrl", fault: "is not a URL that can be called" },
-    { given: { apiUrl: "ftp://127.0.0.1:4" }, field: "apiUrl", fault: "is no HTTP URL" },
+    { given: { peerUrl: "http://127.0.0.1:70000" }, field: "peerUrl", fault: "is not a valid URL" },
+    { given: { apiUrl: "127.0.0.1" }, field: "apiUrl", fault: "is not a valid URL" },
+    { given: { apiUrl: "ftp://127.0.0.1:4" }, field: "apiUrl", fault: "is not an HTTP or HTTPS URL" },
   ];
   try {
     for (const { given, field, fault } of cases) {

@@ -78,9 +78,9 @@ describe("a node that lost part of its log", () => {
     test(`says that nobody can bring it back, what that means and the way out, when beside it there is ${others}`, () => {
       const { ok, detail } = check("state", { quarantined: true, leaderId: null, members }) ?? {};
       expect(ok).toBe(false);
-      expect(detail).toMatch(/^part of the log was lost, and no other node can bring it back: .* only voter/);
-      expect(detail).toContain("it will never be ready");
-      expect(detail).toMatch(/Restore its data folder from a backup .* or begin a new cluster from an empty folder$/);
+      expect(detail).toMatch(/^part of the log was lost, and no other node can restore it, .* no other voter/);
+      expect(detail).toContain("It will never be ready");
+      expect(detail).toMatch(/Restore its data directory from a backup .* or start a new cluster with an empty data directory$/);
     });
   }
 });

@@ -60,7 +60,7 @@ describe("frames", () => {
   test("an oversize length is refused before its bytes come, in one chunk or in many", () => {
     const header = Buffer.alloc(frameHeaderBytes);
     header.writeUInt32BE(frameBytesMax, 0);
-    expect(() => read([header])).toThrow("frame of 16777224 bytes, at most 16777216 are taken");
+    expect(() => read([header])).toThrow("frame of 16777224 bytes exceeds the limit of 16777216");
     expect(() => read([...header].map((byte) => Buffer.from([byte])))).toThrow(MalformedBytes);
   });
 

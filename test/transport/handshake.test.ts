@@ -94,8 +94,8 @@ describe("handshake", () => {
   }
 
   const strangers: readonly { name: string; headers: Record<string, string>; error: string }[] = [
-    { name: "a stranger", headers: {}, error: 'answered by cluster (none) instead of "test"' },
-    { name: "another node of the cluster", headers: rawAnswer("n3"), error: 'answered by node "n3" instead of n2' },
+    { name: "a stranger", headers: {}, error: 'response from cluster (none) instead of "test"' },
+    { name: "another node of the cluster", headers: rawAnswer("n3"), error: 'response from node "n3" instead of n2' },
   ];
   for (const { name, headers, error } of strangers) {
     test(`an answer of ${name} on the peer's port is not believed`, async () => {

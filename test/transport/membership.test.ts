@@ -50,7 +50,7 @@ test("a member of a cluster that has not begun says so, and whoever answers must
     const { peerUrl } = member.address;
     expect(await askGenesis(peerUrl, { ...caller, expected: n1 })).toEqual({ ok: true, value: answer });
     const another = await askGenesis(peerUrl, { ...caller, expected: n2 });
-    expect(another.ok ? "" : another.error.detail).toContain("n1 answers there instead of n2");
+    expect(another.ok ? "" : another.error.detail).toContain("expected node n2 at this address, but found n1");
     await member.transport.close();
   }
 });
@@ -137,7 +137,7 @@ test("an address that no header can carry costs the calls of its node, and not t
   const callee = await open("n2");
   const caller = await open("n1", { ownUrl: () => "http://\u0142:7101" });
   caller.transport.setPeers(new Map([[n2, callee.address]]));
-  await until(() => caller.transport.stats().get(n2)?.lastError?.includes("cannot be called") === true);
+  await until(() => caller.transport.stats().get(n2)?.lastError?.includes("request failed") === true);
   expect(callee.received).toEqual([]);
 });
 

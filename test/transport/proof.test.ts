@@ -169,7 +169,7 @@ describe("the peer port", () => {
     const deaf = await deafServer(rawAnswer("n2"), guessed);
     closables.push(deaf);
     node.transport.setPeers(new Map([[n2, { peerUrl: deaf.url, apiUrl: "" }]]));
-    await until(() => node.transport.stats().get(n2)?.lastError?.includes("the answer is not proven") === true);
+    await until(() => node.transport.stats().get(n2)?.lastError?.includes("the response failed authentication") === true);
     expect([told, node.transport.stats().get(n2)?.connected]).toEqual([[], false]);
   });
 

@@ -125,11 +125,11 @@ describe("a chunk", () => {
     expect([...portsOf(snapshotPath)].some((port) => portsOf(streamPath).has(port))).toBe(false);
   });
 
-  test("to a node that takes no snapshots is refused", async () => {
+  test("to a node that does not accept snapshots is refused", async () => {
     const b = await open("n2");
     const a = await openSender(b.address.peerUrl);
     const answer = await a.transport.sendChunk(n2, chunkName, new Uint8Array(10), 5000);
-    expect(answer).toEqual({ kind: "refused", reason: "this node takes no snapshots" });
+    expect(answer).toEqual({ kind: "refused", reason: "this node does not accept snapshots" });
   });
 });
 
@@ -149,14 +149,14 @@ describe("a chunk is not delivered, and its sender is told why,", () => {
     {
       name: "when a stranger answers",
       serve: () => answering('{"kind":"next","sequence":1,"complete":true}', {}),
-      reason: "answered by cluster (none)",
+      reason: "response from cluster (none)",
     },
-    { name: "when another node answers", serve: () => answering("{}", rawAnswer("n3")), reason: 'answered by node "n3"' },
-    { name: "when the answer is no answer", serve: () => answering('{"kind":"next","sequence":-1}'), reason: "makes no sense" },
+    { name: "when another node answers", serve: () => answering("{}", rawAnswer("n3")), reason: 'response from node "n3"' },
+    { name: "when the answer is no answer", serve: () => answering('{"kind":"next","sequence":-1}'), reason: "is malformed" },
     {
       name: "when the answer does not end",
       serve: () => answering("x".repeat(100_000)),
-      reason: /the answer is too long|the answer is longer than/,
+      reason: /the response is too long|the answer is longer than/,
     },
     {
       name: "when nobody answers in time",
@@ -166,7 +166,7 @@ describe("a chunk is not delivered, and its sender is told why,", () => {
         return mute.url;
       },
       timeoutMs: 50,
-      reason: "no answer within 50 ms",
+      reason: "no response within 50 ms",
     },
     { name: "when nobody listens", serve: async () => "http://127.0.0.1:1", reason: "ECONNREFUSED" },
     { name: "when the address is no URL", serve: async () => "not a url", reason: "Invalid URL" },

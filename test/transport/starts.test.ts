@@ -72,7 +72,7 @@ test("the stream of a run is cut when a later one was seen elsewhere", async () 
   starts.learn(n3, { ...testClaim("n3"), start: 7, runId: "later" });
   const teller = await open("n2", { starts });
   await connect(teller, "n1", node.address.peerUrl);
-  await until(() => node.events.some((event) => event.kind === "incomingClosed" && event.reason.includes("a later start")));
+  await until(() => node.events.some((event) => event.kind === "incomingClosed" && event.reason.includes("a later incarnation")));
   expect(node.unreachable).toContain(n3);
 });
 

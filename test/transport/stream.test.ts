@@ -191,7 +191,7 @@ describe("when the other side misbehaves", () => {
     const a = await open("n1", { peerTimeoutMs });
     await connect(a, "n2", server.url);
     pass(2);
-    expect(a.events).toContainEqual({ kind: "outgoingClosed", peer: "n2", reason: "peer stopped answering" });
+    expect(a.events).toContainEqual({ kind: "outgoingClosed", peer: "n2", reason: "peer stopped responding" });
     await until(() => a.unreachable.length > 0);
   });
 

@@ -44,7 +44,7 @@ const wrongCallers: readonly { readonly name: string; readonly shown: Issued; re
     shown: issue(lab, { name: "n1", uris: ["keyhold:client/n1"], hosts: ["n1"] }, valid),
     says: "names no node",
   },
-  { name: "the CA, for another node", shown: certificateOf("n3"), says: 'says that it is n1, and shows the certificate of "n3"' },
+  { name: "the CA, for another node", shown: certificateOf("n3"), says: 'claims to be n1, but presents the certificate of "n3"' },
 ];
 for (const { name, shown, says } of wrongCallers) {
   test(`a caller whose certificate was signed by ${name} is told why it is refused, and delivers nothing`, async () => {
@@ -73,7 +73,7 @@ test("a node sends nothing to a server that has the certificate of another node"
     const caller = await open("n1");
     caller.transport.setPeers(new Map([[n2, { peerUrl, apiUrl: "" }]]));
     await until(() => (caller.transport.stats().get(n2)?.reconnects ?? 0) > 1);
-    expect(caller.transport.stats().get(n2)?.lastError).toContain("the certificate there is that of n3 instead of n2");
+    expect(caller.transport.stats().get(n2)?.lastError).toContain("the peer's certificate names n3 instead of n2");
     const chunk = caller.transport.sendChunk(n2, { transferId: "t", term: toTerm(1), sequence: 0 }, Buffer.from("state"), 20_000);
     await expect(chunk).rejects.toThrow("instead of n2");
     const asker = { nodeId: n1, access: { kind: "closed" }, agents: agentsOf("n1"), timeoutMs: 20_000 } as const;
@@ -101,7 +101,7 @@ test("chunks and questions about the cluster go by TLS as well", async () => {
   const asked = await askGenesis(receiver.address.peerUrl, { ...asker, agents: agentsOf("n9") });
   expect(asked).toEqual({ ok: true, value: genesis });
   const without = await askGenesis(receiver.address.peerUrl, asker);
-  expect(without.ok ? "" : without.error.detail).toContain("has no certificate");
+  expect(without.ok ? "" : without.error.detail).toContain("has no peer certificate");
   const other = await askGenesis(receiver.address.peerUrl, { ...asker, agents: agentsOf("n8") });
   expect(other.ok ? "" : other.error.detail).toContain("certificate_mismatch");
 });

@@ -20,8 +20,8 @@ export function lostForGoodAdvice({ nodeId, quarantined, leaderId, members }: St
   const isOnlyVoter = voters.length > 0 && voters.every(({ id }) => id === nodeId);
   if (!quarantined || leaderId !== null || !isOnlyVoter) return undefined;
   return (
-    "part of the log was lost, and no other node can bring it back: as far as this node knows, it is the only voter. Unless a member that was " +
-    "added later reaches it, it will never be ready. Restore its data folder from a backup that was made while it was stopped " +
-    "(writes since then are lost, and their fences are granted again), or begin a new cluster from an empty folder"
+    "part of the log was lost, and no other node can restore it, because this node knows no other voter. It will never be ready unless a " +
+    "member that was added later connects. Restore its data directory from a backup taken while it was stopped (later writes are lost, and " +
+    "their fencing tokens will be issued again), or start a new cluster with an empty data directory"
   );
 }

@@ -10,8 +10,8 @@ export type AddressFault = { readonly field: keyof MemberAddress; readonly fault
 /** What is wrong with `address`; undefined when nothing is, as far as one can tell without calling it. */
 export function addressFault(address: MemberAddress): AddressFault | undefined {
   for (const field of ["peerUrl", "apiUrl"] as const) {
-    if (!URL.canParse(address[field])) return { field, fault: "is not a URL that can be called" };
-    if (!/^https?:$/.test(new URL(address[field]).protocol)) return { field, fault: "is no HTTP URL" };
+    if (!URL.canParse(address[field])) return { field, fault: "is not a valid URL" };
+    if (!/^https?:$/.test(new URL(address[field]).protocol)) return { field, fault: "is not an HTTP or HTTPS URL" };
   }
   return undefined;
 }

@@ -1,0 +1,144 @@
+import { expect, test } from "vitest";
+import { at } from "../../src/base/at.ts";
+import { anyone } from "../../src/machine/caller.ts";
+import type { MembershipChange } from "../../src/raft/types.ts";
+import { Marks } from "./clients/marks.ts";
+import { addressOf } from "./faults/operators.ts";
+import { drawPlan } from "./faults/plan.ts";
+import { play } from "./run.ts";
+import { Cluster } from "./world/cluster.ts";
+import { calmDisk } from "./world/disk-model.ts";
+import { calmNetwork } from "./world/network-model.ts";
+import type { SimNode } from "./world/sim-node.ts";
+import { Trace } from "./world/trace.ts";
+
+/** A simulated cluster without random faults. The first `voters` nodes are started; the spares are not. */
+function scripted(voters: number, spares = 0) {
+  const { options } = drawPlan(1, { durationMs: 0, serviceOnly: true });
+  const clockRates = Array.from({ length: voters + spares }, () => 1);
+  const cluster = new Cluster(
+    { ...options, nodes: voters, spares, clockRates, network: calmNetwork, disk: calmDisk, stateBytesMax: 2 ** 30 },
+    { trace: new Trace({ wholeStory: false }), report: (check, detail) => findings.push(`${check}: ${detail}`) },
+  );
+  const findings: string[] = [];
+  const { scheduler, nodes } = cluster;
+  cluster.calmDown(new Set(nodes.map(({ index }) => index)));
+  for (const node of nodes.slice(0, voters)) node.start();
+  cluster.calls.streams.dial();
+
+  const runUntil = async (isDone: () => boolean, forMs = 20 * cluster.electionMs): Promise<boolean> => {
+    const untilMs = scheduler.nowMs + forMs;
+    while (!isDone() && scheduler.next(untilMs)) if (scheduler.hasPromises) await scheduler.settled();
+    expect(findings).toEqual([]);
+    return isDone();
+  };
+  const pass = () => runUntil(() => false, 4 * cluster.electionMs);
+  const request = (change: MembershipChange) =>
+    cluster.leader()?.call(
+      { what: "a membership change", withinMs: 5000 },
+      (service) => service.changeMembership(change, { caller: anyone, timeoutMs: 5000 }),
+      () => undefined,
+    );
+  const change = async (wanted: MembershipChange) => {
+    request(wanted);
+    await pass();
+  };
+  return {
+    cluster,
+    node: (index: number) => at(nodes, index),
+    runUntil,
+    pass,
+    request,
+    change,
+    addVoter: async (node: SimNode) => {
+      node.start();
+      await change({ kind: "addLearner", id: node.id, address: addressOf(node.id) });
+      await change({ kind: "promote", id: node.id });
+    },
+    acceptsWrite: (...through: readonly SimNode[]) => runUntil(new Marks().write(cluster, new Set(through.map(({ index }) => index)))),
+  };
+}
+
+function kill(...nodes: readonly SimNode[]): void {
+  for (const node of nodes) node.crash({ downMs: null });
+}
+
+function restart(...nodes: readonly SimNode[]): void {
+  kill(...nodes);
+  for (const node of nodes) node.start();
+}
+
+test("three of four voters elect a leader when one missed the addition of another that has restarted since", async () => {
+  const { node, pass, addVoter, acceptsWrite } = scripted(3, 1);
+  await pass();
+  kill(node(2));
+  await pass();
+  await addVoter(node(3));
+  expect(node(3).membership.voters).toEqual(["n0", "n1", "n2", "n3"]);
+  kill(node(0));
+  restart(node(3), node(2));
+  expect(await acceptsWrite(node(1), node(2), node(3))).toBe(true);
+});
+
+test.each([3, 5])("a bare majority of %i voters elects a leader after all have lost their PEERS files", async (voters) => {
+  const { cluster, pass, acceptsWrite } = scripted(voters);
+  await pass();
+  kill(...cluster.nodes);
+  for (const node of cluster.nodes) node.folder.known = new Map();
+  const majority = cluster.nodes.slice(0, (voters + 1) / 2);
+  restart(...majority);
+  expect(await acceptsWrite(...majority)).toBe(true);
+});
+
+test("two of three voters elect a leader when one of them was cut off while the cluster shrank from five", async () => {
+  const { cluster, node, pass, change, acceptsWrite } = scripted(5);
+  await pass();
+  kill(node(0));
+  await pass();
+  for (const index of [4, 3]) await change({ kind: "remove", id: node(index).id });
+  expect(node(1).membership.voters).toEqual(["n0", "n1", "n2"]);
+  kill(...cluster.nodes);
+  node(1).folder.known = new Map();
+  restart(node(0), node(1));
+  expect(await acceptsWrite(node(0), node(1))).toBe(true);
+});
+
+test.each([
+  { phase: "joint membership", voters: 3, outgoing: 4 },
+  { phase: "final membership", voters: 3, outgoing: 0 },
+])("a change from four voters to three ends when the leader dies with the $phase in flight and another node restarts", async (sought) => {
+  const { cluster, runUntil, pass, request, acceptsWrite } = scripted(4);
+  await pass();
+  const leader = cluster.leader() as SimNode;
+  const rest = cluster.nodes.filter((node) => node !== leader);
+  const [leaving, restarting, third] = [at(rest, 0), at(rest, 1), at(rest, 2)];
+  request({ kind: "remove", id: leaving.id });
+  const hasEntry = () => third.membership.voters.length === sought.voters && third.membership.votersOutgoing.length === sought.outgoing;
+  expect(await runUntil(hasEntry)).toBe(true);
+  kill(leader);
+  restart(restarting);
+  expect(await acceptsWrite(restarting, third)).toBe(true);
+  await pass();
+  expect(third.committedMembership).toMatchObject({ votersOutgoing: [], removed: [leaving.id] });
+});
+
+test("an initial member that died during formation votes, although no other initial member is left", async () => {
+  const { node, runUntil, pass, change, addVoter, acceptsWrite } = scripted(3, 2);
+  const first = [node(0), node(1), node(2)];
+  await runUntil(() => first.some(({ folder }) => folder.cluster !== null));
+  const late = first.find(({ folder }) => folder.cluster === null) as SimNode;
+  kill(late);
+  await pass();
+  await addVoter(node(3));
+  await addVoter(node(4));
+  for (const { id } of first.filter((other) => other !== late)) await change({ kind: "remove", id });
+  expect([late.folder.standing.kind, node(3).membership.voters]).toEqual(["locked", [late.id, "n3", "n4"]]);
+  kill(...first, node(4));
+  late.start();
+  expect(await acceptsWrite(node(3))).toBe(true);
+});
+
+test("seed 1010000225, in which a restarted new voter once stalled a majority, has no findings", { timeout: 120_000 }, async () => {
+  const { findings } = await play(drawPlan(1_010_000_225, { durationMs: 60_000 }), { wholeStory: false });
+  expect(findings).toEqual([]);
+});
