@@ -257,14 +257,10 @@ export function waitingText({ plan, standing }: Pick<Formation, "plan" | "standi
     texts.push(`waiting for ${silent} to finish forming the cluster. Start ${silent} with its original data directory`);
   }
   if (replaced !== "") {
-    texts.push(
-      `${replaced} changed its data directory while the cluster was forming. ${startOver}`,
-    );
+    texts.push(`${replaced} changed its data directory while the cluster was forming. ${startOver}`);
   }
   if (elsewhere !== "") {
-    texts.push(
-      `${elsewhere} agreed to form the cluster with a different set of data directories. ${startOver}`,
-    );
+    texts.push(`${elsewhere} agreed to form the cluster with a different set of data directories. ${startOver}`);
   }
   return texts.length === 0 ? "waiting for the other initial members to reach each other" : texts.join("; ");
 }

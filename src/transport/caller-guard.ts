@@ -39,7 +39,8 @@ export function guardRefusal(request: IncomingMessage, access: PeerAccess, names
 
 function hostRefusal(request: IncomingMessage, access: PeerAccess, { listenHost, ownUrl }: OwnNames): GuardRefusal | null {
   const name = hostNameIn(request);
-  if (name === undefined) return { status: 400, code: "host_invalid", detail: "the Host header is missing, duplicated or invalid" };
+  if (name === undefined)
+    return { status: 400, code: "host_invalid", detail: "the Host header is missing, duplicated or invalid" };
   // A caller that proves that it knows the secret may use any name (an alias that `join` was given).
   // While this node joins it does not know its own name, and must be reachable under it.
   if (access.kind !== "open" || ownUrl === null) return null;

@@ -67,7 +67,8 @@ export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<Announce
   if (sequence === undefined) return invalid(header.sequence);
   // Node has checked that it is a number; without the header the length of the body is unknown.
   const bytes = countIn(headers[header.length]);
-  if (bytes === undefined) return err({ status: 411, code: "length_required", detail: "a snapshot chunk requires Content-Length" });
+  if (bytes === undefined)
+    return err({ status: 411, code: "length_required", detail: "a snapshot chunk requires Content-Length" });
   if (bytes > chunkBytesMax) {
     return err({ status: 413, code: "chunk_too_large", detail: `the chunk has ${bytes} bytes; the limit is ${chunkBytesMax}` });
   }

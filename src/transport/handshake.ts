@@ -110,7 +110,11 @@ export function checkCaller(
   }
   const to = headers[header.to];
   if (to !== identity.nodeId) {
-    return err({ status: 421, code: "wrong_receiver", detail: `the request is for node ${shown(to)}, but this is ${identity.nodeId}` });
+    return err({
+      status: 421,
+      code: "wrong_receiver",
+      detail: `the request is for node ${shown(to)}, but this is ${identity.nodeId}`,
+    });
   }
   const sender = checkSender(headers, identity, certified);
   if (!sender.ok) return sender;
@@ -141,7 +145,8 @@ export function refusalOf({ forGood, code, detail }: Extract<Admission, { kind: 
 
 /** The refusal of a caller without TLS that did not prove that it knows the secret. It reveals nothing of the cluster. */
 export function unauthorized(access: PeerAccess): HandshakeRefusal {
-  const unset = "this node has no peer secret and accepts no peer connections: set KEYHOLD_PEER_SECRET (or KEYHOLD_PEER_SECRET_FILE)";
+  const unset =
+    "this node has no peer secret and accepts no peer connections: set KEYHOLD_PEER_SECRET (or KEYHOLD_PEER_SECRET_FILE)";
   const unproven = `peer authentication failed (peer protocol ${protocolVersion}): set the same peer secret on every node`;
   return { status: 401, code: "unauthorized", detail: access.kind === "closed" ? unset : unproven };
 }

@@ -278,7 +278,9 @@ describe("what a person reads", () => {
     const set = { n1: "before", n2: "b", n3: "c" };
     const one = heardFrom(begin, n2, { ...locked, instanceId: "b", set });
     expect(decide(one).kind).toBe("wait");
-    expect(textOfOrder(heardFrom(one, n3, { ...locked, instanceId: "c", set }))).toContain("delete the data directories of n2, n3");
+    expect(textOfOrder(heardFrom(one, n3, { ...locked, instanceId: "c", set }))).toContain(
+      "delete the data directories of n2, n3",
+    );
   });
 
   test("that a cluster has begun: with another folder, without this node, or with a folder that is newer than this copy", () => {
@@ -290,7 +292,7 @@ describe("what a person reads", () => {
     expect(told({ n2: "b" }, { n1: "before" })).toContain("n1 is registered with a different data directory");
     expect(told({ n2: "b" })).toContain("the cluster was formed without n1");
     expect(told({ n1: "a", n2: "b" })).toContain("it is an old copy");
-    expect(told({ n2: "b" }, {}, ["n1"])).toContain("n1 was removed from this cluster and its id is not used again");
+    expect(told({ n2: "b" }, {}, ["n1"])).toContain("n1 was removed from this cluster and its id cannot be reused");
   });
 });
 

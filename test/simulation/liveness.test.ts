@@ -55,7 +55,8 @@ function scripted(voters: number, spares = 0) {
       await change({ kind: "addLearner", id: node.id, address: addressOf(node.id) });
       await change({ kind: "promote", id: node.id });
     },
-    acceptsWrite: (...through: readonly SimNode[]) => runUntil(new Marks().write(cluster, new Set(through.map(({ index }) => index)))),
+    acceptsWrite: (...through: readonly SimNode[]) =>
+      runUntil(new Marks().write(cluster, new Set(through.map(({ index }) => index)))),
   };
 }
 
@@ -106,21 +107,25 @@ test("two of three voters elect a leader when one of them was cut off while the 
 test.each([
   { phase: "joint membership", voters: 3, outgoing: 4 },
   { phase: "final membership", voters: 3, outgoing: 0 },
-])("a change from four voters to three ends when the leader dies with the $phase in flight and another node restarts", async (sought) => {
-  const { cluster, runUntil, pass, request, acceptsWrite } = scripted(4);
-  await pass();
-  const leader = cluster.leader() as SimNode;
-  const rest = cluster.nodes.filter((node) => node !== leader);
-  const [leaving, restarting, third] = [at(rest, 0), at(rest, 1), at(rest, 2)];
-  request({ kind: "remove", id: leaving.id });
-  const hasEntry = () => third.membership.voters.length === sought.voters && third.membership.votersOutgoing.length === sought.outgoing;
-  expect(await runUntil(hasEntry)).toBe(true);
-  kill(leader);
-  restart(restarting);
-  expect(await acceptsWrite(restarting, third)).toBe(true);
-  await pass();
-  expect(third.committedMembership).toMatchObject({ votersOutgoing: [], removed: [leaving.id] });
-});
+])(
+  "a change from four voters to three ends when the leader dies with the $phase in flight and another node restarts",
+  async (sought) => {
+    const { cluster, runUntil, pass, request, acceptsWrite } = scripted(4);
+    await pass();
+    const leader = cluster.leader() as SimNode;
+    const rest = cluster.nodes.filter((node) => node !== leader);
+    const [leaving, restarting, third] = [at(rest, 0), at(rest, 1), at(rest, 2)];
+    request({ kind: "remove", id: leaving.id });
+    const hasEntry = () =>
+      third.membership.voters.length === sought.voters && third.membership.votersOutgoing.length === sought.outgoing;
+    expect(await runUntil(hasEntry)).toBe(true);
+    kill(leader);
+    restart(restarting);
+    expect(await acceptsWrite(restarting, third)).toBe(true);
+    await pass();
+    expect(third.committedMembership).toMatchObject({ votersOutgoing: [], removed: [leaving.id] });
+  },
+);
 
 test("an initial member that died during formation votes, although no other initial member is left", async () => {
   const { node, runUntil, pass, change, addVoter, acceptsWrite } = scripted(3, 2);
@@ -138,7 +143,9 @@ test("an initial member that died during formation votes, although no other init
   expect(await acceptsWrite(node(3))).toBe(true);
 });
 
-test("seed 1010000225, in which a restarted new voter once stalled a majority, has no findings", { timeout: 120_000 }, async () => {
+test("seed 1010000225, in which a restarted new voter once stalled a majority, has no findings", {
+  timeout: 120_000,
+}, async () => {
   const { findings } = await play(drawPlan(1_010_000_225, { durationMs: 60_000 }), { wholeStory: false });
   expect(findings).toEqual([]);
 });
