@@ -143,6 +143,15 @@ test("an initial member that died during formation votes, although no other init
   expect(await acceptsWrite(node(3))).toBe(true);
 });
 
+test.each([1, 2, 3])(
+  "seed %i with frequent membership changes and restarts has no findings",
+  { timeout: 120_000 },
+  async (seed) => {
+    const { findings } = await play(drawPlan(seed, { durationMs: 15_000, churn: true }), { wholeStory: false });
+    expect(findings).toEqual([]);
+  },
+);
+
 test("seed 1010000225, in which a restarted new voter once stalled a majority, has no findings", {
   timeout: 120_000,
 }, async () => {

@@ -8,6 +8,7 @@
  *   --virtual-seconds N  faults and load in each run (60)
  *   --sdk                programs with the SDK in every run (a quarter of them)
  *   --service-only       neither the API nor the SDK in any run: the same faults in less time
+ *   --churn              frequent membership changes and restarts under a light load: the best test of liveness
  *   --twice-every N      play every Nth seed twice and compare the hashes
  *   --until-failure      end with the first failing seed
  *   --shrink             when seeds fail, find the part of the first one's tape that is needed, and save it
@@ -36,6 +37,7 @@ const { values } = parseArgs({
     "virtual-seconds": { type: "string", default: "60" },
     sdk: { type: "boolean", default: false },
     "service-only": { type: "boolean", default: false },
+    churn: { type: "boolean", default: false },
     "twice-every": { type: "string", default: "0" },
     "until-failure": { type: "boolean", default: false },
     shrink: { type: "boolean", default: false },
@@ -43,9 +45,14 @@ const { values } = parseArgs({
     report: { type: "boolean", default: false },
   },
 });
-const limits = { durationMs: Number(values["virtual-seconds"]) * 1000, sdk: values.sdk, serviceOnly: values["service-only"] };
+const limits = {
+  durationMs: Number(values["virtual-seconds"]) * 1000,
+  sdk: values.sdk,
+  serviceOnly: values["service-only"],
+  churn: values.churn,
+};
 /** What a seed must be played with to be the same run. */
-const modeFlags = (["sdk", "service-only"] as const).filter((name) => values[name]).map((name) => `--${name}`);
+const modeFlags = (["sdk", "service-only", "churn"] as const).filter((name) => values[name]).map((name) => `--${name}`);
 const progressEveryMs = 5000;
 const parent = process.ppid;
 const write = (text: string): void => void process.stdout.write(`${text}\n`);

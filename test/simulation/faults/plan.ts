@@ -7,6 +7,7 @@ import { type ClockRegime, drawRate } from "../world/clock-model.ts";
 import type { DiskRates } from "../world/disk-model.ts";
 import type { NetworkRates } from "../world/network-model.ts";
 import { type RandomStream, type RandomStreams, randomStreams, sampleSwarm } from "../world/random.ts";
+import { withChurn } from "./churn.ts";
 import { drawFilling, type Hoard } from "./filling.ts";
 import { drawFolderFaults } from "./folder-faults.ts";
 import { drawOperations } from "./load-phases.ts";
@@ -159,10 +160,13 @@ export type PlanLimits = {
   readonly sdk?: boolean;
   /** Neither the API nor the SDK in any run: all clients call the service. */
   readonly serviceOnly?: boolean;
+  /** Membership changes and restarts under a light load (`churn.ts`). Implies `serviceOnly`. */
+  readonly churn?: boolean;
 };
 
 /** Draws the plan of `seed`; the same seed and limits give the same plan. */
 export function drawPlan(seed: number, limits: PlanLimits): Plan {
+  if (limits.churn === true) return withChurn(drawPlan(seed, { durationMs: limits.durationMs, serviceOnly: true }));
   const streams = randomStreams(seed);
   // At the time of drawing, nobody else uses that of the checks.
   const { swarm, checks } = streams;
