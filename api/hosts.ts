@@ -56,7 +56,7 @@ function checkHost({ headers, rawHeaders }: IncomingMessage): Result<Authority, 
   for (let i = 0; i < rawHeaders.length; i += 2) if (rawHeaders[i]?.toLowerCase() === "host") hosts += 1;
   const authority = hosts === 1 ? parseAuthority(headers.host ?? "") : undefined;
   if (authority === undefined)
-    return err(invalidRequest("A request has one Host header, with a host and perhaps a port.", "header/Host"));
+    return err(invalidRequest("The request must have exactly one Host header, with a host and an optional port.", "header/Host"));
   return ok(authority);
 }
 

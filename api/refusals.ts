@@ -22,7 +22,8 @@ export function createAdmission(context: ApiContext, hosts: HostCheck): (request
   const { limits, service } = context;
   const { headersMax } = limits;
   return (request) => {
-    if (request.rawHeaders.length > 2 * headersMax) return headerTooLarge(`A request has at most ${headersMax} headers.`);
+    if (request.rawHeaders.length > 2 * headersMax)
+      return headerTooLarge(`The request exceeds the limit of ${headersMax} headers.`);
     return hosts(request) ?? checkStore(request, service);
   };
 }
@@ -102,7 +103,7 @@ export function refuseBelowRoutes(
 
 /** The problem for an Expect header with anything but `100-continue`. */
 export function unknownExpectation(): Problem {
-  return expectationFailed("The only expectation that this server supports is 100-continue.");
+  return expectationFailed("The only supported value of Expect is 100-continue.");
 }
 
 /** Makes what gives a connection a place until it closes, or says why there is none. */
@@ -130,12 +131,12 @@ function connectionPlaces({ connectionsMax, addressConnectionsPercent }: ApiLimi
 function problemOf(error: NodeJS.ErrnoException, { limits }: ApiContext): Problem {
   switch (error.code) {
     case "HPE_HEADER_OVERFLOW":
-      return headerTooLarge(`The head of a request has at most ${limits.headerBytesMax} bytes.`);
+      return headerTooLarge(`The request headers exceed the limit of ${limits.headerBytesMax} bytes.`);
     case "HPE_CHUNK_EXTENSIONS_OVERFLOW":
-      return tooLarge({ what: "The chunk extensions of a body", bytesMax: 16 * 1024, wayOut: "Leave them out." });
+      return tooLarge({ what: "The chunk extension data", bytesMax: 16 * 1024, wayOut: "Omit chunk extensions." });
     case "ERR_HTTP_REQUEST_TIMEOUT":
-      return requestTimeout("The request did not arrive in time.");
+      return requestTimeout("The client did not finish sending the request in time.");
     default:
-      return invalidRequest("The request is not HTTP/1.1 as this server reads it.");
+      return invalidRequest("The request is not valid HTTP/1.1.");
   }
 }

@@ -35,6 +35,6 @@ export function refusedAccess(options: {
     const seen = address.split(", ").at(-1);
     const suppressed = repeats.note(JSON.stringify([status, principal, seen, route]), nowMs());
     if (suppressed === undefined) return;
-    logger.warn({ status, principal, route, address, requestId, suppressed }, "access was refused");
+    logger.warn({ status, principal, route, address, requestId, suppressed }, "access denied");
   };
 }

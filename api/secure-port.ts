@@ -28,7 +28,7 @@ export function securePort(server: Server, tls: ApiTls | undefined, context: Api
   const note = (remote: string, why: string) => {
     refused += 1;
     const suppressed = repeats.note(`${remote} ${why}`, ports.clock.monotonicMs());
-    if (suppressed !== undefined) logger.warn({ remote, why, suppressed }, "a client did not come in by TLS");
+    if (suppressed !== undefined) logger.warn({ remote, why, suppressed }, "client TLS handshake failed");
   };
   const answer = (socket: Socket, detail: string) => {
     note(socket.remoteAddress ?? "unknown", detail);
@@ -45,8 +45,8 @@ export function securePort(server: Server, tls: ApiTls | undefined, context: Api
     refuse: () => undefined,
     handshakeMsMax: limits.headersTimeoutMs,
     waiting,
-    onPlain: (socket) => answer(socket, "This port speaks HTTPS: write https:// instead of http://."),
-    onWrongCertificate: (socket, why) => answer(socket, `Clients of this node need a certificate of its CA: ${why}.`),
+    onPlain: (socket) => answer(socket, "This port serves HTTPS. Use https:// instead of http://."),
+    onWrongCertificate: (socket, why) => answer(socket, `This node requires a client certificate signed by its CA: ${why}.`),
     onFailed: note,
   });
   return () => waiting.closeAll();

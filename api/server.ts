@@ -98,7 +98,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
     throw error;
   });
   // For example without free file descriptors: this connection is lost, the server goes on.
-  server.on("error", (error) => logger.error({ err: error }, "a connection could not be accepted"));
+  server.on("error", (error) => logger.error({ err: error }, "failed to accept a connection"));
   const host = address.family === "IPv6" ? `[${address.address}]` : address.address;
   return {
     url: `${options.tls === undefined ? "http" : "https"}://${host}:${address.port}`,

@@ -43,17 +43,17 @@ function refusalOf(request: IncomingMessage, context: ApiContext, gateway: Watch
   const [path, query] = [url.split("?", 1)[0] ?? "", new URLSearchParams(url.slice(url.indexOf("?") + 1))];
   const { headers } = request;
   if (headers.upgrade?.toLowerCase() !== "websocket")
-    return invalidRequest("This server speaks HTTP/1.1 and websockets, no other protocol.");
+    return invalidRequest("This server supports only HTTP/1.1 and WebSocket. Remove the Upgrade header.");
   if (path !== socketPath && path !== `${socketPath}/`) return notFound(path);
   const isWebsocket =
     request.method === "GET" &&
     headers["sec-websocket-version"] === "13" &&
     /^[+/0-9A-Za-z]{22}==$/.test(headers["sec-websocket-key"] ?? "");
-  if (!isWebsocket) return invalidRequest("This path takes websockets (RFC 6455, version 13) only.");
+  if (!isWebsocket) return invalidRequest("This path accepts only WebSocket connections (RFC 6455, version 13).");
   // Repeated parameters are ambiguous.
   const isPlain = query.getAll("transport").length === 1 && query.getAll("EIO").length === 1;
   if (!isPlain || query.get("transport") !== "websocket" || query.get("EIO") !== "4" || query.has("sid")) {
-    return invalidRequest("This path speaks Socket.IO protocol 5 over websocket only (EIO=4, transport=websocket).");
+    return invalidRequest("This path accepts only Socket.IO protocol 5 over WebSocket (EIO=4, transport=websocket).");
   }
   if (context.closing()) return serviceProblem({ kind: "shuttingDown" }, 0);
   const { socketsMax } = context.limits.watch;

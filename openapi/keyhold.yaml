@@ -1,63 +1,70 @@
-# The one hand-written truth of the wire: every public route, schema, error code and watch payload of Keyhold.
-# Everything in generated/ is made from it (npx tsx openapi/generate.ts). JSON names and tags are camelCase; problem codes
-# are snake_case. Anchors only save repetition: the served document (/openapi.json) has them expanded.
+# The source of Keyhold's wire format: every public route, schema, error code and watch payload.
+# `make generate` builds generated/ from it. JSON names and tags are camelCase; error codes are snake_case.
+# Anchors only avoid repetition: /openapi.json serves the spec with them expanded.
 openapi: 3.1.0
 info:
   title: Keyhold
   version: 1.0.0
   summary: A Raft-backed lock and config service.
   description: |
-    Locks are leases with fencing tokens; config is versioned values with compare-and-set; changes are watched as
+    Keyhold provides locks with fencing tokens, and versioned configuration with compare-and-set. Clients watch changes as
     server-sent events (`GET /v1/watch`) or over Socket.IO (`x-socket-io`).
 
-    - Any node answers any request: followers forward, they never redirect.
-    - **Revision** is the store's own counter: one per committed change, dense, never reused, below 2^53.
-    - Keys and lock names are paths such as `payments/db/pool`: UTF-8, 1 to 480 bytes, no control characters, no `.` or `..`
-      between slashes (clients and proxies would resolve them). Slashes may be sent raw or as `%2F`.
-    - Every error is `application/problem+json` (RFC 9457) with a stable `code`. Unknown query parameters are refused under
-      `/v1`, so that a typo is not silently ignored. An unknown path answers 404 `not_found`, a known path with another
-      method 405 `method_not_allowed` with `Allow`. What is refused before that is under `x-refused`.
-    - A mutation with an `Idempotency-Key` and `Keyhold-Request-Since` is carried out at most once however often, how late and to
-      whatever node it is sent; what may have been forgotten meanwhile answers 504 `outcome_unknown` with `forgotten`. With the
-      `Idempotency-Key` alone this holds as long as the key is remembered: 24 hours of cluster time after its answer, and no longer
-      than through the next 100,000 named requests. `PATCH` takes them together with `If-Match`. An operation without them does
-      the same when it is repeated: its `x-repeat` says why.
-    - **Store**: fences, leases, tickets and revisions mean something in the store that gave them out, and a cluster that is made again at the same
-      addresses begins a new one, where the same numbers are somebody else's. Send the `storeId` of the hold (or the `Keyhold-Store` of any
-      answer) as `Keyhold-Store`, with any request: a node of another store then does nothing, and answers 412 `store_changed`.
-    - A node with `auth: required` wants a token with everything but probes, this document and the pages for people: `Authorization: Bearer khk_...`, or `auth.token` of
-      Socket.IO. `x-permission` of an operation says what it takes: `open`, `authenticated` (any valid token; what is asked for belongs to the
-      caller, or is checked one by one), or the rights, as `kind:verb`. A name that is forbidden is answered alike whether or not it exists.
-    - 503 means that nothing was written; 504 `outcome_unknown` that the write may or may not happen: repeat it with the same
-      `Idempotency-Key` to learn its outcome.
+    - **Routing.** Any node handles any request. Followers forward to the leader and never redirect.
+    - **Revisions.** The store's revision increases by one with each committed change. Revisions have no gaps, are never reused,
+      and stay below 2^53.
+    - **Names.** Keys and lock names are paths such as `payments/db/pool`: 1 to 480 bytes of UTF-8, without control characters and
+      without `.` or `..` segments. Send slashes raw or as `%2F`. Proxies may rewrite paths, for example by merging `//`, so a
+      name can also go in the query string: `/v1/config/-?key=a//b`.
+    - **Errors.** Every error is `application/problem+json` (RFC 9457) with a stable `code`. Under `/v1`, an unknown query
+      parameter is an error, so a typo is never ignored. An unknown path returns 404 `not_found`. A known path with the wrong
+      method returns 405 `method_not_allowed` with an `Allow` header. `x-refused` lists the errors that can occur before routing.
+    - **Preconditions.** An operation that lists `If-Match` and `If-None-Match` evaluates them (RFC 9110). Every other mutation
+      rejects them with 400. No mutation evaluates `If-Unmodified-Since`: it is rejected unless `If-Match` overrides it.
+    - **Retries and idempotency.** A mutation with `Idempotency-Key` and `Keyhold-Request-Since` runs at most once, however often,
+      however late and on whichever node you retry it. If the cluster may have forgotten the request, it returns 504
+      `outcome_unknown` with `forgotten`. With `Idempotency-Key` alone, the guarantee lasts while the cluster remembers the key:
+      for 24 hours of cluster time after the response, or the next 100,000 requests with such a key, whichever ends first. `PATCH`
+      also requires `If-Match`. Operations without these headers are safe to retry, and `x-repeat` explains why.
+    - **Failed writes.** 503 means that nothing was written. 504 `outcome_unknown` means that the write may or may not take
+      effect. Retry it with the same `Idempotency-Key` to learn the outcome.
+    - **Store identity.** Fencing tokens, leases, tickets and revisions are valid only in the store that issued them. A cluster
+      recreated at the same addresses has a new store, which reuses the same numbers. To guard against that, send a hold's
+      `storeId`, or the `Keyhold-Store` header of any response, as `Keyhold-Store` with any request. A node of a different store
+      does nothing and returns 412 `store_changed`.
+    - **Authentication.** With `auth: required`, every request needs a token, except for the probes, this spec and the web UI.
+      Send `Authorization: Bearer khk_...`, or `auth.token` over Socket.IO. Each operation's `x-permission` is `open` (no token),
+      `authenticated` (any valid token; the resource belongs to the caller or is authorized item by item), or the required
+      permissions as `kind:verb`. A denied request gets the same response whether or not the name exists.
 
-    The examples assume `KEYHOLD` to hold the URL of any node. Every node also serves pages for people: `/ui` shows the cluster and what it
-    holds, `/docs` this document, `/sdk` the SDK.
+    The examples assume that `$KEYHOLD` is the URL of any node. Every node also serves the web UI at `/ui`, this reference at
+    `/docs` and the SDK reference at `/sdk`.
   license:
     name: MIT
     identifier: MIT
 servers:
   - url: /
     description: Any node of the cluster.
-# A node whose identity is off asks for no token.
+# With authentication off, no token is required.
 security: [{ token: [] }, {}]
 tags:
   - name: config
     description: Versioned values with compare-and-set.
   - name: leases
-    description: A lease ends unless it is renewed. It never expires before its TTL has passed, whatever fails.
+    description: A lease expires unless it is renewed. No failure makes it expire before its TTL has passed.
   - name: locks
-    description: Locks for one holder, or for several (`limit`), with a FIFO queue inside the replicated state and a fence for every hold.
+    description: Exclusive or shared (`limit`) locks, with a replicated FIFO queue and a fencing token for every hold.
   - name: coordination
     description: Elections, groups and barriers.
   - name: batch
-    description: Many operations on config, leases and locks in one request.
+    description: Many config, lease and lock operations in one request.
   - name: cluster
-    description: The state of the cluster and its members. Only a leader changes the members; other nodes forward the request to it.
+    description: Cluster status and membership. Only the leader changes membership; other nodes forward these requests to it.
   - name: identity
-    description: Who may do what. Principals have roles, roles have grants, and tokens prove who a principal is.
+    description: |
+      Authentication and authorization. A token identifies a principal, a principal has roles, and a role grants permissions.
   - name: ops
-    description: Probes, metrics and this document.
+    description: Health probes, metrics and this spec.
 
 paths:
   /v1/config:
@@ -67,19 +74,19 @@ paths:
       tags: [config]
       summary: List keys under a prefix
       description: |
-        Keys in byte order of their UTF-8. All pages of one list are read at the revision of the first. When that revision was
-        compacted meanwhile, the next page answers 410, and the client begins the list again.
+        Lists keys in UTF-8 byte order. Pagination is consistent: every page is read at the revision of the first page. If that
+        revision is compacted in the meantime, the next page returns 410 and the client must restart the list.
       parameters:
         - $ref: "#/components/parameters/Prefix"
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
         - name: keysOnly
           in: query
-          description: Leave the values out.
+          description: Omit the values.
           schema: { type: boolean, default: false }
         - name: revision
           in: query
-          description: List the keys as they were at this revision. A cursor has its own.
+          description: List the keys as of this revision. A cursor carries its own revision.
           schema: { $ref: "#/components/schemas/Revision" }
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
@@ -88,7 +95,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/config?prefix=payments/&limit=10\"" }
       responses:
         "200":
-          description: One page.
+          description: One page of results.
           headers: &readHeaders
             Keyhold-Revision: { $ref: "#/components/headers/Keyhold-Revision" }
             Keyhold-Term: { $ref: "#/components/headers/Keyhold-Term" }
@@ -122,19 +129,21 @@ paths:
       x-permission: config:read
       tags: [config]
       summary: Read a key
-      description: With `raw` the answer is the value as it was written, byte for byte, under its own content type.
+      description: Returns the key's entry. With `raw`, returns the stored bytes unchanged, with their own content type.
       parameters:
         - name: raw
           in: query
-          description: The bytes of the value instead of the entry.
+          description: Return the value's bytes instead of the entry.
           schema: { type: boolean, default: false }
         - name: revision
           in: query
-          description: Read the key as it was at this revision.
+          description: Read the key as of this revision.
           schema: { $ref: "#/components/schemas/Revision" }
         - name: waitMs
           in: query
-          description: A long poll. For up to so many ms the answer is held back while it would be 304, or, without `If-None-Match`, 404. Not with `revision`.
+          description: |
+            Long poll for up to this many milliseconds. The node waits while the response would be 304, or 404 if the request has
+            no `If-None-Match`. Cannot be combined with `revision`.
           schema: { type: integer, minimum: 0, maximum: 60000 }
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
@@ -146,7 +155,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/config/payments/db/pool?raw=true\"" }
       responses:
         "200":
-          description: The entry, or with `raw` its bytes.
+          description: The entry, or the value's bytes with `raw`.
           headers:
             <<: *readHeaders
             ETag: { $ref: "#/components/headers/ETag" }
@@ -155,9 +164,9 @@ paths:
               schema: { $ref: "#/components/schemas/ConfigEntry" }
               example: { key: payments/db/pool, value: { size: 20 }, contentType: application/json, version: 3, createRevision: 7, modRevision: 41, leaseId: null, author: null, comment: more load, updatedAt: "2026-11-21T08:00:00.000Z" }
             "*/*":
-              schema: { description: "With `raw`: the bytes of the value." }
+              schema: { description: "The value's bytes, with `raw`." }
         "304":
-          description: The key still has the ETag that was asked for.
+          description: The key matches `If-None-Match`.
           headers:
             <<: *readHeaders
             ETag: { $ref: "#/components/headers/ETag" }
@@ -177,31 +186,35 @@ paths:
       tags: [config]
       summary: Write a key
       description: |
-        The body is the value, kept byte for byte with its content type, at most 1 MiB. A JSON type (`application/json`, `*+json`)
-        must parse; `text/*` must be UTF-8; no `Content-Type` means `application/octet-stream`. Form types and content
-        encodings are refused with 415: curl sends `application/x-www-form-urlencoded` unless it is told otherwise, which is hardly ever meant.
-        `If-Match` and `If-None-Match` together are refused. JSON of more than 64 KiB takes turns with batches, and is refused as `overloaded` where one would be.
+        Stores the request body byte for byte, with its content type. The limit is 1 MiB. A JSON type (`application/json`,
+        `*+json`) must parse, and `text/*` must be UTF-8. The default type is `application/octet-stream`. Form types and content
+        encodings get 415, because curl sends `application/x-www-form-urlencoded` by default and that is rarely intended. JSON
+        over 64 KiB shares a queue with batches, and fails with `overloaded` when a batch would.
 
-        A key that begins with `_schemas/` has a JSON Schema (2020-12) as its value: that of `_schemas/payments/` is for the values of all keys that begin with
-        `payments/`. What breaks one is refused with `schema_violation`, by whatever way it is written; and so is a schema that values break
-        which are there already, unless `force` is given. Setting one takes the right to read what it is for.
+        **Schemas.** A key under `_schemas/` holds a JSON Schema. For example, `_schemas/payments/` validates the value of every
+        key under `payments/`. Schemas use draft 2020-12, but Keyhold does not support all of that draft. Any write of a value
+        that violates a schema fails with `schema_violation`. So does setting a schema that existing values violate, unless you
+        pass `force`. Setting a schema requires read permission on its prefix.
 
-        In the same way the value of `_policies/payments/` is a policy (`Policy`): whether writes must be conditional (428) or have a comment, and how
-        many keys and bytes there may be (507).
+        **Policies.** Likewise, `_policies/payments/` holds a `Policy`. It can require a precondition (428) or a comment, and
+        limit the number of keys and bytes (507).
       parameters:
         - $ref: "#/components/parameters/IfMatch"
         - $ref: "#/components/parameters/IfNoneMatch"
         - name: lease
           in: query
-          description: Delete the key when this lease ends.
+          description: Delete the key when this lease expires or is revoked.
           schema: { $ref: "#/components/schemas/LeaseId" }
         - name: force
           in: query
-          description: Set a schema whatever the values are that are there. They stay, and must keep it when they are written again.
+          description: |
+            Set a schema even if existing values violate it. Those values stay, but must conform when they are next written.
           schema: { type: boolean, default: false }
         - name: Keyhold-Comment
           in: header
-          description: The reason for the change, for people. UTF-8, percent-encoded where a header cannot carry it (and `%` itself as `%25`).
+          description: |
+            The reason for the change, shown in the history. UTF-8; percent-encode `%` itself and any character that a header
+            cannot carry.
           schema: { type: string, maxLength: 1024 }
         - $ref: "#/components/parameters/GuardLock"
         - $ref: "#/components/parameters/GuardFence"
@@ -262,18 +275,22 @@ paths:
       operationId: patchConfig
       x-permission: config:read config:write
       tags: [config]
-      summary: Change a part of a JSON value
+      summary: Patch a JSON value
       description: |
-        A JSON merge patch (RFC 7396): members of objects take the place of those that are there, and null takes one away. It is merged with the newest
-        version and written only over that one, again if somebody else wrote meanwhile. What says nothing new makes no
-        version. An `Idempotency-Key` needs the ETag of a version in `If-Match`: that one is what a repeat is merged with, too. Numbers keep all of their digits. A key that is on a lease stays on it, whoever has that lease.
-        A node does the patches of one key one after the other; one that has waited for half its time is refused as `overloaded`, and nothing of it is written.
+        Applies a JSON merge patch (RFC 7396): object members replace existing ones, and null removes a member. The node merges
+        the patch with the latest version and writes with compare-and-set, retrying if another client writes in between. A patch
+        that changes nothing creates no version. Numbers keep all their digits. The key keeps its lease, whichever principal owns
+        it.
+
+        An `Idempotency-Key` requires one ETag in `If-Match`, so that a retry merges with the same version. A node runs the
+        patches of one key in sequence. A patch that has waited for half of its timeout fails with `overloaded` and writes
+        nothing.
       parameters:
         - $ref: "#/components/parameters/IfMatch"
         - $ref: "#/components/parameters/IfNoneMatch"
         - name: Keyhold-Comment
           in: header
-          description: As in a `PUT`.
+          description: The reason for the change, encoded as for `PUT`.
           schema: { type: string, maxLength: 1024 }
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -314,7 +331,7 @@ paths:
       x-permission: config:delete
       tags: [config]
       summary: Delete a key
-      description: Without `If-Match` a key that does not exist answers 404; with it 412 (`actual` null).
+      description: A missing key returns 404. With `If-Match`, it returns 412 with `actual` set to null.
       parameters:
         - $ref: "#/components/parameters/IfMatch"
         - $ref: "#/components/parameters/IfNoneMatch"
@@ -328,7 +345,7 @@ paths:
         - { lang: curl, source: "curl -X DELETE \"$KEYHOLD/v1/config/payments/db/pool\"" }
       responses:
         "200":
-          description: The key is gone.
+          description: The key was deleted.
           headers: &writeHeaders
             Keyhold-Revision: { $ref: "#/components/headers/Keyhold-Revision" }
             Keyhold-Term: { $ref: "#/components/headers/Keyhold-Term" }
@@ -358,11 +375,11 @@ paths:
       x-permission: authenticated
       tags: [leases]
       summary: List leases
-      description: Leases in the order of their grant. Each page is read at its own revision.
+      description: Lists leases in the order in which they were granted. Each page is read at its own revision.
       parameters:
         - name: owner
           in: query
-          description: Only those with this owner.
+          description: List only the leases with this owner.
           schema: { $ref: "#/components/schemas/Owner" }
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
@@ -373,7 +390,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/leases\"" }
       responses:
         "200":
-          description: One page.
+          description: One page of results.
           headers: *readHeaders
           content:
             application/json:
@@ -393,7 +410,7 @@ paths:
       x-permission: lease:write
       tags: [leases]
       summary: Grant a lease
-      description: Locks and config keys can be attached to it; all of them end with it.
+      description: Attach locks and config keys to a lease to have them released and deleted when it expires or is revoked.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -408,7 +425,7 @@ paths:
             example: { ttlMs: 15000, owner: worker-1 }
       responses:
         "201":
-          description: The lease was granted; its TTL counts from now.
+          description: The lease was granted, and its TTL has started.
           headers: *writeHeaders
           content:
             application/json:
@@ -441,7 +458,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/leases/l44\"" }
       responses:
         "200":
-          description: The lease and what is attached to it.
+          description: The lease, with its attached locks and keys.
           headers: *readHeaders
           content:
             application/json:
@@ -456,8 +473,8 @@ paths:
       operationId: revokeLease
       x-permission: authenticated
       tags: [leases]
-      summary: End a lease now
-      description: Its locks are released to the next waiters and its keys deleted, at most 64 of them in a revision.
+      summary: Revoke a lease
+      description: Releases the lease's locks to the next waiters and deletes its keys, at most 64 per revision.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -467,7 +484,7 @@ paths:
         - { lang: curl, source: "curl -X DELETE \"$KEYHOLD/v1/leases/l44\"" }
       responses:
         "200":
-          description: The lease has ended.
+          description: The lease was revoked.
           headers: *writeHeaders
           content:
             application/json:
@@ -486,12 +503,12 @@ paths:
     post:
       operationId: keepAliveLease
       x-permission: authenticated
-      x-repeat: "Renewing twice does the same as renewing once."
+      x-repeat: Renewing twice has the same effect as renewing once.
       tags: [leases]
       summary: Renew a lease
       description: |
-        The full TTL counts again from a moment after this request was sent. It needs no `Idempotency-Key`, because renewing twice
-        does the same as renewing once. A lease that has ended stays ended.
+        Restarts the full TTL, from a moment after this request was sent. Renewal is idempotent, so it needs no `Idempotency-Key`.
+        An expired or revoked lease cannot be renewed.
       parameters:
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
@@ -499,7 +516,7 @@ paths:
         - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/leases/l44/keepalive\"" }
       responses:
         "200":
-          description: Renewed.
+          description: The lease was renewed.
           headers: *writeHeaders
           content:
             application/json:
@@ -517,8 +534,9 @@ paths:
       operationId: listLocks
       x-permission: lock:read
       tags: [locks]
-      summary: List locks that are held or waited for
-      description: Names in byte order of their UTF-8. Each page is read at its own revision and shows no waiters; `getLock` shows them.
+      summary: List locks that have holders or waiters
+      description: |
+        Lists locks in UTF-8 byte order. Each page is read at its own revision. Waiters are omitted; use `getLock` to see them.
       parameters:
         - $ref: "#/components/parameters/Prefix"
         - $ref: "#/components/parameters/Limit"
@@ -530,7 +548,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/locks?prefix=orders/\"" }
       responses:
         "200":
-          description: One page.
+          description: One page of results.
           headers: *readHeaders
           content:
             application/json:
@@ -551,7 +569,7 @@ paths:
       x-permission: lock:read
       tags: [locks]
       summary: Inspect a lock
-      description: A free lock, also one that nobody ever held, has no holders and no queue. Shows at most 100 waiters.
+      description: Returns the holders and the first 100 waiters. A free lock, including one that was never held, has neither.
       parameters:
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
@@ -560,7 +578,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/locks/orders/42\"" }
       responses:
         "200":
-          description: Who holds it and who waits.
+          description: The lock's holders and waiters.
           headers: *readHeaders
           content:
             application/json:
@@ -584,22 +602,21 @@ paths:
       operationId: acquireLock
       x-permission: lock:acquire
       tags: [locks]
-      summary: Acquire a lock, waiting in its queue if asked to
+      summary: Acquire a lock
       description: |
-        With `ttlMs` the hold gets a lease of its own; with `leaseId` it is attached to that lease. With `waitMs` 0 the request
-        tries once (409 `lock_held`); otherwise it joins the FIFO queue for at most `waitMs`, and the answer is held back for up to
-        `holdMs`. A request that is still in the queue then is answered 202. To go on waiting, repeat the very same request with
-        the `idempotencyKey` of the 202; the place in the queue stays.
+        With `ttlMs`, the hold gets its own lease. With `leaseId`, it is attached to that lease. With `waitMs` 0, the request
+        tries once and returns 409 `lock_held` if the lock is taken. Otherwise it joins the FIFO queue for up to `waitMs`, and
+        long polls for up to `holdMs`. If it is still queued by then, the response is 202. To keep waiting at the same position,
+        send the identical request again with the `idempotencyKey` from the 202.
 
-        A place in the queue needs a lease that has not ended. A lease of its own begins with the wait, and its full TTL counts
-        again from the grant. While a response is held back, its node renews the lease as long as the connection is open; every
-        repeat of the request renews it as well. Between them, keep it alive yourself (`POST /v1/leases/{id}/keepalive`) if
-        that takes longer than the TTL. So a waiter whose client is gone leaves the queue within one TTL after its connection
-        ended, and does not keep others waiting for longer; a later repeat answers 410 `lease_gone`. A client that still wants the
-        lock joins again, at the end of the queue, with a new `Idempotency-Key`. The end of `waitMs` and a cancel also end a wait.
+        A waiter needs a live lease. A lease created by `ttlMs` starts when the wait starts, and its full TTL restarts when the
+        lock is granted. The node renews that lease during the long poll while the connection is open, and every retry renews it
+        too. If the gap between requests can exceed the TTL, renew it with `POST /v1/leases/{id}/keepalive`. A waiter whose client
+        has disconnected therefore leaves the queue within one TTL, and a later retry returns 410 `lease_gone`. To rejoin at the
+        back of the queue, use a new `Idempotency-Key`. A wait also ends when `waitMs` passes or it is cancelled.
 
-        With a `limit` above 1 others may hold the lock as well. Nobody passes the queue: while somebody waits who must be alone, everybody
-        who comes later waits, too.
+        A `limit` above 1 shares the lock with other holders. No request skips the queue: while an exclusive waiter is queued, all
+        later requests wait behind it.
       parameters:
         - $ref: "#/components/parameters/HoldMs"
         - $ref: "#/components/parameters/IdempotencyKey"
@@ -618,14 +635,15 @@ paths:
               existingLease: { value: { leaseId: l44, waitMs: 0 } }
       responses:
         "200":
-          description: The lock is held. The fence is the revision of the grant; for one name it only ever increases.
+          description: |
+            The lock is held. `fence` is the fencing token: the revision of the grant, which only increases for a given name.
           headers: *writeHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LockGranted" }
               example: { name: orders/42, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, remainingMs: 14998, ticket: null }
         "202":
-          description: Still in the queue.
+          description: The request is still in the queue.
           headers: *writeHeaders
           content:
             application/json:
@@ -653,8 +671,10 @@ paths:
       operationId: releaseLock
       x-permission: lock:acquire
       tags: [locks]
-      summary: Release a hold
-      description: The next waiter is granted in the same log entry, at a revision of its own. A hold's own lease ends with it. A hold that was entered several times ends with as many releases, so give each an `Idempotency-Key`.
+      summary: Release a lock
+      description: |
+        Releases one hold. The next waiter gets the lock in the same log entry, at its own revision. A lease that the hold owns is
+        revoked with it. A reentrant hold needs one release per acquisition, so give each release an `Idempotency-Key`.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -670,7 +690,7 @@ paths:
             example: { leaseId: l44, fence: 44 }
       responses:
         "200":
-          description: Released.
+          description: The hold was released.
           headers: *writeHeaders
           content:
             application/json:
@@ -693,10 +713,12 @@ paths:
     post:
       operationId: verifyLock
       x-permission: lock:read
-      x-repeat: "It changes nothing."
+      x-repeat: The operation is read-only.
       tags: [locks]
-      summary: Ask whether a fence still holds the lock
-      description: A linearizable read. The answer may be out of date when it arrives; what protects a resource is that it compares fences itself.
+      summary: Check that a fencing token still holds the lock
+      description: |
+        This is a linearizable read, but the result can be out of date when it arrives. A resource is safe only if it compares
+        fencing tokens itself.
       parameters:
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
@@ -710,7 +732,7 @@ paths:
             example: { fence: 44 }
       responses:
         "200":
-          description: It held the lock when it was asked.
+          description: The fencing token held the lock at the time of the read.
           headers: *readHeaders
           content:
             application/json:
@@ -731,14 +753,16 @@ paths:
       - name: ticket
         in: path
         required: true
-        description: The ticket that a 202 returned, or that the lock's queue shows.
+        description: The ticket from a 202 response, or from the lock's queue.
         schema: { $ref: "#/components/schemas/Ticket" }
     delete:
       operationId: cancelWait
       x-permission: lock:acquire
       tags: [locks]
-      summary: Take a waiter out of the queue
-      description: Answers 404 `ticket_not_found` when nobody waits under this ticket (any more), also when it was granted meanwhile.
+      summary: Cancel a wait
+      description: |
+        Removes a waiter from the queue. Returns 404 `ticket_not_found` if no waiter has this ticket, for example because it has
+        been granted the lock.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -748,7 +772,7 @@ paths:
         - { lang: curl, source: "curl -X DELETE \"$KEYHOLD/v1/locks/orders/42/queue/46\"" }
       responses:
         "200":
-          description: The waiter has left the queue.
+          description: The waiter was removed from the queue.
           headers: *writeHeaders
           content:
             application/json:
@@ -770,14 +794,16 @@ paths:
       operationId: breakLock
       x-permission: lock:break
       tags: [locks]
-      summary: End a hold without its holder
+      summary: Break a lock
       description: |
-        For administrators. Of several holders it ends the one who has had the lock for longest. The old holder may still believe for a while that it holds the lock; only fences protect against
-        that. A free lock answers 409 `not_holder`.
+        Lets an administrator release another client's hold. If the lock has several holders, the oldest hold is released. The
+        former holder may believe for a while that it still has the lock; only fencing tokens protect against that. Returns 409
+        `not_holder` if the lock is free.
       parameters:
         - name: reason
           in: query
-          description: Why. The audit trail records it, and watchers get it as the `comment` of the release.
+          description: |
+            Why the lock is being broken. The audit log records it, and watchers receive it as the release's `comment`.
           schema: { type: string, minLength: 1, maxLength: 256 }
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -786,7 +812,7 @@ paths:
         - { lang: curl, source: "curl -X DELETE \"$KEYHOLD/v1/locks/orders/42/holder\"" }
       responses:
         "200":
-          description: The hold with this fence has ended.
+          description: The hold with this fencing token was released.
           headers: *writeHeaders
           content:
             application/json:
@@ -808,10 +834,11 @@ paths:
       operationId: askForRelease
       x-permission: lock:break
       tags: [locks]
-      summary: Ask the holder to let go
+      summary: Ask the holders to release a lock
       description: |
-        For whoever could also break the lock, and would rather wait. Everybody who holds it is told with the next renewal of their lease (`releaseAsked`), and at once over Socket.IO
-        (`lock:asked`). Nothing else happens: the hold goes on for as long as its holder likes. A free lock answers 409 `not_holder`.
+        A cooperative alternative to breaking the lock, which requires the same permission. Each holder is notified in its next
+        lease renewal (`releaseAsked`), and immediately over Socket.IO (`lock:asked`). The holder decides whether and when to
+        release. Returns 409 `not_holder` if the lock is free.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -827,7 +854,7 @@ paths:
             example: { by: ann, reason: a new release is waiting }
       responses:
         "200":
-          description: The holds with these fences are told.
+          description: The holders with these fencing tokens will be notified.
           headers: *writeHeaders
           content:
             application/json:
@@ -849,21 +876,22 @@ paths:
     post:
       operationId: runBatch
       x-permission: authenticated
-      x-repeat: "Each of its operations has an `idempotencyKey` and a `requestSince` of its own."
+      x-repeat: Each operation in the batch has its own `idempotencyKey` and `requestSince`.
       tags: [batch]
-      summary: Many operations in one request
+      summary: Run a batch of operations
       description: |
-        Up to 512 operations in at most 1 MiB, each with its own answer, in the same order. Each is what a request of its own would be, for much
-        less work: an operation that fails does not affect the others, and **nothing is atomic**. An operation that does not fit its schema is
-        answered with `invalid_request` in its place; only a body that is no batch at all, or is beyond the bounds of any JSON body, is refused as a whole.
+        Runs up to 512 operations, in a body of at most 1 MiB, and returns their results in the same order. Each operation behaves
+        like a separate request, at a much lower cost. **A batch is not atomic**: a failed operation does not affect the others. A
+        malformed operation gets `invalid_request` as its result. The whole request fails only if the body is not a batch or
+        exceeds the limits for JSON bodies.
 
-        Operations on the same key, lock name or lease are carried out one after the other, in the order of the batch; one that names a lease for
-        its key or lock also keeps its place among the renewals and revocations of that lease. With `inOrder: false` all
-        begin together, like requests that are sent at the same moment, which takes less time when keys repeat.
+        Operations on the same key, lock or lease run in batch order. An operation that attaches a key or lock to a lease is also
+        ordered with the renewals and revocations of that lease. With `inOrder: false`, all operations start together, like
+        concurrent requests, which is faster when keys recur.
 
-        The answer comes when the last operation has ended; `Keyhold-Timeout-Ms` is the time for all of them. One whose turn comes later is not
-        begun, and answers 503 `overloaded` with the limit `batchTimeoutMs`. Answers to reads have 1 MiB together: a read beyond that answers 503
-        `overloaded` with the limit `batchAnswerBytes`. Send these again.
+        The response is sent when the last operation finishes. `Keyhold-Timeout-Ms` covers the whole batch. An operation that has
+        not started by then gets 503 `overloaded` with the limit `batchTimeoutMs`. Read results may total 1 MiB; further reads get
+        503 `overloaded` with the limit `batchAnswerBytes`. Retry those operations.
       parameters:
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
@@ -882,7 +910,7 @@ paths:
                 - { operation: keepAliveLease, leaseId: l44 }
       responses:
         "200":
-          description: The answers, in the order of the operations.
+          description: The results, in the order of the operations.
           headers: *writeHeaders
           content:
             application/json:
@@ -890,7 +918,7 @@ paths:
               example:
                 answers:
                   - { status: 200, body: { key: payments/db/pool, created: false, version: 4, createRevision: 7, modRevision: 52 } }
-                  - { status: 404, body: { type: "urn:keyhold:problem:key_not_found", title: The key does not exist, status: 404, code: key_not_found, detail: There is no such key at the revision that was read. } }
+                  - { status: 404, body: { type: "urn:keyhold:problem:key_not_found", title: Key not found, status: 404, code: key_not_found, detail: The key does not exist. } }
                   - { status: 200, body: { name: orders/42, fence: 53, storeId: 0b8b3a52-6c0e-4f5e-9f57-6a3c1d2e4f50, leaseId: l53, ttlMs: 15000, remainingMs: 14998, ticket: null } }
                   - { status: 200, body: { leaseId: l44, ttlMs: 15000 } }
         "400": { $ref: "#/components/responses/InvalidRequest" }
@@ -907,13 +935,15 @@ paths:
       operationId: addConfig
       x-permission: config:read config:write
       tags: [config]
-      summary: Count
+      summary: Add to a counter
       description: |
-        Adds `by` to the whole number that a key has, and answers the sum. A key that does not exist counts as 0, and is created. However many add at once, each
-        has a sum of its own, and none is lost. With `min` or `max` a sum beyond it is refused (`out_of_range`) and nothing is written: so `{"by":-1,"min":0}` takes one of what is left.
+        Atomically adds `by` to the key's integer value and returns the sum. A missing key is treated as 0 and created. Concurrent
+        additions are never lost, and each gets its own sum. If the sum would be below `min` or above `max`, the request fails
+        with `out_of_range` and writes nothing. For example, `{"by":-1,"min":0}` takes one unit if any is left.
 
-        The content type of the key stays, and so does its lease unless `leaseId` names another one. Schemas and policies count as for a `PUT`; an addition meets what a policy asks for with
-        `preconditionRequired` by itself, since it overwrites nothing.
+        The key keeps its content type. It also keeps its lease, unless `leaseId` names another. Schemas and policies apply as for
+        `PUT`, except that an addition always satisfies `preconditionRequired`, because it cannot overwrite another client's
+        change.
       parameters:
         - $ref: "#/components/parameters/IfMatch"
         - $ref: "#/components/parameters/IfNoneMatch"
@@ -931,14 +961,14 @@ paths:
             example: { by: -1, min: 0 }
       responses:
         "200":
-          description: The sum, which is the value of the key now.
+          description: The sum, which is now the key's value.
           headers: *writeConfigHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ConfigAdded" }
               example: { key: payments/number, value: 41, created: false, version: 3, createRevision: 7, modRevision: 52 }
         "201":
-          description: The key was created, with `by` as its value.
+          description: The key was created with the value `by`.
           headers: *writeConfigHeaders
           content:
             application/json:
@@ -966,12 +996,12 @@ paths:
     post:
       operationId: checkConfig
       x-permission: config:write
-      x-repeat: "It changes nothing."
+      x-repeat: The operation is read-only.
       tags: [config]
-      summary: Ask whether a value could be written
+      summary: Validate a value without writing it
       description: |
-        Holds the body against the schemas of the key as a `PUT` would, and writes nothing. With a schema as the value, for a key that begins with
-        `_schemas/`, it tells which values that are there would break it. Whether the version is as expected, and whether there is room, is decided when something is written.
+        Validates the body against the key's schemas, as `PUT` would. For a key under `_schemas/`, reports the existing values
+        that would violate the schema in the body. Preconditions and quotas are not checked until the value is written.
       parameters:
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -986,7 +1016,7 @@ paths:
             schema: { description: "Text or bytes." }
       responses:
         "200":
-          description: No schema speaks against it.
+          description: The value satisfies every schema.
           headers: *writeHeaders
           content:
             application/json:
@@ -1006,9 +1036,10 @@ paths:
       operationId: getPolicies
       x-permission: config:read
       tags: [config]
-      summary: The policies that count, and how much room they leave
+      summary: List policies and their usage
       description: |
-        Those for prefixes of which the caller may read everything. A policy is set as the value of a key: `PUT /v1/config/_policies/payments/`.
+        Returns the policies of the prefixes that the caller may read in full. To set a policy, write its key: `PUT
+        /v1/config/_policies/payments/`.
       parameters:
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
@@ -1017,7 +1048,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/policies\"" }
       responses:
         "200":
-          description: All of them.
+          description: The policies.
           headers: *readHeaders
           content:
             application/json:
@@ -1038,15 +1069,16 @@ paths:
       operationId: resolveConfig
       x-permission: config:read
       tags: [config]
-      summary: Read a key with the values that it refers to
+      summary: Read a key and resolve its references
       description: |
-        An object such as `{"$ref":"keyhold:payments/db/host"}` in a JSON value refers to another key. The answer has the value of that key in its place, and all of them are
-        as they were at `revision`. References may be in values that were referred to. At most 256 are followed, 8 one after the other, and all values have together as many bytes as one may have.
-        It takes the right to read every key on the way.
+        An object such as `{"$ref":"keyhold:payments/db/host"}` in a JSON value refers to another key. The response replaces each
+        reference with that key's value, all read at `revision`. Referenced values may contain references too. The limits are 256
+        references, a depth of 8, and a total size equal to the limit for one value. The caller needs read permission on every key
+        involved.
       parameters:
         - name: revision
           in: query
-          description: Read everything as it was at this revision.
+          description: Read all keys as of this revision.
           schema: { $ref: "#/components/schemas/Revision" }
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
@@ -1055,7 +1087,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/resolve/payments/app\"" }
       responses:
         "200":
-          description: The value without references.
+          description: The value, with its references resolved.
           headers: *readHeaders
           content:
             application/json:
@@ -1079,10 +1111,10 @@ paths:
       operationId: getConfigHistory
       x-permission: config:read
       tags: [config]
-      summary: The versions that a key had
+      summary: List the versions of a key
       description: |
-        The newest first, as far back as they are kept; who wrote each, when and why, and the revision that replaced or deleted it. A key that does not
-        exist any more has a history; one that never existed has an empty one.
+        Returns the retained versions, newest first. Each has its author, time and comment, and the revision that replaced or
+        deleted it. A deleted key keeps its history. A key that never existed has an empty history.
       parameters:
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
@@ -1093,7 +1125,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/history/payments/db/pool?limit=10\"" }
       responses:
         "200":
-          description: One page.
+          description: One page of results.
           headers: *readHeaders
           content:
             application/json:
@@ -1116,45 +1148,53 @@ paths:
       operationId: streamChanges
       x-permission: config:read
       tags: [config]
-      summary: Changes as they are committed, as server-sent events
+      summary: Watch changes as server-sent events
       description: |
-        One event for each revision that changes something under `prefix`, in order, none left out and none twice: `id` is the revision, `event` is
-        `change`, and `data` a `WatchBatch`. Now and then a `progress` event says up to which revision there was nothing more. An `EventSource` goes on by itself
-        at any node where it was, since it sends the last `id` as `Last-Event-ID`. The last event may be `end`, with a `WatchError` that says why.
-        Where nodes ask for tokens, use `fetch` or the SDK: an `EventSource` cannot send one.
+        Sends one `change` event for each revision that changes a key under `prefix`, in order, without gaps or duplicates. The
+        event's `id` is the revision, and its `data` is a `WatchBatch`.
 
-        With `kind=audit` each `event` is `audit`, with an `AuditRecord` as `data`; `id` and `from` are numbers of records then, not revisions.
+        A `progress` event reports the revision up to which all changes have been sent. A stream starts with one, so that the
+        client can resume even before the first change, and sends more while it is idle. (A poll with `from` and `waitMs` and no
+        `Last-Event-ID` has its position in the URL, and omits the first one.) `EventSource` reconnects with `Last-Event-ID` and
+        resumes on any node. The last event may be `end`, with a `WatchError` that gives the reason. `EventSource` cannot send a
+        token, so use `fetch` or the SDK when authentication is on.
 
-        Other kinds than config take the right to read those. Whoever watches a lot, or wants the present first, uses the Socket.IO protocol (`x-socket-io`), as the SDK does.
+        With `kind=audit`, the events are `audit`, with an `AuditRecord` as `data`. Then `id` and `from` are record numbers, and
+        the initial `progress` event has `number` instead of `revision`.
+
+        Each kind requires its own read permission. For many watches, or to start from a snapshot, use the Socket.IO protocol
+        (`x-socket-io`), as the SDK does.
       parameters:
         - $ref: "#/components/parameters/Prefix"
         - name: kind
           in: query
-          description: What is watched. Members and the audit trail have no names, so `prefix` says nothing there.
+          description: What to watch. Members and the audit log have no names, so `prefix` does not apply to them.
           schema: { type: string, enum: [config, lock, lease, election, group, member, audit], default: config }
         - name: key
           in: query
-          description: One name instead of a prefix. An election and a group need it.
+          description: Watch one name instead of a prefix. Required for an election or a group.
           schema: { $ref: "#/components/schemas/Key" }
         - name: events
           in: query
-          description: Only these kinds of events, with commas between them.
+          description: A comma-separated list of the event kinds to send.
           schema: { type: string, maxLength: 256, example: configDeleted }
         - name: previous
           in: query
-          description: Changes of config come with the version that they ended.
+          description: Include the previous version in each config change.
           schema: { type: boolean, default: false }
         - name: from
           in: query
-          description: The first revision of interest; by default the next one. `Last-Event-ID` comes before it.
+          description: The first revision to send. Defaults to the next revision. `Last-Event-ID` takes precedence.
           schema: { $ref: "#/components/schemas/Revision" }
         - name: waitMs
           in: query
-          description: End when nothing came for so long. 0 gives what is there already. By default the stream has no end.
+          description: |
+            Close the stream after this many milliseconds without a change. 0 returns only the changes that are already committed.
+            By default, the stream stays open.
           schema: { type: integer, minimum: 0, maximum: 86400000 }
         - name: Last-Event-ID
           in: header
-          description: The revision of the last event that was received.
+          description: The `id` of the last event that the client received.
           schema: { $ref: "#/components/schemas/Revision" }
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
@@ -1163,7 +1203,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/watch?prefix=payments/&from=42&waitMs=0\"" }
       responses:
         "200":
-          description: The events, until the client has heard enough.
+          description: The event stream.
           headers: *writeHeaders
           content:
             text/event-stream:
@@ -1185,19 +1225,21 @@ paths:
       operationId: runTransaction
       x-permission: authenticated
       tags: [config]
-      summary: Write several keys together, if conditions hold
+      summary: Run a transaction
       description: |
-        Makes all of `writes` at one revision when every condition holds, and all of `otherwise` when one does not; which is decided at the moment
-        when they are written. Watchers get them as one batch. With a `lock` and its `fence` among the conditions, a write counts only while its
-        author still holds that lock: whoever was paused, and lost it, changes nothing.
+        If every condition holds, applies `writes`. Otherwise, applies `otherwise`. The conditions and the writes are atomic, at
+        one revision, and watchers receive the writes as one batch. A condition with `lock` and `fence` holds only while that hold
+        has the lock, so a client that was paused and lost the lock changes nothing.
 
-        `reads` are answered as the keys are at the `revision` of the transaction, after its writes, each as `getConfig` would be: one that fails undoes nothing.
+        `reads` returns keys as of the transaction's `revision`, after its writes, each as `getConfig` would. A failed read does
+        not undo the writes.
 
-        A schema and the values that it asks for can be written together: they are checked against the schemas as they will be.
+        A transaction can write a schema together with its values. Values are validated against the schemas as they will be
+        afterwards.
 
-        Up to 64 conditions and 64 writes in at most 1 MiB; a list writes each key once. A write that is refused (an unknown lease, no room)
-        refuses all of them. It takes the rights for everything that is named: `config:read` and `lock:read` for conditions, `config:write` and
-        `config:delete` for writes.
+        The limits are 64 conditions, 64 writes and 1 MiB. Each list may write a key only once. If one write is rejected, for
+        example for an unknown lease or a quota, all are. The caller needs permissions on every name: `config:read` or `lock:read`
+        for conditions, and `config:write` or `config:delete` for writes.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -1215,7 +1257,7 @@ paths:
               writes: [{ key: orders/42/state, value: shipped }, { key: orders/42/draft, delete: true }]
       responses:
         "200":
-          description: Which of the two lists was carried out. `unmet` is the first condition that did not hold.
+          description: Which list of writes was applied. `unmet` is the first condition that did not hold.
           headers: *writeHeaders
           content:
             application/json:
@@ -1241,13 +1283,15 @@ paths:
       operationId: acquireLocks
       x-permission: lock:acquire
       tags: [locks]
-      summary: Acquire several locks, all or none
+      summary: Acquire several locks atomically
       description: |
-        Tries once, in one log entry: either all locks are granted, each with a fence of its own, or none is, and `lock_held` names the first that is taken.
-        It never holds one lock while it waits for another, so it cannot deadlock; to wait, queue for the lock that was named, and ask for the others with its lease.
-        While hundreds of expired holds of these locks are still being ended, it can answer `lock_held` with `remainingMs` 0: ask again.
+        Tries once, in one log entry. Either every lock is granted, each with its own fencing token, or none is, and `lock_held`
+        names the first lock that is taken. The request never holds one lock while waiting for another, so it cannot deadlock. To
+        wait, queue for the lock that the error names, then acquire the others with its lease. While the cluster is still clearing
+        hundreds of expired holds on these locks, the error can have `remainingMs` 0; retry in that case.
 
-        With `ttlMs`, or with the lease that a hold owns, the locks also end together: releasing or breaking any of them ends all, and the lease.
+        With `ttlMs`, or with a lease that a hold owns, the locks are also released together: releasing or breaking one releases
+        them all and revokes the lease.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -1263,7 +1307,7 @@ paths:
             example: {"names": ["accounts/1", "accounts/2"], "ttlMs": 15000}
       responses:
         "200":
-          description: All are held.
+          description: All locks are held.
           headers: *writeHeaders
           content:
             application/json:
@@ -1287,11 +1331,10 @@ paths:
     post:
       operationId: keepAliveLeases
       x-permission: authenticated
-      x-repeat: "Renewing twice does the same as renewing once."
+      x-repeat: Renewing twice has the same effect as renewing once.
       tags: [leases]
       summary: Renew many leases
-      description: |
-        Up to 1,000 leases in one log entry. One that has ended does not affect the others.
+      description: Renews up to 1,000 leases in one log entry. A lease that no longer exists does not affect the others.
       parameters:
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
@@ -1305,7 +1348,7 @@ paths:
             example: {"leaseIds": ["l44", "l46"]}
       responses:
         "200":
-          description: In the order of the request.
+          description: The results, in request order.
           headers: *writeHeaders
           content:
             application/json:
@@ -1327,10 +1370,10 @@ paths:
       operationId: getElection
       x-permission: lock:read
       tags: [coordination]
-      summary: Who leads
+      summary: Get an election's leader
       description: |
-        An election is the lock of the same name: its holder leads, its waiters are the other candidates. To observe it, watch the target `election`, over Socket.IO or
-        with `GET /v1/watch?kind=election&key=`.
+        An election is the lock of the same name. Its holder is the leader, and its waiters are the other candidates. To observe
+        an election, watch the target `election` over Socket.IO or with `GET /v1/watch?kind=election&key=`.
       parameters:
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
@@ -1339,7 +1382,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/elections/scheduler\"" }
       responses:
         "200":
-          description: The leader; null while there is none.
+          description: The leader, or null if there is none.
           headers: *readHeaders
           content:
             application/json:
@@ -1360,9 +1403,10 @@ paths:
       operationId: campaign
       x-permission: lock:acquire
       tags: [coordination]
-      summary: Stand for election
+      summary: Campaign in an election
       description: |
-        Waits in the queue as `acquireLock` does, by default for a day, and is repeated in the same way after a 202. The leader keeps its lease alive.
+        Waits in the queue like `acquireLock`, for one day by default. After a 202, retry in the same way. The leader must keep
+        renewing its lease.
       parameters:
         - $ref: "#/components/parameters/HoldMs"
         - $ref: "#/components/parameters/IdempotencyKey"
@@ -1379,14 +1423,14 @@ paths:
             example: {"ttlMs": 15000, "value": "worker-1"}
       responses:
         "200":
-          description: This candidate leads.
+          description: This candidate is the leader.
           headers: *writeHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/LockGranted" }
               example: { name: scheduler, fence: 44, storeId: 926a1b0dabd4396d, leaseId: l44, ttlMs: 15000, remainingMs: 14998, ticket: null }
         "202":
-          description: Another one still does.
+          description: Another candidate is still the leader.
           headers: *writeHeaders
           content:
             application/json:
@@ -1417,7 +1461,8 @@ paths:
       tags: [coordination]
       summary: Change the leader's value
       description: |
-        The leader and its fence stay; observers get `lockUpdated`. It gives any hold of a lock another `owner` in the same way.
+        Updates the value without changing the leader or its fencing token. Observers receive `lockUpdated`. This also works on
+        any lock hold, where it changes `owner`.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -1433,7 +1478,7 @@ paths:
             example: {"leaseId": "l44", "fence": 44, "value": "worker-1, draining"}
       responses:
         "200":
-          description: Proclaimed.
+          description: The value was updated.
           headers: *writeHeaders
           content:
             application/json:
@@ -1459,9 +1504,8 @@ paths:
       operationId: resign
       x-permission: lock:acquire
       tags: [coordination]
-      summary: Stop leading
-      description: |
-        The next candidate leads from the same log entry on.
+      summary: Resign as leader
+      description: The next candidate becomes the leader in the same log entry.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -1477,7 +1521,7 @@ paths:
             example: {"leaseId": "l44", "fence": 44}
       responses:
         "200":
-          description: Resigned.
+          description: The leader has resigned.
           headers: *writeHeaders
           content:
             application/json:
@@ -1502,10 +1546,10 @@ paths:
       operationId: listGroup
       x-permission: lock:read
       tags: [coordination]
-      summary: Who is in a group
+      summary: List a group's members
       description: |
-        A member is whoever holds the lock `{name}/{member}`, so it is gone with its lease. To follow a group, watch the target `group`, over Socket.IO or with
-        `GET /v1/watch?kind=group&key=`.
+        A member is the holder of the lock `{name}/{member}`, so it leaves the group when its lease expires. To follow a group,
+        watch the target `group` over Socket.IO or with `GET /v1/watch?kind=group&key=`.
       parameters:
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
@@ -1516,7 +1560,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/groups/workers\"" }
       responses:
         "200":
-          description: One page of members in the order of names.
+          description: One page of members, ordered by name.
           headers: *readHeaders
           content:
             application/json:
@@ -1538,8 +1582,7 @@ paths:
       x-permission: lock:acquire
       tags: [coordination]
       summary: Join a group
-      description: |
-        A name that another member has answers 409 `lock_held`. The member keeps its lease alive.
+      description: Returns 409 `lock_held` if another member has this name. The member must keep renewing its lease.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -1555,7 +1598,7 @@ paths:
             example: {"member": "w1", "ttlMs": 15000, "value": "http://10.0.0.5"}
       responses:
         "200":
-          description: The hold that is the membership.
+          description: The hold that represents the membership.
           headers: *writeHeaders
           content:
             application/json:
@@ -1584,8 +1627,7 @@ paths:
       x-permission: lock:acquire
       tags: [coordination]
       summary: Leave a group
-      description: |
-        Takes what the join answered.
+      description: Send the lease id and fencing token that `joinGroup` returned.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -1601,7 +1643,7 @@ paths:
             example: {"member": "w1", "leaseId": "l44", "fence": 44}
       responses:
         "200":
-          description: The member is gone.
+          description: The member has left.
           headers: *writeHeaders
           content:
             application/json:
@@ -1626,13 +1668,14 @@ paths:
       operationId: arriveAtBarrier
       x-permission: config:read config:write
       tags: [coordination]
-      summary: Wait until all parties have arrived
+      summary: Wait at a barrier
       description: |
-        A barrier is a counter of arrivals under `key`: each `parties` of them are a round, and pass together. It can be used again at once, so arriving a second time
-        waits until all are done. All parties name the same number. A party that has arrived counts for good, even if it dies; deleting the key resets the barrier, and
-        answers those who still wait with 404.
+        A barrier counts arrivals in the key `key`. Every `parties` arrivals form a round and pass together. All parties must send
+        the same number. The barrier is reusable immediately: a second arrival waits for the next round. An arrival is permanent,
+        even if the party crashes. Deleting the key resets the barrier, and the waiting parties get 404.
 
-        The answer is held back for up to `holdMs`. After a 202, ask again with its `ticket`, which only waits; a request without one is another arrival.
+        The request long polls for up to `holdMs`. After a 202, retry with its `ticket` to keep waiting. A request without a
+        ticket is a new arrival.
       parameters:
         - $ref: "#/components/parameters/HoldMs"
         - $ref: "#/components/parameters/IdempotencyKey"
@@ -1649,14 +1692,14 @@ paths:
             example: {"parties": 3}
       responses:
         "200":
-          description: All have arrived.
+          description: All parties have arrived.
           headers: *writeHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/BarrierArrival" }
               example: { key: payments/start, passed: true, round: 1, position: 2, ticket: "40.41.2" }
         "202":
-          description: Some are missing.
+          description: Some parties have not arrived yet.
           headers: *writeHeaders
           content:
             application/json:
@@ -1683,10 +1726,11 @@ paths:
       operationId: diffConfig
       x-permission: config:read
       tags: [config]
-      summary: What changed between two revisions
+      summary: Compare two versions of a key
       description: |
-        The difference as a JSON Patch (RFC 6902), in which each operation also says what was there `before`. Objects are compared member by member; lists, text and bytes
-        (in base64) as a whole, and so are values with more than 1,000 differences, or 256 KiB together. A key that existed at neither revision is not found.
+        Returns the difference as a JSON Patch (RFC 6902). Each operation also has the previous value in `before`. Objects are
+        compared member by member. Arrays, text and bytes (in base64) are compared as a whole, as are values with more than 1,000
+        differences or more than 256 KiB in total. Returns 404 if the key existed at neither revision.
       parameters:
         - name: from
           in: query
@@ -1695,7 +1739,7 @@ paths:
           schema: { $ref: "#/components/schemas/Revision" }
         - name: to
           in: query
-          description: The later one; by default the newest.
+          description: The later revision. Defaults to the latest.
           schema: { $ref: "#/components/schemas/Revision" }
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
@@ -1704,7 +1748,8 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/diff/payments/db/pool?from=1\"" }
       responses:
         "200":
-          description: "`from` and `to` are the modRevisions of the two versions; null where the key did not exist."
+          description: |
+            The difference. `from` and `to` are the modRevisions of the two versions, or null where the key did not exist.
           headers: *readHeaders
           content:
             application/json:
@@ -1727,10 +1772,11 @@ paths:
       operationId: rollbackConfig
       x-permission: config:read config:write
       tags: [config]
-      summary: Bring an old version back
+      summary: Roll back a key
       description: |
-        Writes a new version with the value and the content type that the key had at `toRevision`; history loses nothing. It is a `PUT` in all other respects: the key is on no
-        lease afterwards, and schemas and policies count. 404 when the key did not exist then.
+        Writes a new version with the value and content type that the key had at `toRevision`. The history is preserved. In other
+        respects this is a `PUT`: the key is detached from any lease, and schemas and policies apply. Returns 404 if the key did
+        not exist at that revision.
       parameters:
         - $ref: "#/components/parameters/IfMatch"
         - $ref: "#/components/parameters/IfNoneMatch"
@@ -1748,14 +1794,14 @@ paths:
             example: {"toRevision": 1}
       responses:
         "200":
-          description: The key has the old value.
+          description: The old value was restored.
           headers: *writeConfigHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ConfigWritten" }
               example: { key: payments/db/pool, created: false, version: 4, createRevision: 7, modRevision: 52 }
         "201":
-          description: It had been deleted.
+          description: The key had been deleted, and was recreated.
           headers: *writeConfigHeaders
           content:
             application/json:
@@ -1782,13 +1828,16 @@ paths:
       operationId: rollbackPrefix
       x-permission: config:read
       tags: [config]
-      summary: Bring all keys under a prefix back to a revision
+      summary: Roll back all keys under a prefix
       description: |
-        Undoes what happened to them between `toRevision` and `fromRevision` (by default the newest), in one transaction: keys that were changed or deleted get their old values, and those
-        that were created are deleted, which takes `config:write` and `config:delete` for each of them. If one of these has changed since `fromRevision`, nothing is written (412). Keys on leases, staged changes, and
-        keys that the caller may not read are left alone. As in any transaction, at most 64 keys and 1 MiB may differ (413).
+        Undoes the changes between `toRevision` and `fromRevision` (the latest by default) in one transaction. Changed and deleted
+        keys get their old values back, and created keys are deleted. This requires `config:write` and `config:delete` on each of
+        them. If one of them has changed since `fromRevision`, nothing is written (412). The rollback skips keys with a lease,
+        staged changes, and keys that the caller may not read. As in any transaction, it can change at most 64 keys and 1 MiB
+        (413).
 
-        `dryRun` only says what would be done. An `Idempotency-Key` needs `fromRevision`, such as that of a dry run, so that a repeat is the same transaction.
+        `dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so
+        that a retry is the same transaction.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -1804,7 +1853,7 @@ paths:
             example: {"prefix": "payments/", "toRevision": 1, "dryRun": true}
       responses:
         "200":
-          description: What was done; `revision` is null in a dry run.
+          description: The keys that were restored and deleted. `revision` is null in a dry run.
           headers: *writeHeaders
           content:
             application/json:
@@ -1833,12 +1882,16 @@ paths:
       operationId: startRollout
       x-permission: config:write
       tags: [config]
-      summary: Give a new value to some clients first
+      summary: Start a gradual rollout
       description: |
-        The key keeps its value and gets a `rollout` beside it, which every read and every watch shows; each client decides by `Rollout` which of the two is its own, as `config.live` does. The start, each step and
-        the end are versions of the key. When the last step is over the value is promoted. Starting again replaces a rollout that is under way, and any other write to the key ends it.
+        The key keeps its value and gains a `rollout`, which every read and watch includes. Each client chooses between the two
+        values as `Rollout` describes; the SDK's `config.live` does this for you. The start, each step and the end are versions of
+        the key. After the last step, the new value is promoted. Starting again replaces the active rollout, and any other write
+        to the key cancels it.
 
-        The value is JSON, and is checked against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.
+        The value must be JSON, and is checked against schemas and policies at the start. `healthKey` requires read permission,
+        and its value must be `true` (otherwise 409 `rollout_unhealthy`). If it changes to anything else or is deleted, the
+        rollout is aborted.
       parameters:
         - $ref: "#/components/parameters/IfMatch"
         - $ref: "#/components/parameters/IfNoneMatch"
@@ -1856,7 +1909,7 @@ paths:
             example: {"value": {"size": 24}, "steps": [{"percent": 10, "forMs": 600000}, {"percent": 50}]}
       responses:
         "200":
-          description: The first step has begun.
+          description: The first step has started.
           headers: *writeConfigHeaders
           content:
             application/json:
@@ -1886,9 +1939,8 @@ paths:
       operationId: promoteRollout
       x-permission: config:write
       tags: [config]
-      summary: Give the value of a rollout to all clients
-      description: |
-        It becomes the value of the key, whatever step the rollout is at.
+      summary: Promote a rollout
+      description: Makes the rollout's value the key's value for all clients, whatever the current step.
       parameters:
         - $ref: "#/components/parameters/IfMatch"
         - $ref: "#/components/parameters/IfNoneMatch"
@@ -1906,7 +1958,7 @@ paths:
             example: {}
       responses:
         "200":
-          description: Promoted.
+          description: The rollout was promoted.
           headers: *writeConfigHeaders
           content:
             application/json:
@@ -1934,9 +1986,8 @@ paths:
       operationId: abortRollout
       x-permission: config:write
       tags: [config]
-      summary: Take a rollout back
-      description: |
-        All clients use the value of the key again. No policy and no quota refuses this.
+      summary: Abort a rollout
+      description: Returns all clients to the key's own value. Policies and quotas never block an abort.
       parameters:
         - $ref: "#/components/parameters/IfMatch"
         - $ref: "#/components/parameters/IfNoneMatch"
@@ -1954,7 +2005,7 @@ paths:
             example: {}
       responses:
         "200":
-          description: Aborted.
+          description: The rollout was aborted.
           headers: *writeConfigHeaders
           content:
             application/json:
@@ -1980,12 +2031,14 @@ paths:
       operationId: approveChange
       x-permission: config:read
       tags: [config]
-      summary: Make a change that somebody else has staged
+      summary: Approve a staged change
       description: |
-        Under a policy with `approvalRequired` one principal writes the new value to `_staged/{key}`, or `null` with the content type `application/vnd.keyhold.deletion+json` for a deletion. Another one
-        approves it, and names the modRevision of what it has reviewed: the key is changed and the staged change deleted, in one transaction. To reject a change, delete it.
+        Under a policy with `approvalRequired`, one principal writes the new value to `_staged/{key}`. To stage a deletion, it
+        writes `null` with the content type `application/vnd.keyhold.deletion+json`. A second principal approves by sending the
+        modRevision that it reviewed. One transaction then changes the key and deletes the staged change. To reject a change,
+        delete its staged key.
 
-        It takes the rights to read and delete the staged change, and to read and write (or delete) the key.
+        The approver needs permission to read and delete the staged change, and to read and write (or delete) the key.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -2001,7 +2054,7 @@ paths:
             example: {"revision": 51}
       responses:
         "200":
-          description: The change is made.
+          description: The change was applied.
           headers: *writeHeaders
           content:
             application/json:
@@ -2026,9 +2079,10 @@ paths:
       operationId: dumpConfig
       x-permission: config:read
       tags: [config]
-      summary: All keys under a prefix in one answer
+      summary: Stream all keys under a prefix
       description: |
-        One entry on each line, all at one revision, made while they are sent. The last line has no key: it says `revision` and `count`, and an answer without it is not complete.
+        Streams one entry per line, all at one revision. The last line has `revision` and `count` instead of a key. A response
+        without that line is incomplete.
       parameters:
         - $ref: "#/components/parameters/Prefix"
         - $ref: "#/components/parameters/Consistency"
@@ -2038,7 +2092,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/dump?prefix=payments/\"" }
       responses:
         "200":
-          description: The lines.
+          description: The entries, one per line.
           headers: *readHeaders
           content:
             application/x-ndjson:
@@ -2055,12 +2109,13 @@ paths:
     post:
       operationId: compactHistory
       x-permission: cluster:manage
-      x-repeat: "Compacting to a revision twice does the same as once."
+      x-repeat: Compacting to the same revision twice has the same effect as once.
       tags: [cluster]
-      summary: Drop old revisions now
+      summary: Compact the history now
       description: |
-        History is compacted by itself; this is for what must not stay readable, such as a secret that was overwritten. `revision` becomes the oldest that can be read, whatever watchers still need; versions that a policy
-        keeps stay. It takes a log entry for each 128 revisions: `compactRevision` of `GET /v1/cluster` shows how far it is.
+        Compaction is automatic. Use this operation for data that must stop being readable, such as an overwritten secret.
+        `revision` becomes the oldest readable revision, even if watchers still need older ones. Versions that a policy retains
+        are kept. Compaction takes one log entry per 128 revisions; `compactRevision` in `GET /v1/cluster` shows its progress.
       parameters:
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
@@ -2074,7 +2129,7 @@ paths:
             example: {"revision": 0}
       responses:
         "200":
-          description: Compaction has begun.
+          description: Compaction has started.
           headers: *writeHeaders
           content:
             application/json:
@@ -2094,13 +2149,13 @@ paths:
       operationId: getCluster
       x-permission: cluster:read
       tags: [cluster]
-      summary: The state of the answering node and of its cluster
-      description: The node that was asked answers from what it knows. No leader is needed.
+      summary: Get the status of this node and its cluster
+      description: The node responds from its own state, so this works without a leader.
       x-codeSamples:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/cluster\"" }
       responses:
         "200":
-          description: The node's view.
+          description: This node's view of the cluster.
           headers: *writeHeaders
           content:
             application/json:
@@ -2115,13 +2170,15 @@ paths:
       operationId: listNodes
       x-permission: cluster:read
       tags: [cluster]
-      summary: How every node sees itself
-      description: The node that was asked asks the other members, and waits for a second at most. A learner that has not joined yet is not asked. Answers may be half a second old.
+      summary: Get the status of every node
+      description: |
+        The node queries the other members and waits up to one second. It skips learners that have not joined yet. Results may be
+        up to half a second old.
       x-codeSamples:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/cluster/nodes\"" }
       responses:
         "200":
-          description: All members, in the order of their ids.
+          description: All members, ordered by id.
           headers: *writeHeaders
           content:
             application/json:
@@ -2136,13 +2193,13 @@ paths:
     post:
       operationId: addMember
       x-permission: cluster:manage
-      x-repeat: "A learner with these addresses is there already, and the answer says so."
+      x-repeat: A retry finds that the learner already exists with these addresses, and reports that.
       tags: [cluster]
       summary: Add a node as a learner
       description: |
-        A learner receives all entries and has no vote. The node may be started before or after this request (`keyhold server --join`).
-        Adding a learner again under the same addresses changes nothing, and is answered once a majority has agreed. The id of a
-        removed member is refused for ever; a cluster has at most 8,192 ids, those of removed members included.
+        A learner replicates the log but does not vote. Start the node with `keyhold server --join`, before or after this request.
+        Adding a learner again with the same addresses changes nothing, and returns once a quorum has confirmed it. The id of a
+        removed member can never be reused. A cluster can have 8,192 ids in its lifetime.
       parameters:
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -2155,13 +2212,13 @@ paths:
             example: { id: n4, peerUrl: "http://10.0.0.4:7101", apiUrl: "http://10.0.0.4:7001" }
       responses:
         "200":
-          description: It is a learner already.
+          description: The node was already a learner.
           headers: *writeHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/MembershipChanged" }
         "201":
-          description: It is a learner now.
+          description: The node was added as a learner.
           headers: *writeHeaders
           content:
             application/json:
@@ -2182,19 +2239,19 @@ paths:
     delete:
       operationId: removeMember
       x-permission: cluster:manage
-      x-repeat: "What is no member stays so."
+      x-repeat: Removing a node that was already removed changes nothing.
       tags: [cluster]
       summary: Remove a member
       description: |
-        A voter leaves through a joint phase, and the answer comes when that is over. A leader that removes itself steps down
-        afterwards. The removed node stops by itself. Removing it again changes nothing.
+        Removing a voter uses joint consensus, and the response is sent when that completes. A leader that removes itself then
+        steps down. The removed node exits by itself. Removing it again changes nothing.
       parameters:
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
         - { lang: curl, source: "curl -X DELETE \"$KEYHOLD/v1/cluster/members/n3\"" }
       responses:
         "200":
-          description: It is not a member.
+          description: The node is no longer a member.
           headers: *writeHeaders
           content:
             application/json:
@@ -2214,18 +2271,17 @@ paths:
     post:
       operationId: promoteMember
       x-permission: cluster:manage
-      x-repeat: "A voter stays one."
+      x-repeat: Promoting a voter changes nothing.
       tags: [cluster]
-      summary: Make a learner a voter
-      description: |
-        Refused while the learner lags, with the number of entries that it lacks. Promoting a voter changes nothing.
+      summary: Promote a learner to voter
+      description: Fails while the learner lags, and reports how many entries it is behind. Promoting a voter changes nothing.
       parameters:
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
         - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/cluster/members/n4/promote\"" }
       responses:
         "200":
-          description: It is a voter.
+          description: The node is a voter.
           headers: *writeHeaders
           content:
             application/json:
@@ -2245,12 +2301,12 @@ paths:
     post:
       operationId: replaceMember
       x-permission: cluster:manage
-      x-repeat: "What was replaced stays so."
+      x-repeat: Retrying a completed replacement changes nothing.
       tags: [cluster]
-      summary: Put a learner in the place of a voter
+      summary: Replace a voter with a learner
       description: |
-        Removes the voter and promotes the learner `by` in one joint change, so that the number of voters stays the same; the
-        voter may be dead. Repeating a replacement that was made changes nothing.
+        Removes the voter and promotes the learner `by` in one joint consensus change, so the number of voters stays the same. The
+        old voter may be down. Retrying a completed replacement changes nothing.
       parameters:
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -2263,7 +2319,7 @@ paths:
             example: { by: n4 }
       responses:
         "200":
-          description: It was replaced.
+          description: The voter was replaced.
           headers: *writeHeaders
           content:
             application/json:
@@ -2283,12 +2339,13 @@ paths:
     post:
       operationId: transferLeadership
       x-permission: cluster:manage
-      x-repeat: "The node `to` leads already. Without `to` leadership moves on once more, which costs some milliseconds."
+      x-repeat: |
+        A retry finds that `to` is already the leader. Without `to`, leadership moves again, which costs a few milliseconds.
       tags: [cluster]
-      summary: Hand leadership over
+      summary: Transfer leadership
       description: |
-        To the voter `to`, or to the one with the longest log. Writes wait for some milliseconds meanwhile. Handing over to the node
-        that leads already changes nothing.
+        Transfers leadership to the voter `to`, or to the voter with the longest log. Writes pause for a few milliseconds.
+        Transferring to the current leader changes nothing.
       parameters:
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -2301,7 +2358,7 @@ paths:
             example: { to: n2 }
       responses:
         "200":
-          description: Another node leads.
+          description: The target is the leader.
           headers: *writeHeaders
           content:
             application/json:
@@ -2322,14 +2379,15 @@ paths:
       operationId: getSnapshot
       x-permission: config:read lock:read lease:read
       tags: [cluster]
-      summary: Save the whole store
+      summary: Download a snapshot of the store
       description: |
-        Everything that the store holds at one revision, while writes go on: one JSON object a line, as the schema `SnapshotLine` says. First comes
-        the head, last the end, with a checksum of all that precedes it. **Without its end a snapshot is incomplete**: the node breaks the
-        connection off when it cannot go on, among others when history was compacted before the client had read it all.
+        Streams the whole store at one revision, without blocking writes. Each line is one JSON object (`SnapshotLine`). The first
+        line is a header, and the last has a checksum of everything before it. **A snapshot without its last line is incomplete.**
+        The node closes the connection if it cannot continue, for example if the revision is compacted before the client has read
+        it all.
 
-        Locks and leases are there to be looked at. `keyhold snapshot restore` makes a new cluster of the keys that belong to no lease.
-        A node without a leader answers with `consistency=stale`.
+        Locks and leases are included for inspection only. `keyhold snapshot restore` creates a new cluster from the keys that
+        have no lease. To take a snapshot from a node without a leader, use `consistency=stale`.
       parameters:
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/Timeout"
@@ -2337,7 +2395,7 @@ paths:
         - { lang: curl, source: "curl --fail \"$KEYHOLD/v1/snapshot\" -o store.keyhold" }
       responses:
         "200":
-          description: The store.
+          description: The snapshot.
           headers: *readHeaders
           content:
             application/jsonl:
@@ -2353,15 +2411,15 @@ paths:
       operationId: getSelf
       x-permission: authenticated
       tags: [identity]
-      summary: Who the caller is, and what it may do
-      description: With identity off there is no principal, and everything is allowed.
+      summary: Get the caller's identity and permissions
+      description: With authentication off, there is no principal and everything is allowed.
       parameters:
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/identity/self\"" }
       responses:
         "200":
-          description: The caller.
+          description: The caller's identity.
           headers: *readHeaders
           content:
             application/json:
@@ -2380,19 +2438,21 @@ paths:
       operationId: getPermission
       x-permission: authenticated
       tags: [identity]
-      summary: Whether the caller may do something
-      description: Asks without doing it. Without `name` and `prefix` it is asked for everything of the kind.
+      summary: Check a permission
+      description: |
+        Reports whether the caller may perform an action, without performing it. Without `name` or `prefix`, the check covers
+        every resource of the kind.
       parameters:
-        - { name: verb, in: query, required: true, description: What is to be done., schema: { $ref: "#/components/schemas/Verb" } }
-        - { name: kind, in: query, required: true, description: To what., schema: { $ref: "#/components/schemas/ResourceKind" } }
+        - { name: verb, in: query, required: true, description: The action., schema: { $ref: "#/components/schemas/Verb" } }
+        - { name: kind, in: query, required: true, description: The kind of resource., schema: { $ref: "#/components/schemas/ResourceKind" } }
         - { name: name, in: query, description: One key or lock., schema: { $ref: "#/components/schemas/Key" } }
-        - { name: prefix, in: query, description: All keys or locks that begin with it., schema: { type: string, maxLength: 480 } }
+        - { name: prefix, in: query, description: All keys or locks with this prefix., schema: { type: string, maxLength: 480 } }
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/identity/permission?verb=write&kind=config&name=payments/db/pool\"" }
       responses:
         "200":
-          description: The answer.
+          description: Whether the action is allowed.
           headers: *readHeaders
           content:
             application/json:
@@ -2408,7 +2468,7 @@ paths:
       x-permission: identity:read
       tags: [identity]
       summary: List roles
-      description: In byte order of their names. `admin` is built in and grants everything.
+      description: Lists roles in byte order. The built-in role `admin` grants every permission.
       parameters:
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
@@ -2417,7 +2477,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/identity/roles\"" }
       responses:
         "200":
-          description: One page.
+          description: One page of results.
           headers: *readHeaders
           content:
             application/json:
@@ -2430,13 +2490,15 @@ paths:
         "503": { $ref: "#/components/responses/Unavailable" }
   /v1/identity/roles/{role}:
     parameters:
-      - { name: role, in: path, required: true, description: The role., schema: { $ref: "#/components/schemas/IdentityName" } }
+      - { name: role, in: path, required: true, description: The role's name., schema: { $ref: "#/components/schemas/IdentityName" } }
     put:
       operationId: putRole
       x-permission: identity:manage
       tags: [identity]
-      summary: Make a role, or replace what it grants
-      description: It counts at once, for every principal that has the role. There are no grants that forbid; what is not granted is refused.
+      summary: Create or replace a role
+      description: |
+        The change applies immediately to every principal with the role. There are no deny rules: anything that is not granted is
+        denied.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -2451,7 +2513,7 @@ paths:
             example: { grants: [{ kind: config, verbs: [read], prefix: billing/ }, { kind: lock, verbs: [read, acquire], prefix: billing/ }] }
       responses: &identityWritten
         "200":
-          description: It is in force.
+          description: The change is in effect.
           headers: &identityHeaders
             Keyhold-Revision: { $ref: "#/components/headers/Keyhold-Revision" }
             Keyhold-Term: { $ref: "#/components/headers/Keyhold-Term" }
@@ -2478,7 +2540,7 @@ paths:
       operationId: deleteRole
       x-permission: identity:manage
       tags: [identity]
-      summary: Delete a role that nobody has
+      summary: Delete an unused role
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -2487,7 +2549,7 @@ paths:
         - { lang: curl, source: "curl -X DELETE \"$KEYHOLD/v1/identity/roles/billing-config\"" }
       responses:
         "200": &identityDeleted
-          description: It is gone.
+          description: The deletion is in effect.
           headers: *identityHeaders
           content:
             application/json:
@@ -2508,7 +2570,7 @@ paths:
       x-permission: identity:read
       tags: [identity]
       summary: List principals
-      description: People and programs with their roles, in byte order of their names.
+      description: Lists users and services with their roles, in byte order of their names.
       parameters:
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
@@ -2517,7 +2579,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/identity/principals\"" }
       responses:
         "200":
-          description: One page.
+          description: One page of results.
           headers: *readHeaders
           content:
             application/json:
@@ -2530,12 +2592,12 @@ paths:
         "503": { $ref: "#/components/responses/Unavailable" }
   /v1/identity/principals/{principal}:
     parameters:
-      - { name: principal, in: path, required: true, description: The principal., schema: { $ref: "#/components/schemas/IdentityName" } }
+      - { name: principal, in: path, required: true, description: The principal's name., schema: { $ref: "#/components/schemas/IdentityName" } }
     put:
       operationId: putPrincipal
       x-permission: identity:manage
       tags: [identity]
-      summary: Make a principal, or replace its roles
+      summary: Create a principal or replace its roles
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -2556,8 +2618,8 @@ paths:
       operationId: deletePrincipal
       x-permission: identity:manage
       tags: [identity]
-      summary: Delete a principal with all its tokens
-      description: What it holds stays until its leases end. Nobody renews them any more.
+      summary: Delete a principal and its tokens
+      description: The principal's locks and leased keys remain until their leases expire. Its leases can no longer be renewed.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -2577,15 +2639,16 @@ paths:
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
   /v1/identity/principals/{principal}/limits:
     parameters:
-      - { name: principal, in: path, required: true, description: The principal., schema: { $ref: "#/components/schemas/IdentityName" } }
+      - { name: principal, in: path, required: true, description: The principal's name., schema: { $ref: "#/components/schemas/IdentityName" } }
     put:
       operationId: limitPrincipal
       x-permission: identity:manage
       tags: [identity]
-      summary: Say how many leases a principal may have
+      summary: Set a principal's lease quota
       description: |
-        Each hold and each wait has a lease, unless it names one. One more is answered 429 `limit_reached`; renewals and releases never are. Leases from before there was a limit
-        count from their next renewal on.
+        Every hold and every wait uses one lease, unless it names an existing one. A request beyond the quota gets 429
+        `limit_reached`; renewals and releases never do. Leases granted before the quota was set count toward it from their next
+        renewal.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -2600,7 +2663,7 @@ paths:
             example: { leasesMax: 100 }
       responses:
         "200":
-          description: It is in force.
+          description: The change is in effect.
           headers: *identityHeaders
           content:
             application/json:
@@ -2622,7 +2685,7 @@ paths:
       x-permission: identity:read
       tags: [identity]
       summary: List tokens
-      description: In byte order of their ids. The secret in a token is shown once, when it is created.
+      description: Lists tokens in byte order of their ids. A token's secret is shown only once, when it is created.
       parameters:
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
@@ -2631,7 +2694,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/identity/tokens\"" }
       responses:
         "200":
-          description: One page.
+          description: One page of results.
           headers: *readHeaders
           content:
             application/json:
@@ -2648,9 +2711,9 @@ paths:
       tags: [identity]
       summary: Create a token for a principal
       description: |
-        Its older tokens go on to count, so that a new one can take their place without a gap: create, distribute, revoke. The answer is the
-        only one with the whole token. With an `Idempotency-Key` a repeat creates no second one: it is answered 422 `request_mismatch` with the id of
-        the first. Revoke that, and create another one under a new key.
+        Existing tokens stay valid, so you can rotate without downtime: create, distribute, then revoke. Only this response
+        contains the secret. A retry with the same `Idempotency-Key` does not create a second token. It returns 422
+        `request_mismatch` with the id of the first; revoke that token and create another with a new key.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -2665,7 +2728,7 @@ paths:
             example: { principal: billing, expiresInMs: 2592000000, label: ci }
       responses:
         "201":
-          description: The token.
+          description: The new token.
           headers: *identityHeaders
           content:
             application/json:
@@ -2684,13 +2747,13 @@ paths:
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
   /v1/identity/tokens/{token}:
     parameters:
-      - { name: token, in: path, required: true, description: The id of the token; never the token itself., schema: { $ref: "#/components/schemas/TokenId" } }
+      - { name: token, in: path, required: true, description: "The token's id, never its secret.", schema: { $ref: "#/components/schemas/TokenId" } }
     delete:
       operationId: revokeToken
       x-permission: identity:manage
       tags: [identity]
       summary: Revoke a token
-      description: From the moment of the answer no node takes a write with it, nor answers a linearizable read. Its watches end.
+      description: Once this returns, no node accepts the token for a write or a linearizable read, and its watches are closed.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -2713,24 +2776,24 @@ paths:
       operationId: listAudit
       x-permission: audit:read
       tags: [identity]
-      summary: List who did what
+      summary: Read the audit log
       description: |
-        One record for each thing that was done to identity, to members, or to the lock of somebody else, the newest first. There are no values in
-        it. The last 10,000 of broken locks are kept, and the last 10,000 of everything else, so that neither displaces the other. Numbers rise
-        by one over both, so that whoever collects them (`after`) sees whether one is missing. What was refused changed nothing, and is in the log of
-        the node that refused it.
+        Returns one record for each change to identity, to membership or to another principal's lock, newest first. Records
+        contain no config values. The cluster keeps the last 10,000 records of broken locks and, separately, the last 10,000 other
+        records, so neither kind displaces the other. Record numbers are consecutive across both kinds, so a collector that uses
+        `after` can detect gaps. Denied requests change nothing and are not recorded here; the node that denied them logs them.
       parameters:
         - name: principal
           in: query
-          description: Only what this one did.
+          description: Only records of this principal's actions.
           schema: { $ref: "#/components/schemas/IdentityName" }
         - name: action
           in: query
-          description: Only this.
+          description: Only records of this action.
           schema: { $ref: "#/components/schemas/AuditAction" }
         - name: after
           in: query
-          description: Only records with higher numbers.
+          description: Only records with a higher number.
           schema: { type: integer, minimum: 0, maximum: 9007199254740991 }
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
@@ -2739,7 +2802,7 @@ paths:
         - { lang: curl, source: "curl \"$KEYHOLD/v1/audit?action=tokenCreated\"" }
       responses:
         "200":
-          description: One page.
+          description: One page of results.
           headers: *readHeaders
           content:
             application/json:
@@ -2768,12 +2831,12 @@ paths:
       operationId: getLiveness
       x-permission: open
       tags: [ops]
-      summary: Whether the process serves requests
+      summary: Liveness probe
       parameters:
         - $ref: "#/components/parameters/Verbose"
       responses:
         "200":
-          description: The process serves requests.
+          description: The process is serving requests.
           headers: *writeHeaders
           content:
             application/json:
@@ -2784,13 +2847,15 @@ paths:
       operationId: getReadiness
       x-permission: open
       tags: [ops]
-      summary: Whether the node should get traffic
-      description: A node is ready when it knows a leader, lags at most 1,000 entries in applying what is committed, does not lack a part of its log that was lost, and is not shutting down.
+      summary: Readiness probe
+      description: |
+        A node is ready when it knows a leader, is at most 1,000 committed entries behind in applying, is not recovering lost log
+        entries, and is not shutting down.
       parameters:
         - $ref: "#/components/parameters/Verbose"
       responses:
         "200":
-          description: Ready.
+          description: The node is ready.
           headers: *writeHeaders
           content:
             application/json:
@@ -2805,7 +2870,7 @@ paths:
       summary: Prometheus metrics
       responses:
         "200":
-          description: The text exposition format.
+          description: The metrics, in the Prometheus text format.
           headers: *writeHeaders
           content:
             text/plain:
@@ -2817,10 +2882,10 @@ paths:
       operationId: getOpenApi
       x-permission: open
       tags: [ops]
-      summary: This document as JSON
+      summary: Get this OpenAPI spec as JSON
       responses:
         "200":
-          description: OpenAPI 3.1.
+          description: An OpenAPI 3.1 document.
           headers: *writeHeaders
           content:
             application/json:
@@ -2828,19 +2893,19 @@ paths:
 
 components:
   securitySchemes:
-    token: { type: http, scheme: bearer, description: "`keyhold token create` makes one; a JWT of the configured identity provider counts as well. It is never part of a URL." }
+    token: { type: http, scheme: bearer, description: "A token from `keyhold token create`, or a JWT from the configured identity provider. Tokens are never sent in a URL." }
   parameters:
     Key:
       name: key
       in: path
       required: true
-      description: The key. Slashes raw or as `%2F`.
+      description: The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string.
       schema: { $ref: "#/components/schemas/Key" }
     LockName:
       name: name
       in: path
       required: true
-      description: The lock's name. Slashes raw or as `%2F`.
+      description: The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string.
       schema: { $ref: "#/components/schemas/Key" }
     KeyInQuery:
       name: key
@@ -2860,50 +2925,54 @@ components:
       name: id
       in: path
       required: true
-      description: The member.
+      description: The member's id.
       schema: { $ref: "#/components/schemas/NodeId" }
     LeaseIdInPath:
       name: id
       in: path
       required: true
-      description: The lease.
+      description: The lease's id.
       schema: { $ref: "#/components/schemas/LeaseId" }
     HoldMs:
       name: holdMs
       in: query
-      description: How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`.
+      description: How long to long poll, in milliseconds. It may differ between retries with the same `Idempotency-Key`.
       schema: { type: integer, minimum: 0, maximum: 60000, default: 60000 }
     GuardLock:
       name: lock
       in: query
-      description: With `fence`, the write counts only while that hold has this lock; else 409 `not_holder`. It takes the right to read the lock.
+      description: |
+        Together with `fence`, makes the write conditional on that hold still having this lock. Otherwise the response is 409
+        `not_holder`. Requires read permission on the lock.
       schema: { $ref: "#/components/schemas/Key" }
     GuardFence:
       name: fence
       in: query
-      description: See `lock`.
+      description: The fencing token of the hold on `lock`.
       schema: { $ref: "#/components/schemas/Fence" }
     Prefix:
       name: prefix
       in: query
-      description: Only names that start with it; an empty prefix selects all.
+      description: Only names with this prefix. An empty prefix selects all names.
       schema: { type: string, maxLength: 480, default: "" }
     Limit:
       name: limit
       in: query
       description: |
-        The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-        page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+        The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+        too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
       schema: { type: integer, minimum: 1, maximum: 1000, default: 100 }
     Cursor:
       name: cursor
       in: query
-      description: The cursor that the previous page returned; opaque.
+      description: The opaque pagination cursor from the previous page.
       schema: { type: string, minLength: 1, maxLength: 2048 }
     Consistency:
       name: consistency
       in: query
-      description: "A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied."
+      description: |
+        A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+        node has applied.
       schema: { $ref: "#/components/schemas/Consistency" }
     MinRevision:
       name: minRevision
@@ -2928,96 +2997,99 @@ components:
       name: Idempotency-Key
       in: header
       description: |
-        Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-        different request under it answers 422. Each principal has names of its own.
+        Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+        attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
       schema: { $ref: "#/components/schemas/IdempotencyKey" }
     RequestSince:
       name: Keyhold-Request-Since
       in: header
       description: |
-        A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-        that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+        A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+        every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+        with `forgotten`.
       schema: { $ref: "#/components/schemas/Position" }
     Store:
       name: Keyhold-Store
       in: header
       description: |
-        The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-        412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+        The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+        does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+        for its own.
       schema: { $ref: "#/components/schemas/StoreId" }
     Timeout:
       name: Keyhold-Timeout-Ms
       in: header
       description: |
-        For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-        known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-        own settings say (5 s by default).
+        The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+        with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+        the default and the maximum.
       schema: { type: integer, minimum: 1, maximum: 86400000 }
     Verbose:
       name: verbose
       in: query
-      description: Also list the single checks. The value does not matter, and may be left out.
+      description: Include the individual checks. The parameter's value is ignored and may be omitted.
       allowEmptyValue: true
       schema: { type: string }
 
   headers:
     Keyhold-Revision:
-      description: >-
-        The revision that the answering node had reached. For a GET of one key, lock or lease it is the one at which that was read, so a watch
-        from the next revision misses nothing. After a write it can be later than the revision of the write, which the body has.
+      description: |
+        The revision that the responding node had reached. For a GET of one key, lock or lease, it is the revision of the read, so
+        a watch from the next revision misses nothing. After a write, it may be later than the write's own revision, which is in
+        the body.
       required: true
       schema: { $ref: "#/components/schemas/Revision" }
     Keyhold-Term:
-      description: The Raft term of the answering node.
+      description: The responding node's Raft term.
       required: true
       schema: { type: integer, minimum: 0, maximum: 9007199254740991 }
     Keyhold-Served-By:
-      description: The node that answered.
+      description: The responding node's id.
       required: true
       schema: { type: string }
     Keyhold-Leader:
-      description: >-
-        Where clients reach the leader, when that is another node than the one that answered. A write sent there is not passed on
-        from node to node, and so takes less time.
+      description: |
+        The leader's API URL, if the responding node is not the leader. Writes sent there are faster, because they need no
+        forwarding.
       required: false
       schema: { type: string, format: uri }
     Keyhold-Store:
-      description: A random name of this store, which another store never has. Revisions and fences of two stores are not comparable.
+      description: The store's random, unique id. Revisions and fencing tokens from different stores are not comparable.
       required: true
       schema: { $ref: "#/components/schemas/StoreId" }
     Keyhold-Position:
-      description: The store and the last applied index of the answering node, for `Keyhold-Request-Since`.
+      description: The store id and the responding node's last applied index, for use in `Keyhold-Request-Since`.
       required: true
       schema: { $ref: "#/components/schemas/Position" }
     Keyhold-Consistency:
-      description: How the read was done.
+      description: The consistency level of the read.
       required: true
       schema: { $ref: "#/components/schemas/Consistency" }
     Keyhold-Staleness-Ms:
-      description: >-
-        On stale reads: how long ago the node last heard a leader; 0 on the leader. What it shows may be that old, and older
-        while it catches up. Absent when it has heard no leader since it started.
+      description: |
+        For stale reads, the time since the node last heard from a leader (0 on the leader). The data may be that old, or older
+        while the node catches up. Absent if the node has had no contact with a leader since it started.
       required: false
       schema: { type: integer, minimum: 0 }
     ETag:
-      description: The key's modRevision in quotes.
+      description: The key's modRevision, in quotes.
       required: true
       schema: { $ref: "#/components/schemas/EntityTag" }
     Retry-After:
-      description: Seconds, at least 1.
+      description: The delay in seconds, at least 1.
       required: true
       schema: { type: integer, minimum: 1 }
 
   responses:
     Unauthenticated:
-      description: "`unauthenticated`: the node asks for an identity, and there is no token, or none that counts."
+      description: "`unauthenticated`: the node requires authentication, and the token is missing or invalid."
       headers:
         <<: *writeHeaders
         WWW-Authenticate: { description: "`Bearer`", required: true, schema: { const: Bearer } }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/UnauthenticatedProblem" } } }
     PermissionDenied:
       description: "`permission_denied`"
-      # An anchor of their own: parsers take a hundred uses of one for an attack.
+      # A separate anchor, because YAML parsers reject more than 100 aliases of one anchor as a resource attack.
       headers: &problemHeaders
         Keyhold-Revision: { $ref: "#/components/headers/Keyhold-Revision" }
         Keyhold-Term: { $ref: "#/components/headers/Keyhold-Term" }
@@ -3085,16 +3157,16 @@ components:
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/NotFoundProblem" } } }
     MethodNotAllowed:
-      description: "`method_not_allowed`: the path exists, but not with this method."
+      description: "`method_not_allowed`: the path does not support this method."
       headers:
         <<: *problemHeaders
-        Allow: { description: The methods of the path., required: true, schema: { type: string } }
+        Allow: { description: The methods that the path supports., required: true, schema: { type: string } }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/MethodNotAllowedProblem" } } }
     NotAcquired:
       description: "`lock_held`, `already_held`, `wait_timeout`, `wait_cancelled`"
       headers:
         <<: *problemHeaders
-        Retry-After: { description: "With `lock_held`: whole seconds until the hold ends, unless it is renewed or released.", schema: { type: integer, minimum: 1 } }
+        Retry-After: { description: "With `lock_held`: the seconds until the hold expires, unless it is renewed or released.", schema: { type: integer, minimum: 1 } }
       content:
         application/problem+json:
           schema:
@@ -3116,10 +3188,10 @@ components:
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/CompactedProblem" } } }
     RevisionMismatch:
-      description: "`revision_mismatch`; the answer has an ETag when the key exists."
+      description: "`revision_mismatch`: the precondition failed. The response has an ETag if the key exists."
       headers:
         <<: *problemHeaders
-        ETag: { description: The ETag that the key has., schema: { $ref: "#/components/schemas/EntityTag" } }
+        ETag: { description: The key's current ETag., schema: { $ref: "#/components/schemas/EntityTag" } }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RevisionMismatchProblem" } } }
     TooLarge:
       description: "`too_large`"
@@ -3186,7 +3258,9 @@ components:
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/PreconditionRequiredProblem" } } }
     NoRoom:
-      description: "`quota_exceeded`, `prefix_full`: nothing was written. Deletes, releases, renewals and puts that make their key no larger are never refused for lack of room."
+      description: |
+        `quota_exceeded`, `prefix_full`: nothing was written. Quotas never block deletes, releases, renewals, or puts that do not
+        grow their key.
       headers: *problemHeaders
       content:
         application/problem+json:
@@ -3214,45 +3288,48 @@ components:
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/LimitReachedProblem" } } }
     QuotaExceeded:
-      description: "`quota_exceeded`: nothing was written. Deletes, releases, renewals and puts that make their key no larger are never refused for lack of room."
+      description: |
+        `quota_exceeded`: nothing was written. Quotas never block deletes, releases, renewals, or puts that do not grow their key.
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/QuotaExceededProblem" } } }
     Malformed:
-      description: "`invalid_request`: not HTTP/1.1 as this server reads it, or without one Host header."
+      description: "`invalid_request`: the request is not valid HTTP/1.1, or does not have exactly one Host header."
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/InvalidRequestProblem" } } }
     OriginNotAllowed:
-      description: "`origin_not_allowed`: sent by a page of another origin."
+      description: "`origin_not_allowed`: the request came from a web page whose origin is not allowed."
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/OriginNotAllowedProblem" } } }
     StoreChanged:
-      description: "`store_changed`: `Keyhold-Store` names another store than that of this node. Nothing was done."
+      description: "`store_changed`: `Keyhold-Store` names a different store. Nothing was done."
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/StoreChangedProblem" } } }
     RequestTimeout:
-      description: "`request_timeout`: the head or the body did not arrive in time; the connection is closed."
+      description: "`request_timeout`: the headers or the body did not arrive in time. The connection is closed."
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RequestTimeoutProblem" } } }
     ExpectationFailed:
-      description: "`expectation_failed`: `Expect` asks for something else than `100-continue`."
+      description: "`expectation_failed`: `Expect` has a value other than `100-continue`."
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/ExpectationFailedProblem" } } }
     MisdirectedRequest:
-      description: "`misdirected_request`: `Host` is not a name of this node."
+      description: "`misdirected_request`: `Host` is not an allowed name for this node."
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/MisdirectedRequestProblem" } } }
     HeaderTooLarge:
-      description: "`header_too_large`: more than 16 KiB or 100 headers; the connection is closed."
+      description: "`header_too_large`: the request has more than 100 headers or 16 KiB of them. The connection is closed."
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/HeaderTooLargeProblem" } } }
     RateLimited:
-      description: "`rate_limited`: the principal has used up what it may use each second on this node. Nothing was done. Renewals and releases are refused for it only when they name no lease, hold or wait that the caller has."
+      description: |
+        `rate_limited`: the principal has exceeded its rate limit on this node. Nothing was done. Renewals and releases are
+        exempt, unless they name no lease, hold or wait of the caller.
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RateLimitedProblem" } } }
     TooManyConnections:
-      description: "`overloaded`: the node has as many connections as it takes."
+      description: "`overloaded`: the node has reached its connection limit."
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -3268,7 +3345,9 @@ components:
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/InternalProblem" } } }
     Unavailable:
-      description: "`no_leader`, `overloaded`, `shutting_down`; `recovering`: this node lost data and does not have it back yet; another one can answer."
+      description: |
+        `no_leader`, `overloaded`, `shutting_down`, or `recovering` (this node lost data and has not recovered it yet; try another
+        node).
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -3376,7 +3455,7 @@ components:
       headers: *problemHeaders
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/NotMemberProblem" } } }
     ForwardLoop:
-      description: "`forward_loop`: another node forwarded the request to this one as the leader, which it is not (any more)."
+      description: "`forward_loop`: another node forwarded the request here, but this node is not the leader."
       headers:
         <<: *problemHeaders
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -3397,36 +3476,36 @@ components:
       content: { application/problem+json: { schema: { $ref: "#/components/schemas/RevisionNotReachedProblem" } } }
 
   schemas:
-    # ---- the small words
+    # ---- scalar types
     Revision:
       type: integer
       minimum: 0
       maximum: 9007199254740991
-      description: The store's counter; 0 is the empty store.
+      description: The store's change counter. An empty store has revision 0.
       example: 42
     Fence:
       type: integer
       minimum: 1
       maximum: 9007199254740991
-      description: The revision at which a hold was granted.
+      description: "A fencing token: the revision at which the hold was granted."
       example: 44
     Ticket:
       type: integer
       minimum: 1
       maximum: 9007199254740991
-      description: The revision at which a waiter joined a queue.
+      description: "Identifies a waiter: the revision at which it joined the queue."
       example: 46
     LeaseId:
       type: string
       pattern: "^l[1-9][0-9]{0,15}$"
-      description: Never reused.
+      description: A lease id. Ids are never reused.
       example: l44
     Key:
       type: string
       minLength: 1
       maxLength: 480
       pattern: '^(?!(?:.*/)?\.{1,2}(?:/|$))[^\u0000-\u001f\u007f-\u009f]+$'
-      description: 1 to 480 bytes of UTF-8, no control characters, no `.` or `..` between slashes.
+      description: "1 to 480 bytes of UTF-8, without control characters and without `.` or `..` segments."
       example: payments/db/pool
     IdempotencyKey:
       type: string
@@ -3435,12 +3514,12 @@ components:
     Position:
       type: string
       pattern: '^[!-~]{1,128}\.[0-9]{1,15}$'
-      description: A `StoreId`, a dot, and an index of its log.
+      description: A `StoreId`, a dot, and a log index.
       example: 0b8b3a52-6c0e-4f5e-9f57-6a3c1d2e4f50.1042
     EntityTag:
       type: string
       pattern: '^([0-9]{1,16}|"[0-9]{1,16}")$'
-      description: A modRevision in quotes; in requests the quotes may be left out.
+      description: A modRevision in quotes. Requests may omit the quotes.
       example: '"41"'
     Consistency:
       type: string
@@ -3448,33 +3527,35 @@ components:
       default: linearizable
     GrantRemainingMs:
       description: |
-        What the lease has left as this answer is made; count it from when the request was sent, never from when the answer came: the node may have been paused.
-        When a long wait leaves nothing that way, renew the lease before using the lock. Less than `ttlMs` on a lease that was there before,
-        and in the answer to a repeat, of which it is the one field that is not remembered. 0 when the lease or the hold has ended since. Nodes of older versions leave it out.
+        The lease's remaining time when the response was created. Count it from when you sent the request, never from when the
+        response arrived, because the node may have paused. If that leaves no time after a long wait, renew the lease before using
+        the lock. It is less than `ttlMs` for an existing lease and in the response to a retry, where it is the only field that is
+        recomputed. It is 0 if the lease or hold has since ended. Older nodes omit it.
       type: integer
       minimum: 0
     TtlMs:
       type: integer
       minimum: 500
       maximum: 86400000
-      description: 500 ms to 24 h.
+      description: A time to live in milliseconds, from 500 ms to 24 hours.
       example: 15000
     WaitMs:
       type: integer
       minimum: 0
       maximum: 86400000
       default: 0
-      description: The longest time in the queue; 0 tries once.
+      description: The maximum time to wait in the queue, in milliseconds. 0 tries once.
     Owner:
       type: string
       minLength: 1
       maxLength: 256
-      description: Who holds, waits or renews, for people; it decides nothing. At most 256 bytes of UTF-8.
+      description: |
+        A descriptive label for the holder, waiter or lease owner. It has no effect on behaviour. At most 256 bytes of UTF-8.
       example: worker-1
     RemainingMs:
       type: integer
       minimum: 0
-      description: Cluster time that was left at the moment of the answer.
+      description: The remaining time when the response was created, in milliseconds of cluster time.
 
     # ---- config
     ConfigItem:
@@ -3484,23 +3565,23 @@ components:
         key: { $ref: "#/components/schemas/Key" }
         value:
           description: |
-            Of a JSON content type: the JSON. Of `text/*`: a string. Of anything else: the bytes in base64, and `encoding` says so.
-            Absent from lists of keys only.
+            The JSON itself for a JSON content type, a string for `text/*`, and base64 for any other type (see `encoding`). Absent
+            when only keys are listed.
         encoding:
           type: string
           const: base64
-          description: Present when `value` is base64.
+          description: Present if `value` is base64.
         contentType: { type: string, example: application/json }
-        version: { type: integer, minimum: 1, description: "1, 2, ... since the key was created." }
+        version: { type: integer, minimum: 1, description: "The number of writes since the key was created, starting at 1." }
         createRevision: { $ref: "#/components/schemas/Revision" }
         modRevision: { $ref: "#/components/schemas/Revision" }
         leaseId:
-          description: The key is deleted when this lease ends; null when it has none.
+          description: The lease that the key is attached to, or null. The key is deleted when that lease expires or is revoked.
           oneOf: [{ $ref: "#/components/schemas/LeaseId" }, { type: "null" }]
         rollout: { $ref: "#/components/schemas/Rollout" }
         author: { type: [string, "null"] }
         comment: { type: [string, "null"] }
-        updatedAt: { type: string, format: date-time, description: "By the wall clock of the leader, for people." }
+        updatedAt: { type: string, format: date-time, description: The time of the write on the leader's wall clock. Informational only. }
     ConfigEntry:
       allOf:
         - $ref: "#/components/schemas/ConfigItem"
@@ -3513,7 +3594,7 @@ components:
       required: [items, cursor, revision]
       properties:
         items: { type: array, maxItems: 1000, items: { $ref: "#/components/schemas/ConfigItem" } }
-        cursor: &cursor { type: [string, "null"], description: "For the next page, also after one with few items or none; null after the last." }
+        cursor: &cursor { type: [string, "null"], description: "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor." }
         revision: { $ref: "#/components/schemas/Revision" }
     ConfigVersion:
       allOf:
@@ -3522,7 +3603,7 @@ components:
           required: [endRevision]
           properties:
             endRevision:
-              description: The revision that replaced or deleted this version; null while it is the newest.
+              description: The revision that replaced or deleted this version, or null for the current version.
               oneOf: [{ $ref: "#/components/schemas/Revision" }, { type: "null" }]
     ConfigHistoryPage:
       type: object
@@ -3544,11 +3625,12 @@ components:
       type: object
       additionalProperties: false
       properties: &addFields
-        by: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: What is added; 1 by default. }
-        min: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The least that the sum may be. }
-        max: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The most that the sum may be. }
+        by: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The amount to add. Defaults to 1. }
+        min: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The minimum allowed sum. }
+        max: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The maximum allowed sum. }
         expect:
-          description: "`absent` only creates, `exists` only adds to what is there, a number is the modRevision that the key must have."
+          description: |
+            The precondition: `absent` to create only, `exists` to update only, or the modRevision that the key must have.
           oneOf: [{ type: string, enum: [absent, exists] }, { $ref: "#/components/schemas/Revision" }]
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         comment: { type: string, maxLength: 1024 }
@@ -3557,7 +3639,7 @@ components:
       required: [key, value, created, version, createRevision, modRevision]
       properties:
         key: { $ref: "#/components/schemas/Key" }
-        value: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The sum. }
+        value: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The value after the addition. }
         created: { type: boolean }
         version: { type: integer, minimum: 1 }
         createRevision: { $ref: "#/components/schemas/Revision" }
@@ -3571,23 +3653,23 @@ components:
 
     Policy:
       type: object
-      description: What the keys under a prefix ask of their writers. What is left out is not asked for.
+      description: Rules for writes to the keys under a prefix. An omitted field imposes no rule.
       additionalProperties: false
       properties:
         preconditionRequired:
-          description: A write says which version it expects, or, in a transaction, which lock its author holds.
+          description: Every write must state the version that it expects or, in a transaction, a lock that the writer holds.
           type: boolean
-        commentRequired: { description: "A put has a comment, for the history.", type: boolean }
-        approvalRequired: { description: "A change is staged by one principal and made by another: `approveChange`.", type: boolean }
-        keysMax: { description: Keys that there may be. Deleting always passes., type: integer, minimum: 0 }
-        bytesMax: { description: "Bytes of all values together. Deleting passes, and a value that becomes no larger.", type: integer, minimum: 0 }
+        commentRequired: { description: Every put must have a comment for the history., type: boolean }
+        approvalRequired: { description: "One principal must stage each change, and another must approve it with `approveChange`.", type: boolean }
+        keysMax: { description: The maximum number of keys. Deletes are always allowed., type: integer, minimum: 0 }
+        bytesMax: { description: "The maximum total size of the values, in bytes. Deletes, and writes that do not grow a value, are always allowed.", type: integer, minimum: 0 }
         keptVersionsMax:
-          description: >-
-            So many versions stay in the history of a key when they leave the window of old revisions, which all keys have. With `keptMsMax`, versions stay as
-            long as both allow it.
+          description: |
+            How many versions of each key to retain after they leave the store-wide history window. If `keptMsMax` is also set, a
+            version is retained only while both allow it.
           type: integer
           minimum: 0
-        keptMsMax: { description: For so many ms they stay after they left the window., type: integer, minimum: 0 }
+        keptMsMax: { description: "How long to retain versions after they leave the history window, in milliseconds.", type: integer, minimum: 0 }
       example: { preconditionRequired: true, keysMax: 1000 }
     Policies:
       type: object
@@ -3599,11 +3681,11 @@ components:
             type: object
             required: [prefix, policy, keys, bytes, counting]
             properties:
-              prefix: { description: What the keys begin with that it is for., type: string }
+              prefix: { description: The prefix that the policy applies to., type: string }
               policy: { $ref: "#/components/schemas/Policy" }
               keys: { type: integer, minimum: 0 }
-              bytes: { description: Of all their values., type: integer, minimum: 0 }
-              counting: { description: Keys that were there before the policy are still being counted., type: boolean }
+              bytes: { description: The total size of the values under the prefix., type: integer, minimum: 0 }
+              counting: { description: True while the cluster is still counting the keys that existed before the policy., type: boolean }
     ConfigResolved:
       type: object
       required: [key, value, revision, references]
@@ -3612,7 +3694,7 @@ components:
         value: { description: Any JSON. }
         revision: { $ref: "#/components/schemas/Revision" }
         references:
-          description: The modRevision of each key that was referred to.
+          description: The modRevision of each referenced key.
           type: object
           additionalProperties: { $ref: "#/components/schemas/Revision" }
     ConfigChecked:
@@ -3625,10 +3707,10 @@ components:
       type: object
       required: [key, prefix, path, message]
       properties:
-        key: { description: Whose value it is., type: string }
-        prefix: { description: "What the keys begin with that the schema is for; `_schemas/` when the value is no schema itself.", type: string }
-        path: { description: The place in the value as a JSON pointer; empty for all of it., type: string }
-        message: { description: What is wrong there., type: string }
+        key: { description: The key whose value is invalid., type: string }
+        prefix: { description: "The prefix of the violated schema, or `_schemas/` if the value is itself an invalid schema.", type: string }
+        path: { description: A JSON pointer to the invalid part. Empty for the whole value., type: string }
+        message: { description: The validation error., type: string }
 
     # ---- leases
     LeaseRequest:
@@ -3656,13 +3738,14 @@ components:
     ReleaseAsked:
       type: object
       description: |
-        The last time that somebody asked for a lock of this lease; absent while nobody has. It names the fence of the hold, which may have ended since.
+        The latest request to release a lock held under this lease. Absent if there was none. The hold that `fence` names may have
+        ended since.
       required: [name, fence, revision, by, reason]
       properties:
         name: { $ref: "#/components/schemas/Key" }
         fence: { $ref: "#/components/schemas/Fence" }
         revision: { $ref: "#/components/schemas/Revision" }
-        by: { type: [string, "null"], description: "Who asks: the principal, where nodes ask for tokens." }
+        by: { type: [string, "null"], description: "The requester. With authentication on, this is the principal." }
         reason: { type: [string, "null"] }
     LeaseRevoked:
       type: object
@@ -3679,7 +3762,7 @@ components:
         remainingMs: { $ref: "#/components/schemas/RemainingMs" }
         owner: { type: [string, "null"] }
         grantRevision: { $ref: "#/components/schemas/Revision" }
-        ownedByLock: { type: [string, "null"], description: "The lock whose wait or hold owns this lease; it ends with that." }
+        ownedByLock: { type: [string, "null"], description: The lock whose hold or wait owns this lease. The lease is revoked when that hold or wait ends. }
         holdings: { type: array, items: { $ref: "#/components/schemas/LeaseHolding" } }
       example: { leaseId: l44, ttlMs: 15000, remainingMs: 9000, owner: worker-1, grantRevision: 44, ownedByLock: orders/42, holdings: [{ kind: lock, name: orders/42 }] }
     LeaseHolding:
@@ -3710,14 +3793,15 @@ components:
 
     # ---- identity
     IdentityName: { type: string, pattern: "^[A-Za-z0-9][A-Za-z0-9._:@+-]{0,127}$", description: The name of a role or a principal. }
-    TokenId: { type: string, pattern: "^[0-9a-z]{1,64}$", description: Names a token; it is no secret. }
+    TokenId: { type: string, pattern: "^[0-9a-z]{1,64}$", description: A token's id. It is not secret. }
     Verb: { type: string, enum: [read, write, delete, acquire, break, manage] }
     ResourceKind: { type: string, enum: [config, lock, lease, cluster, identity, audit] }
     Grant:
       type: object
       description: |
-        What may be done to what. Only `config` and `lock` take a name or a prefix; without one the grant is for everything of its kind. Leases and
-        holds belong to the principal that began them; `read` and `manage` on leases are for those of others.
+        A permission: some actions on one kind of resource. Only `config` and `lock` accept a name or a prefix; without one, the
+        grant covers the whole kind. Leases and holds belong to the principal that created them. `read` and `manage` on leases
+        give access to other principals' leases.
       additionalProperties: false
       required: [kind, verbs]
       properties:
@@ -3752,7 +3836,7 @@ components:
         roles: { type: array, items: { $ref: "#/components/schemas/IdentityName" } }
         leases:
           type: object
-          description: How many leases it may have, and has. Absent while nobody limits them.
+          description: The principal's lease quota and current usage. Absent if there is no quota.
           required: [max, count]
           properties:
             max: { type: integer, minimum: 0 }
@@ -3762,7 +3846,7 @@ components:
       additionalProperties: false
       required: [leasesMax]
       properties:
-        leasesMax: { type: [integer, "null"], minimum: 0, maximum: 100000, description: "Null: as many as there can be." }
+        leasesMax: { type: [integer, "null"], minimum: 0, maximum: 100000, description: "The maximum number of leases, or null for no quota." }
     PrincipalRequest:
       type: object
       additionalProperties: false
@@ -3783,7 +3867,7 @@ components:
         id: { $ref: "#/components/schemas/TokenId" }
         principal: { $ref: "#/components/schemas/IdentityName" }
         label: { type: [string, "null"] }
-        expiresAt: { type: [string, "null"], format: date-time, description: Null when it does not expire. }
+        expiresAt: { type: [string, "null"], format: date-time, description: "The expiry time, or null if the token never expires." }
         createdAt: { type: string, format: date-time }
     TokenRequest:
       type: object
@@ -3791,14 +3875,14 @@ components:
       required: [principal]
       properties:
         principal: { $ref: "#/components/schemas/IdentityName" }
-        expiresInMs: { type: integer, minimum: 1000, maximum: 315360000000, description: How long it counts from now on. Without it the token does not expire. }
-        label: { type: string, maxLength: 256, description: "For people: where it is used." }
+        expiresInMs: { type: integer, minimum: 1000, maximum: 315360000000, description: "How long the token is valid, in milliseconds from now. By default it never expires." }
+        label: { type: string, maxLength: 256, description: "A description, such as where the token is used." }
     TokenCreated:
       type: object
       required: [id, token, principal, expiresAt]
       properties:
         id: { $ref: "#/components/schemas/TokenId" }
-        token: { type: string, description: "For `Authorization: Bearer`. It is not shown again." }
+        token: { type: string, description: "The secret to send as `Authorization: Bearer`. It is never shown again." }
         principal: { $ref: "#/components/schemas/IdentityName" }
         expiresAt: { type: [string, "null"], format: date-time }
     TokenPage:
@@ -3821,16 +3905,19 @@ components:
         target: { type: string, description: "The name of the role, principal or lock, or the id of the token, lease, member or store." }
         about:
           type: array
-          description: "Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken, whose lease, hold or wait was ended, the lock that owned a revoked lease."
+          description: |
+            Related details, depending on the action: the roles given to a principal, a token's principal, the store that was
+            saved, the members that approved a recovery, the reason for breaking a lock, the owner of a lease, hold or wait that
+            was ended, or the lock that owned a revoked lease.
           items: { type: string }
-        principal: { type: [string, "null"], description: "Who did it. Null when identity was off, or when a node did it by itself." }
-        tokenId: { type: [string, "null"], description: "The id of the token that proved it; never the token itself." }
+        principal: { type: [string, "null"], description: "The principal that acted. Null if authentication was off, or if a node acted by itself." }
+        tokenId: { type: [string, "null"], description: "The id of the token that authenticated the request, never its secret." }
         address:
           type: [string, "null"]
           description: |
-            From where it was asked for. When a node forwarded the request to the leader: what that node says, and then its own address. Only the last one is
-            what the leader has seen itself. Null for `holdReleased` and `waitCancelled`.
-        requestId: { type: [string, "null"], description: "`Keyhold-Request-Id` of the request." }
+            The client's address. For a forwarded request, this is the address that the forwarding node reported, followed by that
+            node's address; the leader has verified only the last. Null for `holdReleased` and `waitCancelled`.
+        requestId: { type: [string, "null"], description: The request's `Keyhold-Request-Id`. }
     AuditPage:
       type: object
       required: [items, cursor, revision]
@@ -3842,7 +3929,7 @@ components:
       type: object
       required: [created]
       properties:
-        created: { type: boolean, description: There was none of that name before. }
+        created: { type: boolean, description: True if the name did not exist before. }
     IdentityDeleted:
       type: object
       required: [deleted]
@@ -3852,7 +3939,7 @@ components:
       type: object
       required: [principal, roles, grants, token]
       properties:
-        principal: { type: [string, "null"], description: Null when identity is off. }
+        principal: { type: [string, "null"], description: "The caller's principal, or null if authentication is off." }
         roles: { type: array, items: { $ref: "#/components/schemas/IdentityName" } }
         grants: { type: array, items: { $ref: "#/components/schemas/Grant" } }
         token: { oneOf: [{ $ref: "#/components/schemas/Token" }, { type: "null" }] }
@@ -3873,8 +3960,9 @@ components:
       maximum: 100
       default: 1
       description: |
-        How many may hold the lock at once, this one included. A lock is granted when everybody who holds it allows one more. So 1 is alone; readers
-        that say 100 share a lock that a writer has alone; and if all say 3, it is a semaphore.
+        The maximum number of concurrent holders, including this one. The lock is granted only if every current holder's limit
+        also allows one more. 1 is exclusive. For a read-write lock, readers send 100 and writers send 1. If every client sends 3,
+        the lock is a semaphore with three permits.
     LockRequestWithTtl:
       type: object
       additionalProperties: false
@@ -3898,9 +3986,9 @@ components:
         reentryKey: { $ref: "#/components/schemas/ReentryKey" }
         lockDelayMs: { $ref: "#/components/schemas/LockDelayMs" }
     StoreId:
-      description: >-
-        Names one store: made at random when a cluster begins, and never again, also not for a new cluster on the same addresses.
-        Fences grow within one store, so a resource that is guarded against stale holders keeps the store's id beside the highest fence.
+      description: |
+        A store's random id, generated when the cluster is created. A new cluster at the same addresses gets a different id.
+        Fencing tokens increase only within one store, so a fenced resource should keep the store id next to the highest token.
       type: string
       minLength: 1
       maxLength: 128
@@ -3916,7 +4004,7 @@ components:
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
         remainingMs: { $ref: "#/components/schemas/GrantRemainingMs" }
         ticket:
-          description: The ticket under which it waited; null when the lock was free.
+          description: The ticket that the request waited with, or null if the lock was free.
           oneOf: [{ $ref: "#/components/schemas/Ticket" }, { type: "null" }]
     LockQueued:
       type: object
@@ -3924,7 +4012,7 @@ components:
       properties:
         name: { $ref: "#/components/schemas/Key" }
         ticket: { $ref: "#/components/schemas/Ticket" }
-        position: { type: integer, minimum: 1, description: "The place in the queue, 1 for the next; may count waiters before it whose end is due." }
+        position: { type: integer, minimum: 1, description: "The position in the queue, where 1 is next. It may include waiters that are about to expire." }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
         remainingMs: { $ref: "#/components/schemas/GrantRemainingMs" }
@@ -3964,7 +4052,7 @@ components:
       type: object
       additionalProperties: false
       properties:
-        by: { $ref: "#/components/schemas/Owner", description: "Who asks, for people. Where nodes ask for tokens, the principal counts." }
+        by: { $ref: "#/components/schemas/Owner", description: "A label for the requester. With authentication on, the principal is used instead." }
         reason: { type: string, maxLength: 1024 }
     HoldersAsked:
       type: object
@@ -3989,7 +4077,7 @@ components:
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         owner: { type: [string, "null"] }
         limit: { $ref: "#/components/schemas/HolderLimit" }
-        grantedAt: { type: string, format: date-time, description: "By the wall clock of the leader, for people." }
+        grantedAt: { type: string, format: date-time, description: The time of the write on the leader's wall clock. Informational only. }
     LockWaiter:
       type: object
       required: [ticket, position, owner, remainingMs, leaseId, ttlMs]
@@ -4007,7 +4095,7 @@ components:
         name: { $ref: "#/components/schemas/Key" }
         holders:
           type: array
-          description: In grant order; empty when the lock is free.
+          description: The holders, in grant order. Empty if the lock is free.
           items:
             allOf:
               - $ref: "#/components/schemas/LockHolder"
@@ -4017,9 +4105,9 @@ components:
                   ttlMs: { $ref: "#/components/schemas/TtlMs" }
                   remainingMs: { $ref: "#/components/schemas/RemainingMs" }
                   releaseAsked: { $ref: "#/components/schemas/ReleaseAsked" }
-        delayMs: { type: integer, minimum: 0, description: "What is left of a lock-delay, in which nobody is granted the lock; absent without one." }
+        delayMs: { type: integer, minimum: 0, description: "The remaining lock delay, during which the lock is not granted. Absent if there is none." }
         queueLength: { type: integer, minimum: 0 }
-        queue: { type: array, description: The first waiters in order., items: { $ref: "#/components/schemas/LockWaiter" } }
+        queue: { type: array, description: "The first waiters, in queue order.", items: { $ref: "#/components/schemas/LockWaiter" } }
     LockPage:
       type: object
       required: [items, cursor, revision]
@@ -4033,15 +4121,18 @@ components:
       type: string
       pattern: "^[!-~]{1,128}$"
       description: |
-        Names one line of work, and is best random. While a hold of the same principal with this key has the lock, the acquire enters that hold once more, at once: same fence, same lease
-        (which is renewed), and `count` one higher. A request that waits already is not entered.
+        Makes the lock reentrant for one unit of work. Use a random value. If the same principal already holds the lock with this
+        key, the request re-enters that hold immediately: it gets the same fencing token, renews the same lease, and increments
+        `count`. A request that is still waiting cannot be re-entered.
     LockDelayMs:
       type: integer
       minimum: 1
       maximum: 60000
-      description: When this hold ends without a release, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences.
-    HoldCount: { type: integer, minimum: 1, description: How often the hold is acquired and not released. Absent unless it was entered again. }
-    Expired: { const: true, description: "Present when it ended with a lease whose time was up, and not with one that somebody ended." }
+      description: |
+        If this hold ends without being released, the lock is not granted again for this many milliseconds. This lets late writes
+        drain when a resource cannot check fencing tokens.
+    HoldCount: { type: integer, minimum: 1, description: The number of acquisitions that are not yet released. Absent unless the hold was re-entered. }
+    Expired: { const: true, description: "Present if the lease expired, as opposed to being revoked." }
     LocksRequest:
       type: object
       additionalProperties: false
@@ -4072,12 +4163,12 @@ components:
     LeaseRenewal:
       type: object
       description: |
-        One of many. A lease that is named more than once has `releaseAsked` only the first time. After the first 32 of an answer, `by` and `reason`
-        are null: renew such a lease alone to learn them.
+        The result for one lease. If a request names a lease more than once, only its first result has `releaseAsked`. After the
+        first 32 in a response, `by` and `reason` are null; renew that lease alone to get them.
       required: [leaseId, ttlMs]
       properties:
         leaseId: { $ref: "#/components/schemas/LeaseId" }
-        ttlMs: { description: "The time that the lease has from now on; null when it does not exist (any more).", oneOf: [{ $ref: "#/components/schemas/TtlMs" }, { type: "null" }] }
+        ttlMs: { description: "The lease's new remaining time, or null if the lease does not exist.", oneOf: [{ $ref: "#/components/schemas/TtlMs" }, { type: "null" }] }
         releaseAsked: { $ref: "#/components/schemas/ReleaseAsked" }
     LeasesRenewed:
       type: object
@@ -4098,7 +4189,7 @@ components:
       properties:
         name: { $ref: "#/components/schemas/Key" }
         leader: { oneOf: [{ $ref: "#/components/schemas/Participant" }, { type: "null" }] }
-        waiting: { type: integer, minimum: 0, description: Other candidates. }
+        waiting: { type: integer, minimum: 0, description: The number of other candidates. }
     CampaignRequest:
       type: object
       additionalProperties: false
@@ -4109,7 +4200,7 @@ components:
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         value: { $ref: "#/components/schemas/Owner" }
-        waitMs: { type: integer, minimum: 0, maximum: 86400000, description: The longest stay in the queue; by default a day. }
+        waitMs: { type: integer, minimum: 0, maximum: 86400000, description: "The maximum time to wait in the queue, in milliseconds. Defaults to one day." }
         lockDelayMs: { $ref: "#/components/schemas/LockDelayMs" }
     ProclaimRequest:
       type: object
@@ -4166,7 +4257,7 @@ components:
       type: string
       pattern: "^[1-9][0-9]{0,15}([.][1-9][0-9]{0,15}){2}$"
       maxLength: 50
-      description: Names an arrival, for as long as it waits.
+      description: Identifies an arrival while it waits.
     BarrierArrival:
       type: object
       required: [key, passed, round, position, ticket]
@@ -4174,14 +4265,14 @@ components:
         key: { $ref: "#/components/schemas/Key" }
         passed: { type: boolean }
         round: { type: integer, minimum: 1 }
-        position: { type: integer, minimum: 1, description: "From 1 to `parties`, in the order of arrival." }
+        position: { type: integer, minimum: 1, description: "The order of arrival, from 1 to `parties`." }
         ticket: { $ref: "#/components/schemas/BarrierTicket" }
     ValueChange:
       type: object
       required: [op, path]
       properties:
         op: { type: string, enum: [add, remove, replace] }
-        path: { type: string, description: A JSON pointer; empty for the whole value. }
+        path: { type: string, description: A JSON pointer. Empty for the whole value. }
         before: {}
         value: {}
     ConfigDiff:
@@ -4198,7 +4289,7 @@ components:
       required: [toRevision]
       properties:
         toRevision: { $ref: "#/components/schemas/Revision" }
-        expect: { description: "`absent`, `exists`, or the modRevision that the key must have.", oneOf: [{ type: string, enum: [absent, exists] }, { $ref: "#/components/schemas/Revision" }] }
+        expect: { description: "The precondition: `absent`, `exists`, or the modRevision that the key must have.", oneOf: [{ type: string, enum: [absent, exists] }, { $ref: "#/components/schemas/Revision" }] }
         comment: { type: string, maxLength: 1024 }
     PrefixRollbackRequest:
       type: object
@@ -4224,10 +4315,10 @@ components:
       required: [percent]
       properties:
         percent: { type: integer, minimum: 0, maximum: 100 }
-        forMs: { type: integer, minimum: 1, maximum: 2592000000, description: "How long it lasts. Only the last step may leave it out, and then lasts until somebody decides." }
+        forMs: { type: integer, minimum: 1, maximum: 2592000000, description: "The step's duration in milliseconds. Only the last step may omit it, and then lasts until the rollout is promoted or aborted." }
     RolloutLabels:
       type: object
-      description: Clients that have all of these, if there are any, use the new value in every step.
+      description: If not empty, clients with all of these labels get the new value in every step.
       maxProperties: 8
       additionalProperties: { type: string, maxLength: 256 }
     RolloutRequest:
@@ -4249,13 +4340,15 @@ components:
     Rollout:
       type: object
       description: |
-        A value that some clients use instead of that of the key: those with all `labels`, and those whose bucket is below `percent`. A client's bucket is `h * 100 / 2^32`, where `h` is the 32-bit FNV-1a
-        hash of the UTF-8 of the key, a line feed and the client's id, mixed by MurmurHash3's `fmix32`. So a client that has the value keeps it while the percentage grows.
+        A new value that some clients use instead of the key's value: those with all `labels`, and those whose bucket is below
+        `percent`. To compute a client's bucket, concatenate the key, a line feed and the client's id. Hash the UTF-8 bytes with
+        32-bit FNV-1a, and mix the result with MurmurHash3's `fmix32` to get `h`. The bucket is `h * 100 / 2^32`. A client that
+        has the new value therefore keeps it as the percentage grows.
       required: [value, percent, step, steps, labels, healthKey]
       properties:
         value: {}
-        percent: { type: integer, minimum: 0, maximum: 100, description: Of the present step. }
-        step: { type: integer, minimum: 0, description: Its index. }
+        percent: { type: integer, minimum: 0, maximum: 100, description: The current step's percentage. }
+        step: { type: integer, minimum: 0, description: The current step's index. }
         steps: { type: array, items: { $ref: "#/components/schemas/RolloutStep" } }
         labels: { $ref: "#/components/schemas/RolloutLabels" }
         healthKey: { type: [string, "null"] }
@@ -4292,9 +4385,11 @@ components:
         inOrder:
           type: boolean
           default: true
-          description: Whether operations on the same key, lock name or lease wait for each other.
+          description: Whether operations on the same key, lock or lease run in batch order.
     BatchOperation:
-      description: An operation of this document by its `operationId`, with what it takes. `idempotencyKey` and `requestSince` are the headers of these names.
+      description: |
+        An operation from this spec, named by its `operationId`, with its parameters. `idempotencyKey` and `requestSince`
+        correspond to the `Idempotency-Key` and `Keyhold-Request-Since` headers.
       oneOf:
         - $ref: "#/components/schemas/GetConfigOperation"
         - $ref: "#/components/schemas/PutConfigOperation"
@@ -4319,7 +4414,7 @@ components:
         minRevision: { $ref: "#/components/schemas/Revision" }
     PutConfigOperation:
       type: object
-      description: Writes a key. The value is sent as `getConfig` shows it.
+      description: Writes a key. Send the value in the form that `getConfig` returns.
       additionalProperties: false
       required: [operation, key, value]
       properties:
@@ -4327,12 +4422,13 @@ components:
         key: { $ref: "#/components/schemas/Key" }
         value:
           description: |
-            Of a JSON content type: the JSON, which is kept by its meaning and not byte for byte; numbers keep all of their digits. Of `text/*`: a string. With
-            `encoding: base64`: the bytes, whatever the content type.
+            For a JSON content type, the JSON itself. It is reserialized, not stored byte for byte, but numbers keep all their
+            digits. For `text/*`, a string. With `encoding: base64`, the bytes, for any content type.
         encoding: { const: base64 }
         contentType: { type: string, default: application/json }
         expect:
-          description: "`absent` only creates, `exists` only overwrites, a number is the modRevision that the key must have."
+          description: |
+            The precondition: `absent` to create only, `exists` to overwrite only, or the modRevision that the key must have.
           oneOf: [{ type: string, enum: [absent, exists] }, { $ref: "#/components/schemas/Revision" }]
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         comment: { type: string, maxLength: 1024 }
@@ -4347,13 +4443,14 @@ components:
         operation: { const: deleteConfig }
         key: { $ref: "#/components/schemas/Key" }
         expect:
-          description: "`exists`, or the modRevision that the key must have; either answers 412 where there is no key."
+          description: |
+            The precondition: `exists`, or the modRevision that the key must have. With either, a missing key returns 412.
           oneOf: [{ type: string, const: exists }, { $ref: "#/components/schemas/Revision" }]
         idempotencyKey: { $ref: "#/components/schemas/IdempotencyKey" }
         requestSince: { $ref: "#/components/schemas/Position" }
     AddConfigOperation:
       type: object
-      description: Adds to the number that a key has.
+      description: Adds to a counter.
       additionalProperties: false
       required: [operation, key]
       properties:
@@ -4365,8 +4462,9 @@ components:
     AcquireLockOperation:
       type: object
       description: |
-        Acquires a lock, with either `ttlMs` or `leaseId`. A batch does not wait in queues: with `waitMs` a lock that is taken is answered 202
-        at once, with the place in its queue. To wait for the grant, send the same as a request of its own, with the same `idempotencyKey`.
+        Acquires a lock, with either `ttlMs` or `leaseId`. A batch never long polls: with `waitMs`, a taken lock returns 202
+        immediately, with the queue position. To wait for the grant, send the operation as a separate request with the same
+        `idempotencyKey`.
       additionalProperties: false
       required: [operation, name]
       oneOf:
@@ -4398,7 +4496,7 @@ components:
         requestSince: { $ref: "#/components/schemas/Position" }
     VerifyLockOperation:
       type: object
-      description: Asks whether a fence holds a lock.
+      description: Checks that a fencing token holds a lock.
       additionalProperties: false
       required: [operation, name, fence]
       properties:
@@ -4426,7 +4524,7 @@ components:
         leaseId: { $ref: "#/components/schemas/LeaseId" }
     RevokeLeaseOperation:
       type: object
-      description: Ends a lease.
+      description: Revokes a lease.
       additionalProperties: false
       required: [operation, leaseId]
       properties:
@@ -4441,11 +4539,11 @@ components:
         answers: { type: array, minItems: 1, maxItems: 512, items: { $ref: "#/components/schemas/BatchAnswer" } }
     BatchAnswer:
       type: object
-      description: What a request of its own would have been answered.
+      description: The response that the operation would get as a separate request.
       required: [status, body]
       properties:
         status: { type: integer, minimum: 200, maximum: 599 }
-        body: { description: "The JSON that the operation documents for this status, a problem included." }
+        body: { description: "The JSON body that the operation documents for this status, which may be a problem." }
 
     # ---- transactions
     TransactionRequest:
@@ -4456,34 +4554,34 @@ components:
         writes: { type: array, maxItems: 64, items: { $ref: "#/components/schemas/TransactionWrite" } }
         reads: { type: array, maxItems: 64, items: { $ref: "#/components/schemas/Key" } }
         otherwise:
-          description: What is written when a condition does not hold.
+          description: The writes to apply if a condition does not hold.
           type: array
           maxItems: 64
           items: { $ref: "#/components/schemas/TransactionWrite" }
     TransactionCondition:
       type: object
-      description: Of a key, with one of `expect`, `version` and `value`; or of a lock, which the hold with `fence` must have.
+      description: A condition on a key, with one of `expect`, `version` or `value`; or on a lock, which `fence` must hold.
       additionalProperties: false
       properties:
         key: { $ref: "#/components/schemas/Key" }
         expect:
-          description: "`absent`, `exists`, or the modRevision that the key must have."
+          description: "The precondition: `absent`, `exists`, or the modRevision that the key must have."
           oneOf: [{ type: string, enum: [absent, exists] }, { $ref: "#/components/schemas/Revision" }]
-        version: { type: integer, minimum: 0, maximum: 9007199254740991, description: The version that the key must have; 0 when it must not exist. }
-        value: { description: "The key must have the very bytes that a write with this `value`, `encoding` and `contentType` stores; JSON is stored without white space there." }
+        version: { type: integer, minimum: 0, maximum: 9007199254740991, description: "The version that the key must have, or 0 if it must not exist." }
+        value: { description: "The stored bytes must equal those that a transaction would write for this `value`, `encoding` and `contentType`. Transactions store JSON without whitespace." }
         encoding: { const: base64 }
         contentType: { type: string }
         lock: { $ref: "#/components/schemas/Key" }
         fence: { $ref: "#/components/schemas/Fence" }
     TransactionWrite:
       type: object
-      description: A put, with a value as in a batch; or a deletion, which changes nothing where there is no key.
+      description: A put, with its value encoded as in a batch, or a delete. Deleting a missing key changes nothing.
       additionalProperties: false
       required: [key]
       oneOf: [{ required: [value] }, { required: [delete] }]
       properties:
         key: { $ref: "#/components/schemas/Key" }
-        value: { description: "As in `PutConfigOperation`." }
+        value: { description: "The value, encoded as in `PutConfigOperation`." }
         delete: { const: true }
         encoding: { const: base64 }
         contentType: { type: string, default: application/json }
@@ -4494,8 +4592,8 @@ components:
       required: [succeeded, unmet, revision]
       properties:
         succeeded: { type: boolean, description: "Whether all conditions held." }
-        unmet: { type: [integer, "null"], minimum: 0, description: "The first condition that did not hold, counted from 0." }
-        reads: { type: array, description: "Present when there were any. Their answers have 1 MiB together, as in a batch.", items: { $ref: "#/components/schemas/BatchAnswer" } }
+        unmet: { type: [integer, "null"], minimum: 0, description: The zero-based index of the first condition that did not hold. }
+        reads: { type: array, description: "The results of `reads`, if the request had any. As in a batch, they may total 1 MiB.", items: { $ref: "#/components/schemas/BatchAnswer" } }
         revision: { $ref: "#/components/schemas/Revision" }
 
     # ---- snapshots
@@ -4516,11 +4614,12 @@ components:
         clusterId: { type: string }
         clusterVersion: { type: integer, minimum: 1 }
         revision: { $ref: "#/components/schemas/Revision" }
-        nodeId: { type: string, description: The node that answered. }
+        nodeId: { type: string, description: The responding node's id. }
       example: { kind: keyhold, format: 1, storeId: 5f1d0c2b9a7e4d36, clusterId: 0b8b3a526c0e4f5e9f576a3c1d2e4f50, clusterVersion: 1, revision: 42, nodeId: n1 }
     SnapshotKey:
       type: object
-      description: A key. Its value is text as it was written, whatever its type; what is no UTF-8 has the encoding `base64`.
+      description: |
+        One key. The value is the stored text, whatever its content type. A value that is not UTF-8 has the encoding `base64`.
       required: [kind, key, value, contentType, version, createRevision, modRevision, leaseId, author, comment, updatedAt]
       properties:
         kind: { const: config }
@@ -4555,8 +4654,8 @@ components:
       required: [kind, lines, sha256]
       properties:
         kind: { const: end }
-        lines: { type: integer, minimum: 1, description: "How many lines precede this one, the head included." }
-        sha256: { type: string, pattern: "^[0-9a-f]{64}$", description: "Of all bytes before this line." }
+        lines: { type: integer, minimum: 1, description: "The number of preceding lines, including the header." }
+        sha256: { type: string, pattern: "^[0-9a-f]{64}$", description: The SHA-256 of all bytes before this line. }
       example: { kind: end, lines: 2, sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 }
 
     # ---- cluster and ops
@@ -4574,14 +4673,14 @@ components:
               kind: { type: string, enum: [voter, learner, leaving] }
               apiUrl: { type: string }
               status:
-                description: Null when the node does not answer, or when what answers there is no node of this cluster.
+                description: Null if the node does not respond, or if the server at its address is not a node of this cluster.
                 oneOf: [{ $ref: "#/components/schemas/ClusterStatus" }, { type: "null" }]
     ClusterStatus:
       type: object
       required: [clusterId, storeId, nodeId, role, term, leaderId, commitIndex, appliedIndex, firstIndex, lastIndex, revision, compactRevision, clusterTimeMs, clusterVersion, stateBytes, stateBytesMax, quarantined, joint, members, removed, snapshotsSending, snapshotReceiving, pendingProposals, pendingReads, watches, certificateDaysLeft]
       properties:
         clusterId: { type: string }
-        storeId: { type: string, description: "Random, made when the cluster began; revisions and fences of two stores are not comparable." }
+        storeId: { type: string, description: "A random id, generated when the cluster was created. Revisions and fencing tokens from different stores are not comparable." }
         nodeId: { type: string }
         role: { type: string, enum: [follower, preCandidate, candidate, leader] }
         term: { type: integer, minimum: 0 }
@@ -4593,21 +4692,21 @@ components:
         revision: { $ref: "#/components/schemas/Revision" }
         compactRevision: { $ref: "#/components/schemas/Revision" }
         clusterTimeMs: { type: integer, minimum: 0 }
-        clusterVersion: { type: integer, minimum: 1, description: "Commands up to this version may be written; it rises when every member supports the next." }
-        stateBytes: { type: integer, minimum: 0, description: "What the state counts for towards its quota, history included; the same on every node." }
-        stateBytesMax: { type: integer, minimum: 1, description: "The quota: the smallest of what the members can hold. Beyond it writes are refused with `quota_exceeded`." }
-        quarantined: { type: boolean, description: "Its disk lost part of the log; until a leader has sent that again it votes for nobody, and answers stale reads with `recovering`." }
-        joint: { type: boolean, description: "A change of voters is under way: decisions need a majority of the old voters and one of the new." }
-        removed: { type: array, description: Ids that were members once; they are refused for ever., items: { type: string } }
-        snapshotsSending: { type: array, description: "Snapshots of the whole state that this node is sending to other members.", items: { $ref: "#/components/schemas/SnapshotProgress" } }
+        clusterVersion: { type: integer, minimum: 1, description: The highest command version that may be written. It increases once every member supports the next version. }
+        stateBytes: { type: integer, minimum: 0, description: "The state's size for quota purposes, including history. It is the same on every node." }
+        stateBytesMax: { type: integer, minimum: 1, description: "The storage quota: the smallest capacity among the members. Writes beyond it fail with `quota_exceeded`." }
+        quarantined: { type: boolean, description: "True if this node's disk lost part of the log. Until a leader has resent it, the node does not vote, and stale reads fail with `recovering`." }
+        joint: { type: boolean, description: "True during joint consensus, when decisions need a quorum of both the old and the new voters." }
+        removed: { type: array, description: The ids of former members. They can never be reused., items: { type: string } }
+        snapshotsSending: { type: array, description: The snapshots that this node is sending to other members., items: { $ref: "#/components/schemas/SnapshotProgress" } }
         snapshotReceiving:
-          description: The snapshot that this node is receiving; null when there is none.
+          description: The snapshot that this node is receiving, or null.
           oneOf: [{ $ref: "#/components/schemas/SnapshotProgress" }, { type: "null" }]
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
         pendingProposals: { type: integer, minimum: 0 }
         pendingReads: { type: integer, minimum: 0 }
         watches: { type: integer, minimum: 0 }
-        certificateDaysLeft: { type: [integer, "null"], description: "Whole days until a certificate of this node expires, negative when it has; null when it has none." }
+        certificateDaysLeft: { type: [integer, "null"], description: "Whole days until one of this node's certificates expires. Negative if it has expired, and null if the node has no certificate." }
       example: { clusterId: c1, storeId: s1, nodeId: n1, role: leader, term: 4, leaderId: n1, commitIndex: 90, appliedIndex: 90, firstIndex: 1, lastIndex: 90, revision: 42, compactRevision: 0, clusterTimeMs: 120000, clusterVersion: 1, stateBytes: 4096, stateBytesMax: 2147483648, quarantined: false, joint: false, removed: [], snapshotsSending: [], snapshotReceiving: null, members: [{ id: n1, kind: voter, apiUrl: "http://127.0.0.1:7001", peerUrl: "http://127.0.0.1:7101", matchIndex: 90, lagEntries: 0, version: 1 }], pendingProposals: 0, pendingReads: 0, watches: 0, certificateDaysLeft: null }
     Member:
       type: object
@@ -4617,27 +4716,27 @@ components:
         kind: { type: string, enum: [voter, learner, leaving] }
         apiUrl: { type: string }
         peerUrl: { type: string }
-        matchIndex: { type: [integer, "null"], minimum: 0, description: "Up to which index its log is known to match the leader's; null unless the leader was asked." }
-        lagEntries: { type: [integer, "null"], minimum: 0, description: "How many entries of the leader's log it is not known to hold; null unless the leader was asked." }
-        version: { type: [integer, "null"], minimum: 1, description: "The newest cluster version that it supports; null until it has published one." }
+        matchIndex: { type: [integer, "null"], minimum: 0, description: The highest index at which the member's log is known to match the leader's. Null unless the responding node is the leader. }
+        lagEntries: { type: [integer, "null"], minimum: 0, description: The number of the leader's entries that the member has not acknowledged. Null unless the responding node is the leader. }
+        version: { type: [integer, "null"], minimum: 1, description: The highest cluster version that the member supports. Null until it has published one. }
     SnapshotProgress:
       type: object
-      description: How much of it the receiver has.
+      description: The progress of a snapshot transfer.
       required: [peer, chunks, bytes]
       properties:
-        peer: { type: string, description: The node at the other end. }
+        peer: { type: string, description: The sending or receiving peer. }
         chunks: { type: integer, minimum: 0 }
         bytes: { type: integer, minimum: 0 }
     NodeId: { type: string, pattern: "^[a-z0-9][a-z0-9._-]{0,63}$" }
-    NodeUrl: { type: string, maxLength: 320, pattern: "^https?://([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$", description: "`http://host:port`, without a path; the host in ASCII, an international name as `xn--`." }
+    NodeUrl: { type: string, maxLength: 320, pattern: "^https?://([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$", description: "`http://host:port`, without a path. The host must be ASCII; write an internationalized name in its `xn--` form." }
     AddMemberRequest:
       type: object
       additionalProperties: false
       required: [id, peerUrl, apiUrl]
       properties:
-        id: { description: An id that no member ever had., $ref: "#/components/schemas/NodeId" }
-        peerUrl: { description: "Where other nodes reach it; https where the nodes have certificates.", $ref: "#/components/schemas/NodeUrl" }
-        apiUrl: { description: Where clients reach it., $ref: "#/components/schemas/NodeUrl" }
+        id: { description: An id that this cluster has never used., $ref: "#/components/schemas/NodeId" }
+        peerUrl: { description: The URL at which other nodes reach it. Use https if the nodes have certificates., $ref: "#/components/schemas/NodeUrl" }
+        apiUrl: { description: The URL at which clients reach it., $ref: "#/components/schemas/NodeUrl" }
     ReplaceMemberRequest:
       type: object
       additionalProperties: false
@@ -4648,12 +4747,12 @@ components:
       type: object
       additionalProperties: false
       properties:
-        to: { description: "A voter that was heard within an election timeout; by default the one of these with the longest log.", $ref: "#/components/schemas/NodeId" }
+        to: { description: A voter that has responded within the election timeout. Defaults to the one with the longest log., $ref: "#/components/schemas/NodeId" }
     MembershipChanged:
       type: object
       required: [changed, members]
       properties:
-        changed: { type: boolean, description: False when nothing had to be changed. }
+        changed: { type: boolean, description: False if the membership was already as requested. }
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
       example: { changed: true, members: [{ id: n1, kind: voter, apiUrl: "http://127.0.0.1:7001", peerUrl: "http://127.0.0.1:7101", matchIndex: 90, lagEntries: 0, version: 1 }] }
     LeadershipTransferred:
@@ -4668,7 +4767,7 @@ components:
       required: [status]
       properties:
         status: { const: ok }
-        checks: { type: array, description: "With `verbose`.", items: { $ref: "#/components/schemas/HealthCheck" } }
+        checks: { type: array, description: "The individual checks, with `verbose`.", items: { $ref: "#/components/schemas/HealthCheck" } }
     HealthCheck:
       type: object
       required: [name, ok, detail]
@@ -4751,10 +4850,10 @@ components:
       type: object
       required: [type, title, status, detail, code]
       properties:
-        type: { type: string, pattern: "^urn:keyhold:problem:[a-z_]+$", description: "`urn:keyhold:problem:` and the code." }
-        title: { type: string, description: The same for every problem of a code. }
+        type: { type: string, pattern: "^urn:keyhold:problem:[a-z_]+$", description: "`urn:keyhold:problem:` followed by the code." }
+        title: { type: string, description: A short summary that depends only on the code. }
         status: { type: integer, minimum: 400, maximum: 599 }
-        detail: { type: string, description: "Describes this case, for people." }
+        detail: { type: string, description: A human-readable explanation of this occurrence. Programs should use `code` and the other fields. }
         code: { $ref: "#/components/schemas/ErrorCode" }
     InvalidRequestProblem:
       allOf:
@@ -4763,10 +4862,10 @@ components:
           properties:
             code: { const: invalid_request }
             status: { const: 400 }
-            title: { const: The request is malformed }
+            title: { const: Invalid request }
             errors:
               type: array
-              description: Each fault with its place.
+              description: Each validation error, with its location.
               items:
                 type: object
                 required: [path, message]
@@ -4779,8 +4878,8 @@ components:
           properties:
             code: { const: future_revision }
             status: { const: 400 }
-            title: { const: The revision does not exist yet }
-            revision: { description: The newest revision., $ref: "#/components/schemas/Revision" }
+            title: { const: Revision is in the future }
+            revision: { description: The latest revision., $ref: "#/components/schemas/Revision" }
     KeyNotFoundProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4788,7 +4887,7 @@ components:
           properties:
             code: { const: key_not_found }
             status: { const: 404 }
-            title: { const: The key does not exist }
+            title: { const: Key not found }
     OutOfRangeProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4797,8 +4896,8 @@ components:
           properties:
             code: { const: out_of_range }
             status: { const: 409 }
-            title: { const: The sum would be out of its bounds }
-            value: { type: integer, description: What the key has. }
+            title: { const: Counter out of range }
+            value: { type: integer, description: The key's current value. }
             min: { type: integer }
             max: { type: integer }
     LeaseNotFoundProblem:
@@ -4809,7 +4908,7 @@ components:
           properties:
             code: { const: lease_not_found }
             status: { const: 404 }
-            title: { const: The lease does not exist or has ended }
+            title: { const: Lease not found }
             leaseId: { $ref: "#/components/schemas/LeaseId" }
     TicketNotFoundProblem:
       allOf:
@@ -4819,7 +4918,7 @@ components:
           properties:
             code: { const: ticket_not_found }
             status: { const: 404 }
-            title: { const: Nobody waits under this ticket }
+            title: { const: Ticket not found }
             ticket: { $ref: "#/components/schemas/Ticket" }
     NotFoundProblem:
       allOf:
@@ -4828,7 +4927,7 @@ components:
           properties:
             code: { const: not_found }
             status: { const: 404 }
-            title: { const: There is nothing at this path }
+            title: { const: Path not found }
     MethodNotAllowedProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4837,7 +4936,7 @@ components:
           properties:
             code: { const: method_not_allowed }
             status: { const: 405 }
-            title: { const: The path does not know this verb }
+            title: { const: Method not allowed }
             allow: { type: array, items: { type: string } }
     LockHeldProblem:
       allOf:
@@ -4847,9 +4946,9 @@ components:
           properties:
             code: { const: lock_held }
             status: { const: 409 }
-            title: { const: Somebody holds the lock }
-            name: { type: string, description: "Which lock, when several were asked for." }
-            delayed: { const: true, description: "The hold has ended, and `remainingMs` are those of its lock-delay." }
+            title: { const: Lock is held }
+            name: { type: string, description: "The lock that is held, if the request named several." }
+            delayed: { const: true, description: True if the hold has ended and `remainingMs` is its remaining lock delay. }
             holder: { $ref: "#/components/schemas/LockHolder" }
             remainingMs: { $ref: "#/components/schemas/RemainingMs" }
             queueLength: { type: integer, minimum: 0 }
@@ -4861,7 +4960,7 @@ components:
           properties:
             code: { const: unauthenticated }
             status: { const: 401 }
-            title: { const: A valid token is needed }
+            title: { const: Authentication required }
     PermissionDeniedProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4870,10 +4969,10 @@ components:
           properties:
             code: { const: permission_denied }
             status: { const: 403 }
-            title: { const: The caller may not do this }
+            title: { const: Permission denied }
             verb: { $ref: "#/components/schemas/Verb" }
             kind: { $ref: "#/components/schemas/ResourceKind" }
-            name: { type: string, description: "The name, or the beginning of names, that was asked for, whether or not it exists." }
+            name: { type: string, description: "The requested name or prefix, whether or not it exists." }
     RoleNotFoundProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4881,7 +4980,7 @@ components:
           properties:
             code: { const: role_not_found }
             status: { const: 404 }
-            title: { const: There is no such role }
+            title: { const: Role not found }
     PrincipalNotFoundProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4889,7 +4988,7 @@ components:
           properties:
             code: { const: principal_not_found }
             status: { const: 404 }
-            title: { const: There is no such principal }
+            title: { const: Principal not found }
     TokenNotFoundProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4897,7 +4996,7 @@ components:
           properties:
             code: { const: token_not_found }
             status: { const: 404 }
-            title: { const: There is no such token }
+            title: { const: Token not found }
     RoleInUseProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4906,7 +5005,7 @@ components:
           properties:
             code: { const: role_in_use }
             status: { const: 409 }
-            title: { const: A principal still has the role }
+            title: { const: Role is in use }
             principal: { $ref: "#/components/schemas/IdentityName" }
     RoleFixedProblem:
       allOf:
@@ -4915,7 +5014,7 @@ components:
           properties:
             code: { const: role_fixed }
             status: { const: 409 }
-            title: { const: The role is built in }
+            title: { const: Built-in role cannot be changed }
     LastAdminProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4923,7 +5022,7 @@ components:
           properties:
             code: { const: last_admin }
             status: { const: 409 }
-            title: { const: Nobody could manage identity any more }
+            title: { const: Cannot remove the last administrator }
     AlreadyHeldProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4932,7 +5031,7 @@ components:
           properties:
             code: { const: already_held }
             status: { const: 409 }
-            title: { const: This lease holds the lock or waits for it }
+            title: { const: Lease already holds or awaits the lock }
             leaseId: { $ref: "#/components/schemas/LeaseId" }
     WaitTimeoutProblem:
       allOf:
@@ -4942,7 +5041,7 @@ components:
           properties:
             code: { const: wait_timeout }
             status: { const: 409 }
-            title: { const: The wait ended before the lock was free }
+            title: { const: Timed out waiting for the lock }
             ticket: { $ref: "#/components/schemas/Ticket" }
     WaitCancelledProblem:
       allOf:
@@ -4952,7 +5051,7 @@ components:
           properties:
             code: { const: wait_cancelled }
             status: { const: 409 }
-            title: { const: Somebody took the waiter out of the queue }
+            title: { const: Wait was cancelled }
             ticket: { $ref: "#/components/schemas/Ticket" }
     NotHolderProblem:
       allOf:
@@ -4962,9 +5061,9 @@ components:
           properties:
             code: { const: not_holder }
             status: { const: 409 }
-            title: { const: This fence does not hold the lock }
+            title: { const: Not the lock holder }
             holderFence:
-              description: The fence that holds the lock instead; null when it is free.
+              description: The current holder's fencing token, or null if the lock is free.
               oneOf: [{ $ref: "#/components/schemas/Fence" }, { type: "null" }]
     LeaseGoneProblem:
       allOf:
@@ -4974,7 +5073,7 @@ components:
           properties:
             code: { const: lease_gone }
             status: { const: 410 }
-            title: { const: The lease ended while its owner waited }
+            title: { const: Lease ended while waiting for the lock }
             leaseId: { $ref: "#/components/schemas/LeaseId" }
     CompactedProblem:
       allOf:
@@ -4984,8 +5083,8 @@ components:
           properties:
             code: { const: compacted }
             status: { const: 410 }
-            title: { const: The revision is no longer kept }
-            compactRevision: { description: The oldest revision that is kept., $ref: "#/components/schemas/Revision" }
+            title: { const: Revision has been compacted }
+            compactRevision: { description: The oldest revision that can still be read., $ref: "#/components/schemas/Revision" }
     RevisionMismatchProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4994,9 +5093,9 @@ components:
           properties:
             code: { const: revision_mismatch }
             status: { const: 412 }
-            title: { const: The key has another revision }
+            title: { const: Revision does not match }
             actual:
-              description: The key's modRevision; null when it does not exist.
+              description: The key's current modRevision, or null if the key does not exist.
               oneOf: [{ $ref: "#/components/schemas/Revision" }, { type: "null" }]
     TooLargeProblem:
       allOf:
@@ -5006,7 +5105,7 @@ components:
           properties:
             code: { const: too_large }
             status: { const: 413 }
-            title: { const: The body is too large }
+            title: { const: Request is too large }
             bytesMax: { type: integer, minimum: 1 }
     UnsupportedMediaTypeProblem:
       allOf:
@@ -5015,7 +5114,7 @@ components:
           properties:
             code: { const: unsupported_media_type }
             status: { const: 415 }
-            title: { const: The content type or encoding is not accepted here }
+            title: { const: Unsupported content type or encoding }
     RequestMismatchProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5023,7 +5122,7 @@ components:
           properties:
             code: { const: request_mismatch }
             status: { const: 422 }
-            title: { const: The Idempotency-Key named another request before }
+            title: { const: Idempotency-Key was used for a different request }
     SchemaViolationProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5032,9 +5131,9 @@ components:
           properties:
             code: { const: schema_violation }
             status: { const: 422 }
-            title: { const: A value is not what its schema takes }
+            title: { const: Schema validation failed }
             violations:
-              description: The first ones. There are none in the answer to a repeated request that was refused before.
+              description: The first violations. Empty in the response to a retry of a rejected request.
               type: array
               items: { $ref: "#/components/schemas/SchemaViolation" }
     ReferenceBrokenProblem:
@@ -5045,9 +5144,9 @@ components:
           properties:
             code: { const: reference_broken }
             status: { const: 409 }
-            title: { const: A reference cannot be resolved }
-            key: { description: Whose value has the reference., type: string }
-            reference: { description: The key that it names., type: string }
+            title: { const: Reference cannot be resolved }
+            key: { description: The key whose value contains the reference., type: string }
+            reference: { description: The referenced key., type: string }
     PreconditionRequiredProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5055,7 +5154,7 @@ components:
           properties:
             code: { const: precondition_required }
             status: { const: 428 }
-            title: { const: The write must say what it expects }
+            title: { const: Precondition required }
     ApprovalRequiredProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5064,7 +5163,7 @@ components:
           properties:
             code: { const: approval_required }
             status: { const: 409 }
-            title: { const: The change takes a second principal }
+            title: { const: Approval required }
             prefix: { type: string }
     RolloutNotFoundProblem:
       allOf:
@@ -5073,7 +5172,7 @@ components:
           properties:
             code: { const: rollout_not_found }
             status: { const: 404 }
-            title: { const: The key has no rollout }
+            title: { const: Rollout not found }
     RolloutUnhealthyProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5082,7 +5181,7 @@ components:
           properties:
             code: { const: rollout_unhealthy }
             status: { const: 409 }
-            title: { const: The health key is not true }
+            title: { const: Rollout health check failed }
             healthKey: { type: string }
     PrefixFullProblem:
       allOf:
@@ -5092,8 +5191,8 @@ components:
           properties:
             code: { const: prefix_full }
             status: { const: 507 }
-            title: { const: The policy of the prefix leaves no room }
-            prefix: { description: What the keys begin with that the policy is for., type: string }
+            title: { const: Prefix quota exceeded }
+            prefix: { description: The prefix that the policy applies to., type: string }
             unit: { type: string, enum: [keys, bytes] }
             used: { type: integer, minimum: 0 }
             limit: { type: integer, minimum: 0 }
@@ -5105,7 +5204,7 @@ components:
           properties:
             code: { const: limit_reached }
             status: { const: 429 }
-            title: { const: A limit of the store or the node is reached }
+            title: { const: Limit reached }
             limit: { type: string, enum: [leases, leasesPerPrincipal, queueLength, holdingsPerLease, holdCount, rollouts, waitersPerNode, roles, principals, tokens, waitersPerPrincipal, watchesPerPrincipal, watchesPerNode] }
             max: { type: integer, minimum: 0 }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
@@ -5117,9 +5216,9 @@ components:
           properties:
             code: { const: quota_exceeded }
             status: { const: 507 }
-            title: { const: The store is full }
-            used: { description: Bytes that the state counts for., type: integer, minimum: 0 }
-            limit: { description: What the smallest member can hold., type: integer, minimum: 0 }
+            title: { const: Storage quota exceeded }
+            used: { description: "The state's current size, in bytes.", type: integer, minimum: 0 }
+            limit: { description: "The quota in bytes: the smallest capacity among the members.", type: integer, minimum: 0 }
     InternalProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5127,7 +5226,7 @@ components:
           properties:
             code: { const: internal }
             status: { const: 500 }
-            title: { const: The node failed }
+            title: { const: Internal server error }
     NoLeaderProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5136,7 +5235,7 @@ components:
           properties:
             code: { const: no_leader }
             status: { const: 503 }
-            title: { const: No leader could be reached }
+            title: { const: No leader available }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     OverloadedProblem:
       allOf:
@@ -5146,8 +5245,8 @@ components:
           properties:
             code: { const: overloaded }
             status: { const: 503 }
-            title: { const: A queue of the node is full }
-            limit: { type: string, description: "Which bound of the node is reached. `schemaRestMs`: not a queue, but a schema that was not done with a value in time, and rests." }
+            title: { const: Node is overloaded }
+            limit: { type: string, description: "The limit that was reached. `schemaRestMs` is not a queue: it means that a schema took too long to validate a value and is temporarily suspended." }
             max: { type: integer, minimum: 0 }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     ShuttingDownProblem:
@@ -5158,7 +5257,7 @@ components:
           properties:
             code: { const: shutting_down }
             status: { const: 503 }
-            title: { const: The node is shutting down }
+            title: { const: Node is shutting down }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     RecoveringProblem:
       allOf:
@@ -5168,7 +5267,7 @@ components:
           properties:
             code: { const: recovering }
             status: { const: 503 }
-            title: { const: The node has not got its data back yet }
+            title: { const: Node is recovering lost data }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     OriginNotAllowedProblem:
       allOf:
@@ -5177,7 +5276,7 @@ components:
           properties:
             code: { const: origin_not_allowed }
             status: { const: 403 }
-            title: { const: The page may not use this node }
+            title: { const: Origin not allowed }
     RateLimitedProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5186,7 +5285,7 @@ components:
           properties:
             code: { const: rate_limited }
             status: { const: 429 }
-            title: { const: The principal asks for too much at once }
+            title: { const: Rate limit exceeded }
             limit: { type: string, enum: [requestsPerSecond, bytesPerSecond] }
             max: { type: integer, minimum: 1 }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
@@ -5197,7 +5296,7 @@ components:
           properties:
             code: { const: request_timeout }
             status: { const: 408 }
-            title: { const: The request did not arrive in time }
+            title: { const: Request timed out }
     ExpectationFailedProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5205,7 +5304,7 @@ components:
           properties:
             code: { const: expectation_failed }
             status: { const: 417 }
-            title: { const: The expectation cannot be met }
+            title: { const: Expectation failed }
     StoreChangedProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5213,7 +5312,7 @@ components:
           properties:
             code: { const: store_changed }
             status: { const: 412 }
-            title: { const: The store is another one }
+            title: { const: Store has changed }
     MisdirectedRequestProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5221,7 +5320,7 @@ components:
           properties:
             code: { const: misdirected_request }
             status: { const: 421 }
-            title: { const: The request is for another host }
+            title: { const: Host not allowed }
     HeaderTooLargeProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5229,7 +5328,7 @@ components:
           properties:
             code: { const: header_too_large }
             status: { const: 431 }
-            title: { const: The head of the request is too large }
+            title: { const: Request headers are too large }
     NotReadyProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5238,9 +5337,9 @@ components:
           properties:
             code: { const: not_ready }
             status: { const: 503 }
-            title: { const: The node should not get traffic }
+            title: { const: Node is not ready }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
-            checks: { type: array, description: "With `verbose`.", items: { $ref: "#/components/schemas/HealthCheck" } }
+            checks: { type: array, description: "The individual checks, with `verbose`.", items: { $ref: "#/components/schemas/HealthCheck" } }
     OutcomeUnknownProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5248,12 +5347,12 @@ components:
           properties:
             code: { const: outcome_unknown }
             status: { const: 504 }
-            title: { const: The write may or may not happen }
+            title: { const: Write outcome is unknown }
             forgotten:
               const: true
-              description: >-
-                Nothing was done now, and no repeat under this `Idempotency-Key` and `Keyhold-Request-Since` will be carried out or
-                answered with an outcome; an earlier attempt may have been carried out.
+              description: |
+                This attempt did nothing, but an earlier one may have run. No retry with this `Idempotency-Key` and
+                `Keyhold-Request-Since` will run or return the outcome.
     RevisionNotReachedProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5262,7 +5361,7 @@ components:
           properties:
             code: { const: revision_not_reached }
             status: { const: 504 }
-            title: { const: The node did not reach the revision in time }
+            title: { const: Timed out waiting for the revision }
             wanted: { $ref: "#/components/schemas/Revision" }
             actual: { $ref: "#/components/schemas/Revision" }
     AlreadyMemberProblem:
@@ -5272,7 +5371,7 @@ components:
           properties:
             code: { const: already_member }
             status: { const: 409 }
-            title: { const: "The id or the address is a member's" }
+            title: { const: Id or address is already a member's }
     IdReusedProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5280,7 +5379,7 @@ components:
           properties:
             code: { const: id_reused }
             status: { const: 409 }
-            title: { const: "The id was a member once" }
+            title: { const: Member id was used before }
     TooManyMembersProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5289,7 +5388,7 @@ components:
           properties:
             code: { const: too_many_members }
             status: { const: 409 }
-            title: { const: "The cluster has as many members as it can have" }
+            title: { const: Too many members }
             max: { type: integer, minimum: 1 }
     MembershipLimitProblem:
       allOf:
@@ -5299,7 +5398,7 @@ components:
           properties:
             code: { const: membership_limit }
             status: { const: 409 }
-            title: { const: "The cluster remembers as many ids as it can" }
+            title: { const: Too many member ids }
             max: { type: integer, minimum: 1 }
     NotMemberProblem:
       allOf:
@@ -5308,7 +5407,7 @@ components:
           properties:
             code: { const: not_member }
             status: { const: 404 }
-            title: { const: "No member has this id" }
+            title: { const: Member not found }
     NotLearnerProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5316,7 +5415,7 @@ components:
           properties:
             code: { const: not_learner }
             status: { const: 409 }
-            title: { const: "The member is no learner" }
+            title: { const: Member is not a learner }
     NotCaughtUpProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5325,7 +5424,7 @@ components:
           properties:
             code: { const: not_caught_up }
             status: { const: 409 }
-            title: { const: "The learner is behind" }
+            title: { const: Learner has not caught up }
             lagEntries: { type: integer, minimum: 0 }
     InstanceUnknownProblem:
       allOf:
@@ -5334,7 +5433,7 @@ components:
           properties:
             code: { const: instance_unknown }
             status: { const: 409 }
-            title: { const: "The learner has not said which data folder it runs on" }
+            title: { const: Learner has not registered its data directory }
     LastVoterProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5342,7 +5441,7 @@ components:
           properties:
             code: { const: last_voter }
             status: { const: 409 }
-            title: { const: "The last voter cannot leave" }
+            title: { const: Cannot remove the last voter }
     ChangeInProgressProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5351,7 +5450,7 @@ components:
           properties:
             code: { const: change_in_progress }
             status: { const: 409 }
-            title: { const: "Another change is under way" }
+            title: { const: Membership change in progress }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     TransferInProgressProblem:
       allOf:
@@ -5361,7 +5460,7 @@ components:
           properties:
             code: { const: transfer_in_progress }
             status: { const: 409 }
-            title: { const: "Leadership is being handed over" }
+            title: { const: Leadership transfer in progress }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     NoTransferTargetProblem:
       allOf:
@@ -5370,7 +5469,7 @@ components:
           properties:
             code: { const: no_transfer_target }
             status: { const: 409 }
-            title: { const: "Nobody can take the leadership" }
+            title: { const: No voter can take over leadership }
     TransferTimedOutProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5378,7 +5477,7 @@ components:
           properties:
             code: { const: transfer_timed_out }
             status: { const: 409 }
-            title: { const: "The leadership was not taken in time" }
+            title: { const: Leadership transfer timed out }
     UpgradeInProgressProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5387,8 +5486,8 @@ components:
           properties:
             code: { const: upgrade_in_progress }
             status: { const: 503 }
-            title: { const: "The cluster is being upgraded" }
-            needs: { type: integer, minimum: 1, description: The cluster version that this write needs. }
+            title: { const: Cluster upgrade in progress }
+            needs: { type: integer, minimum: 1, description: The cluster version that this write requires. }
             clusterVersion: { type: integer, minimum: 1 }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     ForwardLoopProblem:
@@ -5399,21 +5498,21 @@ components:
           properties:
             code: { const: forward_loop }
             status: { const: 508 }
-            title: { const: "The request was forwarded already" }
+            title: { const: Request was already forwarded }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     RetryAfterMs:
       type: integer
       minimum: 0
-      description: When to try again at the earliest; Retry-After is the same in whole seconds, rounded up.
+      description: The minimum delay before a retry, in milliseconds. `Retry-After` has the same delay, rounded up to seconds.
 
     # ---- Socket.IO payloads; x-socket-io says who sends which
     WatchId:
       type: string
       minLength: 1
       maxLength: 64
-      description: Chosen by the client; unique among the watches of its socket.
+      description: An id that the client chooses. It must be unique among the socket's watches.
     WatchTarget:
-      description: "An empty `prefix` selects everything of the kind."
+      description: What to watch. An empty `prefix` selects every resource of the kind.
       oneOf:
         - type: object
           additionalProperties: false
@@ -5422,7 +5521,7 @@ components:
             kind: { type: string, enum: [config, lock, lease] }
             key: { type: string, minLength: 1, maxLength: 480, description: "A key, a lock name or a lease id." }
             events: { $ref: "#/components/schemas/EventFilter" }
-            previous: { type: boolean, description: Changes of config come with the version that they ended. }
+            previous: { type: boolean, description: Include the previous version in each config change. }
         - type: object
           additionalProperties: false
           required: [kind, prefix]
@@ -5430,9 +5529,9 @@ components:
             kind: { type: string, enum: [config, lock, lease] }
             prefix: { type: string, maxLength: 480 }
             events: { $ref: "#/components/schemas/EventFilter" }
-            previous: { type: boolean, description: Changes of config come with the version that they ended. }
+            previous: { type: boolean, description: Include the previous version in each config change. }
         - type: object
-          description: The locks that an election or a group is made of, and of these only grants, updates and releases.
+          description: Watches the locks behind an election or a group. Only grants, updates and releases are sent.
           additionalProperties: false
           required: [kind, key]
           properties:
@@ -5446,7 +5545,7 @@ components:
             events: { $ref: "#/components/schemas/EventFilter" }
     EventFilter:
       type: array
-      description: Only events of these kinds. A snapshot is not filtered.
+      description: Send only events of these kinds. Snapshots are not filtered.
       minItems: 1
       maxItems: 13
       items:
@@ -5454,7 +5553,8 @@ components:
         enum: [configPut, configDeleted, lockGranted, lockUpdated, lockReleased, lockReleaseAsked, lockQueued, lockDequeued, leaseGranted, leaseEnded, memberAdded, memberPromoted, memberRemoved]
     PreviousVersion:
       description: |
-        For targets with `previous`: the version that the change ended, null when there was none. Once those of a revision have 1 MiB, the others are `omitted`; read them at the revision before.
+        For targets with `previous`: the version that this change replaced, or null if there was none. Once a revision's previous
+        versions total 1 MiB, the rest are `omitted`; read them at the preceding revision.
       oneOf: [{ $ref: "#/components/schemas/ConfigEntry" }, { type: "null" }, { type: string, const: omitted }]
     Hello:
       type: object
@@ -5469,11 +5569,11 @@ components:
           type: object
           required: [watchesMax, targetsMax, unackedMax, messageBytesMax, progressMs]
           properties:
-            watchesMax: { type: integer, minimum: 1, description: Open watches of one socket. }
-            targetsMax: { type: integer, minimum: 1, description: Targets of one watch. }
-            unackedMax: { type: integer, minimum: 1, description: Messages of one watch that are sent ahead of what was acknowledged. }
-            messageBytesMax: { type: integer, minimum: 1, description: A message ends after the revision with which its values pass this size. }
-            progressMs: { type: integer, minimum: 1, description: A watch that is sent nothing else is sent `watch:progress` this often. }
+            watchesMax: { type: integer, minimum: 1, description: The maximum number of open watches per socket. }
+            targetsMax: { type: integer, minimum: 1, description: The maximum number of targets per watch. }
+            unackedMax: { type: integer, minimum: 1, description: The maximum number of unacknowledged messages per watch. }
+            messageBytesMax: { type: integer, minimum: 1, description: The target message size. A message ends after the revision that takes its values past this size. }
+            progressMs: { type: integer, minimum: 1, description: The interval between `watch:progress` messages on an idle watch. }
     WatchOpen:
       type: object
       additionalProperties: false
@@ -5482,7 +5582,9 @@ components:
         watchId: { $ref: "#/components/schemas/WatchId" }
         targets: { type: array, minItems: 1, maxItems: 100, items: { $ref: "#/components/schemas/WatchTarget" } }
         from:
-          description: "`snapshot`: the present, then changes. `now`: changes from now on. A revision: the first one of interest, at most one beyond the present."
+          description: |
+            Where to start. `snapshot` sends the current state, then changes. `now` sends only new changes. A revision sends
+            changes from that revision on; it may be at most the current revision plus one.
           oneOf:
             - type: string
               enum: [snapshot, now]
@@ -5490,9 +5592,9 @@ components:
               additionalProperties: false
               required: [revision]
               properties: { revision: { $ref: "#/components/schemas/Revision" } }
-        fragments: { type: boolean, description: "A revision that is larger than `messageBytesMax` comes in several messages, between its events." }
-        storeId: { type: string, maxLength: 128, description: "The store that `from.revision` belongs to; with that of another store the watch is refused with `store_changed`." }
-        timeoutMs: { type: integer, minimum: 1, maximum: 86400000, description: "For how many ms the client waits for the answer. A node that has not reached `from.revision` waits for it until a little earlier, and for 5 s at most." }
+        fragments: { type: boolean, description: "Split a revision larger than `messageBytesMax` into several messages, at event boundaries." }
+        storeId: { type: string, maxLength: 128, description: The store that `from.revision` belongs to. A different store rejects the watch with `store_changed`. }
+        timeoutMs: { type: integer, minimum: 1, maximum: 86400000, description: "The client's timeout in milliseconds. A node that has not reached `from.revision` waits until slightly before this timeout, and at most 5 s." }
     WatchOpenAck:
       oneOf:
         - type: object
@@ -5507,7 +5609,8 @@ components:
             error: { $ref: "#/components/schemas/WatchError" }
     WatchSnapshot:
       type: object
-      description: A part of the present of the targets, all parts at one revision. There is none when nothing matches.
+      description: |
+        One part of the targets' current state. All parts are at the same revision. No part is sent if nothing matches.
       required: [watchId, revision, config, locks, leases]
       properties:
         watchId: { $ref: "#/components/schemas/WatchId" }
@@ -5519,11 +5622,11 @@ components:
     WatchAsksAck:
       const: true
       description: |
-        When this is there, the client sends one `watch:ack` as soon as it has handled the message, and with it all before it. A node
-        sends a bounded amount ahead of that, and asks at every few small messages or at each large one.
+        If present, the client must send one `watch:ack` after handling this message and all earlier ones. The node limits how
+        much it sends ahead, and requests an acknowledgement every few small messages or with each large one.
     WatchSynced:
       type: object
-      description: Sent exactly once, also when nothing matched. Everything up to `revision` was sent; what follows are new changes.
+      description: Sent exactly once, even if nothing matched. Everything up to `revision` has been sent, and new changes follow.
       required: [watchId, revision]
       properties:
         watchId: { $ref: "#/components/schemas/WatchId" }
@@ -5537,12 +5640,12 @@ components:
         batches: { type: array, minItems: 1, items: { $ref: "#/components/schemas/WatchBatch" } }
     WatchBatch:
       type: object
-      description: All matching changes of one revision, in order. Split only for a watch with `fragments`.
+      description: All matching changes in one revision, in order. A batch is split only if the watch set `fragments`.
       required: [revision, wallTimeMs, events]
       properties:
         revision: { $ref: "#/components/schemas/Revision" }
-        wallTimeMs: { type: integer, minimum: 0, description: "Unix time of the leader, for people." }
-        more: { const: true, description: The next message of this watch has more events of the same revision. }
+        wallTimeMs: { type: integer, minimum: 0, description: "The leader's wall clock, in Unix milliseconds. Informational only." }
+        more: { const: true, description: True if the watch's next message has more events from the same revision. }
         events: { type: array, minItems: 1, items: { $ref: "#/components/schemas/WatchEvent" } }
     WatchEvent:
       oneOf:
@@ -5598,10 +5701,10 @@ components:
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         reason: { type: string, enum: [released, broken, leaseEnded] }
         expired: { $ref: "#/components/schemas/Expired" }
-        comment: { type: string, description: Why it was broken. }
+        comment: { type: string, description: The reason that the lock was broken. }
     LockUpdatedEvent:
       type: object
-      description: A hold goes on with another owner, or was entered or left once more.
+      description: A hold's owner changed, or a reentrant hold was entered or released once.
       required: [kind, name, fence, leaseId, owner, count]
       properties:
         kind: { const: lockUpdated }
@@ -5611,7 +5714,7 @@ components:
         owner: { type: [string, "null"] }
         count: { type: integer, minimum: 1 }
     LockReleaseAskedEvent:
-      description: Somebody asked the holder to let go; the hold goes on.
+      description: A client asked the holder to release the lock. The hold continues.
       allOf:
         - $ref: "#/components/schemas/LockAskedMessage"
         - type: object
@@ -5674,13 +5777,15 @@ components:
     WatchAck:
       type: object
       additionalProperties: false
-      description: The client has handled the next message that had `ack`, and all before it, and may be sent as much again.
+      description: |
+        Acknowledges the oldest unacknowledged message that had `ack`, and all messages before it. The node may then send that
+        much more.
       required: [watchId]
       properties:
         watchId: { $ref: "#/components/schemas/WatchId" }
     WatchProgress:
       type: object
-      description: All changes up to `revision` were sent; it is sent in order with the events.
+      description: All changes up to `revision` have been sent. This message is ordered with the events.
       required: [watchId, revision]
       properties:
         watchId: { $ref: "#/components/schemas/WatchId" }
@@ -5690,18 +5795,18 @@ components:
       enum: [invalid_request, unauthenticated, permission_denied, limit_reached, rate_limited, compacted, future_revision, store_changed, slow_consumer, shutting_down, recovering, internal]
     WatchError:
       type: object
-      description: The watch has ended or, as an answer to `watch:open`, was not opened.
+      description: The watch has ended. In response to `watch:open`, the watch was not opened.
       required: [watchId, code, detail]
       properties:
         watchId: { $ref: "#/components/schemas/WatchId" }
         code: { $ref: "#/components/schemas/WatchErrorCode" }
         detail: { type: string }
-        compactRevision: { description: "With `compacted`.", $ref: "#/components/schemas/Revision" }
-        revision: { description: "With `future_revision`: the newest revision.", $ref: "#/components/schemas/Revision" }
-        storeId: { type: string, description: "With `store_changed`: the store of this node." }
-        limit: { type: string, description: "With `limit_reached` and `rate_limited`." }
-        max: { type: integer, description: "With `limit_reached` and `rate_limited`." }
-        retryAfterMs: { type: integer, description: "With `rate_limited`." }
+        compactRevision: { description: "With `compacted`: the oldest revision that can still be read.", $ref: "#/components/schemas/Revision" }
+        revision: { description: "With `future_revision`: the latest revision.", $ref: "#/components/schemas/Revision" }
+        storeId: { type: string, description: "With `store_changed`: this node's store id." }
+        limit: { type: string, description: "With `limit_reached` or `rate_limited`: the limit that was reached." }
+        max: { type: integer, description: "With `limit_reached` or `rate_limited`: the limit that was reached." }
+        retryAfterMs: { type: integer, description: "With `rate_limited`: the minimum delay before a retry." }
     WatchClose:
       type: object
       additionalProperties: false
@@ -5710,16 +5815,18 @@ components:
         watchId: { $ref: "#/components/schemas/WatchId" }
     WatchCloseAck:
       type: object
-      description: >-
-        Nothing more is sent under this watchId. A `watch:open` that was not answered yet is answered `invalid_request` before. Closing an
-        unknown watch is no error.
+      description: |
+        No more messages are sent for this watchId. A pending `watch:open` first fails with `invalid_request`. Closing an unknown
+        watch is not an error.
       required: [ok]
       properties:
         ok: { const: true }
     LeaseKeepalive:
       type: object
       additionalProperties: false
-      description: Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket, for as long as its caller has some right to their locks.
+      description: |
+        Renews the leases. Over Socket.IO, it also subscribes the socket to `lock:granted` and `lock:lost` for these leases, as
+        long as the caller has some permission on their locks.
       required: [leaseIds]
       properties:
         leaseIds: { type: array, minItems: 1, maxItems: 1000, items: { $ref: "#/components/schemas/LeaseId" } }
@@ -5731,7 +5838,7 @@ components:
             ok: { const: true }
             renewals:
               type: array
-              description: In the order of the request.
+              description: The results, in request order.
               items: { $ref: "#/components/schemas/LeaseRenewal" }
         - type: object
           required: [ok, error]
@@ -5741,8 +5848,9 @@ components:
     LockAcquireMessage:
       type: object
       description: |
-        `acquireLock`, or a campaign, over Socket.IO. It is acknowledged when the wait is over, however long that takes; until then the node renews a lease of its own, as long as the socket lives. After a
-        lost connection, the same message with the same `idempotencyKey` goes on waiting in the same place, on any node.
+        `acquireLock` or a campaign, over Socket.IO. The node acknowledges it when the wait ends, however long that takes. Until
+        then, the node renews the request's own lease while the socket is open. After a disconnect, send the same message with the
+        same `idempotencyKey` to any node to keep the queue position.
       additionalProperties: false
       required: [name]
       oneOf:
@@ -5784,13 +5892,13 @@ components:
         requestSince: { $ref: "#/components/schemas/Position" }
         storeId: { $ref: "#/components/schemas/StoreId" }
     LockAck:
-      description: What the same operation answers over REST.
+      description: The response that the same operation returns over REST.
       oneOf:
         - { type: object, required: [ok, value], properties: { ok: { const: true }, value: { anyOf: [{ $ref: "#/components/schemas/LockGranted" }, { $ref: "#/components/schemas/LockReleased" }, { $ref: "#/components/schemas/Proclaimed" }] } } }
         - { type: object, required: [ok, error], properties: { ok: { const: false }, error: { $ref: "#/components/schemas/Problem" } } }
     LockGrantedMessage:
       type: object
-      description: A wait under a lease that this socket keeps alive was granted.
+      description: The lock was granted to a waiter whose lease this socket renews.
       required: [name, fence, storeId, leaseId, ttlMs, ticket]
       properties:
         name: { $ref: "#/components/schemas/Key" }
@@ -5801,7 +5909,7 @@ components:
         ticket: { oneOf: [{ $ref: "#/components/schemas/Ticket" }, { type: "null" }] }
     LockAskedMessage:
       type: object
-      description: Somebody asked for a lock that is held under a lease which this socket keeps alive.
+      description: A client asked for the release of a lock whose lease this socket renews.
       required: [name, fence, leaseId, by, reason]
       properties:
         name: { $ref: "#/components/schemas/Key" }
@@ -5811,7 +5919,7 @@ components:
         reason: { type: [string, "null"] }
     LockLostMessage:
       type: object
-      description: A hold under a lease that this socket keeps alive ended, other than by its release.
+      description: A hold whose lease this socket renews has ended without being released.
       required: [name, fence, leaseId, reason]
       properties:
         name: { $ref: "#/components/schemas/Key" }
@@ -5819,12 +5927,12 @@ components:
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         reason: { type: string, enum: [broken, leaseEnded] }
 
-# The answers to a path, or a method of a path, that no operation has.
+# Responses for a path or method that matches no operation.
 x-unmatched:
   "404": { $ref: "#/components/responses/NotFound" }
   "405": { $ref: "#/components/responses/MethodNotAllowed" }
 
-# The answers that any request may get before its path is looked at.
+# Responses that any request can get before routing.
 x-refused:
   "400": { $ref: "#/components/responses/Malformed" }
   "403": { $ref: "#/components/responses/OriginNotAllowed" }

@@ -35,29 +35,29 @@ export function describeAccess(error: AccessError): Description {
     case "unauthenticated":
       return {
         detail:
-          "Send a token that is valid: Authorization: Bearer khk_... (an admin makes one: keyhold token create). Why a JWT is refused is in the log of the node.",
+          "Send a valid token as Authorization: Bearer khk_... An administrator can create one with `keyhold token create`. If a JWT was rejected, the node's log has the reason.",
         headers: ["WWW-Authenticate", "Bearer"],
       };
     case "permissionDenied": {
       const { verb, resource: kind, name } = error;
-      const what = name === "" ? `everything of kind ${kind}` : `${kind} ${JSON.stringify(name)}`;
-      return { detail: `No role of the caller grants ${verb} on ${what}.`, extensions: { verb, kind, name } };
+      const what = name === "" ? `all resources of kind ${kind}` : `${kind} ${JSON.stringify(name)}`;
+      return { detail: `None of the caller's roles grants ${verb} on ${what}.`, extensions: { verb, kind, name } };
     }
     case "roleNotFound":
-      return { detail: `There is no role ${JSON.stringify(error.role)}.` };
+      return { detail: `The role ${JSON.stringify(error.role)} does not exist.` };
     case "principalNotFound":
-      return { detail: `There is no principal ${JSON.stringify(error.principal)}.` };
+      return { detail: `The principal ${JSON.stringify(error.principal)} does not exist.` };
     case "tokenNotFound":
-      return { detail: `There is no token with the id ${error.tokenId}.` };
+      return { detail: `No token has the id ${error.tokenId}.` };
     case "roleInUse":
       return {
-        detail: `${JSON.stringify(error.principal)} has the role, perhaps others as well. Give them other roles first.`,
+        detail: `The role is assigned to ${JSON.stringify(error.principal)}, and possibly to other principals. Remove it from them first.`,
         extensions: { principal: error.principal },
       };
     case "roleFixed":
-      return { detail: `${error.role} grants everything, and cannot be changed.` };
+      return { detail: `The built-in role ${error.role} grants every permission and cannot be changed or deleted.` };
     case "lastAdmin":
-      return { detail: "This is the last valid token of a principal with the role admin. Make another one first." };
+      return { detail: "This change would leave no valid token with the admin role. Create another admin token first." };
     default:
       return unreachable(error);
   }

@@ -131,7 +131,7 @@ export function createContract(document: object): Contract {
   };
 }
 
-const notUnicode: ContractFault = { in: "body", path: "", message: "holds half a surrogate pair" };
+const notUnicode: ContractFault = { in: "body", path: "", message: "contains an unpaired surrogate" };
 
 function compileOperation(options: {
   readonly template: string;

@@ -33,7 +33,10 @@ export function decodeCursor(list: string, cursor: string | undefined): Result<C
 }
 
 /** The problem of a cursor that is damaged, or of another list. */
-export const badCursor = invalidRequest("The cursor is not one that this list returned.", "query/cursor");
+export const badCursor = invalidRequest(
+  "The cursor is invalid. Pass the cursor from the previous page of the same list.",
+  "query/cursor",
+);
 
 const checksumBytes = 4;
 

@@ -26,16 +26,19 @@ type AboutHold = Extract<
 export function describeHold(error: AboutHold): Description {
   switch (error.kind) {
     case "leaseNotFound":
-      return { detail: `There is no lease ${error.leaseId}.`, extensions: { leaseId: error.leaseId } };
+      return {
+        detail: `Lease ${error.leaseId} does not exist. It may have expired or been revoked.`,
+        extensions: { leaseId: error.leaseId },
+      };
     case "lockHeld": {
       const remainingMs = Math.max(0, Math.ceil(error.remainingMs));
       const { name, delayed } = error;
-      const hold = `The hold ${name === undefined ? "" : `of ${JSON.stringify(name)} `}with fence ${error.holder.fence}`;
+      const hold = `The lock${name === undefined ? "" : ` ${JSON.stringify(name)}`}`;
       const fate = delayed
-        ? `was lost, and its lock-delay ends in ${remainingMs} ms`
-        : `ends in ${remainingMs} ms unless it is renewed`;
+        ? `is in its lock delay (fence ${error.holder.fence} was lost, the delay ends in ${remainingMs} ms)`
+        : `is held (fence ${error.holder.fence}, expires in ${remainingMs} ms unless renewed)`;
       return {
-        detail: `${hold} ${fate}; ${error.queueLength} wait.`,
+        detail: `${hold} ${fate}. Waiters in the queue: ${error.queueLength}.`,
         extensions: {
           name,
           delayed,
@@ -49,25 +52,31 @@ export function describeHold(error: AboutHold): Description {
     }
     case "alreadyHeld":
       return {
-        detail: `Lease ${error.leaseId} holds this lock or waits for it already.`,
+        detail: `Lease ${error.leaseId} already holds this lock or is waiting for it.`,
         extensions: { leaseId: error.leaseId },
       };
     case "waitTimeout":
-      return { detail: `waitMs of ticket ${error.ticket} passed.`, extensions: { ticket: error.ticket } };
+      return {
+        detail: `The lock was not granted to ticket ${error.ticket} within waitMs.`,
+        extensions: { ticket: error.ticket },
+      };
     case "leaseGone":
       return {
-        detail: `Lease ${error.leaseId} ended, and its place in the queue with it.`,
+        detail: `Lease ${error.leaseId} expired or was revoked, so its queue position was lost. Acquire again with a new Idempotency-Key.`,
         extensions: { leaseId: error.leaseId },
       };
     case "waitCancelled":
-      return { detail: `Ticket ${error.ticket} was cancelled.`, extensions: { ticket: error.ticket } };
+      return { detail: `The wait with ticket ${error.ticket} was cancelled.`, extensions: { ticket: error.ticket } };
     case "notHolder":
       return {
-        detail: error.fence === null ? "Nobody holds the lock." : `The lock is held with fence ${error.fence}.`,
+        detail: error.fence === null ? "The lock is not held." : `The lock is now held with fence ${error.fence}.`,
         extensions: { holderFence: error.fence },
       };
     case "ticketNotFound":
-      return { detail: `Nobody waits for this lock under ticket ${error.ticket}.`, extensions: { ticket: error.ticket } };
+      return {
+        detail: `This lock has no waiter with ticket ${error.ticket}. The wait may have ended or been granted.`,
+        extensions: { ticket: error.ticket },
+      };
     default:
       return unreachable(error);
   }

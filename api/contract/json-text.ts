@@ -19,7 +19,9 @@ const exactItemsMax = 50_000;
 export function parseJson(bytes: Buffer, around = 0): Result<unknown, Problem> {
   const parsed = parseParts(bytes, around);
   if (!parsed.ok) return parsed;
-  return parsed.value.isUnicode ? ok(parsed.value.value) : err(invalidRequest("The body holds half a surrogate pair.", "body"));
+  return parsed.value.isUnicode
+    ? ok(parsed.value.value)
+    : err(invalidRequest("The body contains an unpaired surrogate, which is not valid Unicode.", "body"));
 }
 
 /** As `parseJson`, for a body whose parts are refused one by one: a part may hold half a surrogate pair unless `isUnicode`. */
@@ -27,20 +29,20 @@ export function parseParts(
   bytes: Buffer,
   around: number,
 ): Result<{ readonly value: unknown; readonly isUnicode: boolean }, Problem> {
-  if (bytes.length === 0) return err(invalidRequest("The body is empty; JSON is expected.", "body"));
-  if (!isUtf8(bytes)) return err(invalidRequest("The body is not UTF-8.", "body"));
+  if (bytes.length === 0) return err(invalidRequest("The body is empty. Send a JSON value.", "body"));
+  if (!isUtf8(bytes)) return err(invalidRequest("The body is not valid UTF-8.", "body"));
   if (isDeeperThan(bytes, jsonDepthMax + around)) {
-    return err(invalidRequest(`The body nests deeper than ${jsonDepthMax + around} arrays and objects.`, "body"));
+    return err(invalidRequest(`The body is nested more than ${jsonDepthMax + around} levels deep.`, "body"));
   }
   const text = bytes.toString("utf8");
   let value: unknown;
   try {
     value = parseWithin(text, exactItemsMax);
   } catch (cause) {
-    return err(invalidRequest(`The body is not JSON: ${messageOf(cause)}.`, "body"));
+    return err(invalidRequest(`The body is not valid JSON: ${messageOf(cause)}.`, "body"));
   }
   if (value === undefined) {
-    const detail = `The body has a number that needs more than a double, and more than ${exactItemsMax} items. Write that number as a string, or send less.`;
+    const detail = `A body with a number that exceeds double precision can have at most ${exactItemsMax} items. Write that number as a string, or send fewer items.`;
     return err(invalidRequest(detail, "body"));
   }
   return ok({ value, isUnicode: !escapesLoneSurrogate(text) });

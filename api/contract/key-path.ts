@@ -27,7 +27,8 @@ const plainKey = /^[A-Za-z0-9_~-][A-Za-z0-9_.~-]*(\/[A-Za-z0-9_~-][A-Za-z0-9_.~-
  * without a key come back as they are.
  */
 export function normaliseKeyPath(method: string, url: string): Result<string, string> {
-  if (!url.startsWith("/")) return err(`The request target ${JSON.stringify(url.slice(0, 80))} is not a path.`);
+  if (!url.startsWith("/"))
+    return err(`The request target ${JSON.stringify(url.slice(0, 80))} must be a path that starts with a slash.`);
   const queryAt = url.indexOf("?");
   const pathEnd = queryAt === -1 ? url.length : queryAt;
   for (const root of keyRoots) if (url.startsWith(root)) return rewrite(url, root, { keyEnd: pathEnd, pathEnd });
@@ -41,7 +42,8 @@ export function keyFault(key: string): string | null {
   const fault = nameFault(key);
   if (fault !== null) return sentenceOf(fault);
   for (const segment of key.split("/")) {
-    if (segment === "." || segment === "..") return "A key holds no `.` or `..` segment: clients and proxies fold them away.";
+    if (segment === "." || segment === "..")
+      return "A key or lock name must not contain a `.` or `..` segment, because clients and proxies resolve them.";
   }
   return null;
 }
@@ -49,12 +51,12 @@ export function keyFault(key: string): string | null {
 function sentenceOf(fault: TextFault): string {
   switch (fault.kind) {
     case "length":
-      if (fault.bytes === 0) return "A key has at least one character.";
-      return `A key has at most ${fault.max} bytes of UTF-8; this one has ${fault.bytes}.`;
+      if (fault.bytes === 0) return "A key or lock name must not be empty.";
+      return `A key or lock name can have at most ${fault.max} bytes of UTF-8, but this one has ${fault.bytes}.`;
     case "control":
-      return "A key holds no control characters.";
+      return "A key or lock name must not contain control characters.";
     case "notUnicode":
-      return "A key holds no half of a surrogate pair.";
+      return "A key or lock name must not contain an unpaired surrogate.";
     default:
       return unreachable(fault);
   }

@@ -4,7 +4,7 @@
  */
 
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { commentFault, labelBytesMax, labelFault } from "../../src/node/service.ts";
+import { commentBytesMax, commentFault, labelBytesMax, labelFault } from "../../src/node/service.ts";
 import { keyFault } from "./key-path.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 
@@ -13,14 +13,17 @@ export function ownerOf(owner: string | undefined): Result<string | null, Proble
   if (owner === undefined) return ok(null);
   const fault = labelFault(owner);
   if (fault === null) return ok(owner);
-  if (fault.kind === "notUnicode") return err(invalidRequest("The owner holds half a surrogate pair.", "body/owner"));
-  return err(invalidRequest(`The owner has at most ${labelBytesMax} bytes of UTF-8.`, "body/owner"));
+  if (fault.kind === "notUnicode")
+    return err(invalidRequest("The owner contains an unpaired surrogate, which is not valid Unicode.", "body/owner"));
+  return err(invalidRequest(`The owner exceeds the limit of ${labelBytesMax} bytes of UTF-8.`, "body/owner"));
 }
 
 /** A comment or a reason at `path` of a request, null when it has none, or `invalid_request`. */
 export function commentOf(comment: string | undefined, path = "body/comment"): Result<string | null, Problem> {
   if (comment === undefined) return ok(null);
-  return commentFault(comment) === null ? ok(comment) : err(invalidRequest("The text is too long, or is not Unicode.", path));
+  return commentFault(comment) === null
+    ? ok(comment)
+    : err(invalidRequest(`The text exceeds the limit of ${commentBytesMax} bytes of UTF-8, or is not valid Unicode.`, path));
 }
 
 /** A key or the name of a lock at `path` of a request, or `invalid_request`. */

@@ -8,7 +8,7 @@ import { invalidRequest, type Problem } from "./problem.ts";
 /** The lease id, or `invalid_request`: the document's pattern accepts ids above every revision. */
 export function leaseIdOf(text: string): Result<LeaseId, Problem> {
   const leaseId = parseLeaseId(text);
-  return leaseId === undefined ? err(invalidRequest(`No lease can have the id ${text.slice(0, 40)}.`)) : ok(leaseId);
+  return leaseId === undefined ? err(invalidRequest(`${text.slice(0, 40)} is not a valid lease id.`)) : ok(leaseId);
 }
 
 /** All `texts` as lease ids, or the problem with the first that is none. */

@@ -48,7 +48,7 @@ export function changeProblem(end: Exclude<ChangeEnd, { readonly kind: "made" | 
       return noLeaderProblem("The leader changed before the change was committed. Nothing was changed.");
     case "outcomeUnknown":
       return outcomeUnknownProblem(
-        "The change was not committed in time and may still happen. GET /v1/cluster shows whether it did; repeating the request is safe.",
+        "The change was not committed in time, but may still take effect. Check GET /v1/cluster, or retry: retrying is safe.",
       );
     case "shuttingDown":
       return serviceProblem(end, 0);
@@ -63,58 +63,61 @@ export function refusalProblem(refusal: AtLeader, { id, by }: About): Problem {
   switch (refusal.kind) {
     case "changeInProgress":
       return withRetry(
-        { code, detail: "One change at a time: another one, or the beginning of a leader's term, is not committed yet." },
+        { code, detail: "Another membership change, or the new leader's first entry, is not committed yet. Retry shortly." },
         retryMs,
       );
     case "leadershipTransfer":
-      return withRetry({ code, detail: "The leader is handing over. Repeat this when the next one leads." }, retryMs);
+      return withRetry(
+        { code, detail: "A leadership transfer is in progress. Retry when the new leader has taken over." },
+        retryMs,
+      );
     case "idReused":
       return {
         code,
-        detail: `${id} was removed from this cluster. Start the node on an empty data folder under an id that was never used.`,
+        detail: `${id} was removed from this cluster, and ids cannot be reused. Start the node with a new id and an empty data directory.`,
       };
     case "tooManyMembers":
       return {
         code,
-        detail: `A cluster has at most ${refusal.max} members, learners included. Remove one first.`,
+        detail: `The cluster has reached its limit of ${refusal.max} members, including learners. Remove one first.`,
         extensions: { max: refusal.max },
       };
     case "tooManyIds":
       return {
         code,
-        detail: `A cluster remembers at most ${refusal.max} ids, those of its members and of all that were removed. No other can be added.`,
+        detail: `The cluster has reached its limit of ${refusal.max} member ids, including those of removed members. No more members can be added.`,
         extensions: { max: refusal.max },
       };
     case "impossible":
-      return invalidRequest(`This would not be a membership: ${refusal.fault}.`);
+      return invalidRequest(`The resulting membership would be invalid: ${refusal.fault}.`);
     case "alreadyMember":
       return {
         code,
-        detail: `${by ?? id} is a ${refusal.as} already, at ${refusal.address.peerUrl}, ${refusal.address.apiUrl}.`,
+        detail: `${by ?? id} is already a ${refusal.as}, at ${refusal.address.peerUrl} and ${refusal.address.apiUrl}.`,
       };
     case "addressTaken":
-      return { code, detail: `${refusal.by} has this address.` };
+      return { code, detail: `Member ${refusal.by} already uses this address.` };
     case "badAddress":
       return invalidRequest(`${refusal.field} ${refusal.fault}.`, `body/${refusal.field}`);
     case "notMember": {
       const missing = by === undefined ? "member" : "voter";
-      return { code, detail: `${id} is not a ${missing} of this cluster; GET /v1/cluster lists its members.` };
+      return { code, detail: `${id} is not a ${missing} of this cluster. GET /v1/cluster lists the members.` };
     }
     case "notLearner":
-      return { code, detail: `${by ?? id} is not a learner. Add it first, and let it catch up.` };
+      return { code, detail: `${by ?? id} is not a learner. Add it as a learner first, and let it catch up.` };
     case "notCaughtUp":
       return {
         code,
-        detail: `${by ?? id} is ${refusal.lagEntries} entries behind, or does not answer. See that it runs, and try again when lagEntries in GET /v1/cluster is small.`,
+        detail: `${by ?? id} is ${refusal.lagEntries} entries behind, or is not responding. Check that it is running, and retry when its lagEntries in GET /v1/cluster is small.`,
         extensions: { lagEntries: refusal.lagEntries },
       };
     case "lastVoter":
-      return { code, detail: `${id} is the only voter. Add a node and promote it first.` };
+      return { code, detail: `${id} is the only voter. Add and promote another node first.` };
     case "instanceUnknown":
       return withRetry(
         {
           code,
-          detail: `${by ?? id} has not published its data folder yet, so it would not be noticed if the folder were replaced. See that it runs, and try again.`,
+          detail: `${by ?? id} has not registered its data directory yet, so the cluster could not detect a replaced one. Check that it is running, and retry.`,
         },
         retryMs,
       );
@@ -134,19 +137,19 @@ export function transferProblem(
         code: "no_transfer_target",
         detail:
           to === null
-            ? "No other voter has answered lately."
-            : `${to} is not a voter, or has not answered lately; GET /v1/cluster lists the voters.`,
+            ? "No other voter has responded recently."
+            : `${to} is not a voter, or has not responded recently. GET /v1/cluster lists the voters.`,
       };
     case "inProgress":
-      return withRetry({ code: "transfer_in_progress", detail: "The leader is handing over already." }, retryMs);
+      return withRetry({ code: "transfer_in_progress", detail: "A leadership transfer is already in progress." }, retryMs);
     case "timedOut":
       return {
         code: "transfer_timed_out",
         detail:
-          "The successor did not take over within an election timeout; this node still leads. See that it runs and keeps up.",
+          "The target did not take over within an election timeout, so this node is still the leader. Check that the target is running and caught up.",
       };
     case "outcomeUnknown":
-      return outcomeUnknownProblem("The successor may still take over. GET /v1/cluster shows who leads.");
+      return outcomeUnknownProblem("The transfer may still complete. GET /v1/cluster shows the current leader.");
     case "shuttingDown":
       return serviceProblem(end, 0);
     default:

@@ -90,16 +90,16 @@ export function invalidByContract(fault: ContractFault): Problem {
 /** No operation of the document has this path. */
 export function notFound(path: string): Problem {
   const help = path.startsWith("/v3/")
-    ? "a node serves etcd's gateway with KEYHOLD_ETCD_FACE=true, as far as the guide says"
-    : "/openapi.json lists them";
-  return { code: "not_found", detail: `No operation has the path ${path.slice(0, 200)}; ${help}.` };
+    ? "Set KEYHOLD_ETCD_API=true to enable the etcd-compatible API, which supports a subset of etcd's paths"
+    : "See /openapi.json for the available paths";
+  return { code: "not_found", detail: `No operation has the path ${path.slice(0, 200)}. ${help}.` };
 }
 
 /** The path exists, with the methods in `allow`. */
 export function methodNotAllowed(method: string, allow: readonly string[]): Problem {
   return {
     code: "method_not_allowed",
-    detail: `${method} is not among the methods of this path: ${allow.join(", ")}.`,
+    detail: `This path does not support ${method}. Allowed methods: ${allow.join(", ")}.`,
     extensions: { allow },
     headers: ["Allow", allow.join(", ")],
   };
@@ -109,7 +109,7 @@ export function methodNotAllowed(method: string, allow: readonly string[]): Prob
 export function tooLarge(options: { readonly what: string; readonly bytesMax: number; readonly wayOut: string }): Problem {
   return {
     code: "too_large",
-    detail: `${options.what} has at most ${options.bytesMax} bytes. ${options.wayOut}`,
+    detail: `${options.what} exceeds the limit of ${options.bytesMax} bytes. ${options.wayOut}`,
     extensions: { bytesMax: options.bytesMax },
   };
 }
@@ -121,7 +121,10 @@ export function unsupportedMediaType(detail: string): Problem {
 
 /** An unexpected error. The client does not learn the cause; it is in the log, under the request id. */
 export function internalProblem(): Problem {
-  return { code: "internal", detail: "The node's log has the cause under the Keyhold-Request-Id of this response." };
+  return {
+    code: "internal",
+    detail: "An unexpected error occurred. Search the node's log for the Keyhold-Request-Id of this response.",
+  };
 }
 
 /** The answer of `/readyz` when a check fails; `checks` are all checks, left out when undefined. */
@@ -156,8 +159,8 @@ export function forwardLoop(hop: {
   readonly sender: string;
   readonly leaderId: string | null;
 }): Problem {
-  const known = hop.leaderId === null ? "it knows no leader" : `its leader is ${hop.leaderId}`;
-  const detail = `${hop.sender} forwarded this to ${hop.nodeId} as the leader, which it is not; ${known}. Nothing was changed.`;
+  const known = hop.leaderId === null ? "it knows of no leader" : `its leader is ${hop.leaderId}`;
+  const detail = `${hop.sender} forwarded the request to ${hop.nodeId}, which is not the leader (${known}). Nothing was changed. Retry the request.`;
   return { code: "forward_loop", detail, ...retry(unavailableRetryMs) };
 }
 
@@ -176,30 +179,39 @@ function describe(error: ServiceError, newestRevision: number): Description {
   switch (error.kind) {
     case "revisionMismatch":
       return {
-        detail: error.actual === null ? "The key does not exist." : `The key's modRevision is ${error.actual}.`,
+        detail:
+          error.actual === null
+            ? "The key does not exist."
+            : `The precondition failed: the key's current modRevision is ${error.actual}.`,
         extensions: { actual: error.actual },
         headers: error.actual === null ? [] : ["ETag", `"${error.actual}"`],
       };
     case "keyNotFound":
-      return { detail: "There is no such key at the revision that was read." };
+      return { detail: "The key does not exist." };
     case "compacted":
       return {
-        detail: `The oldest revision that is kept is ${error.compactRevision}.`,
+        detail: `The requested revision has been compacted. The oldest available revision is ${error.compactRevision}.`,
         extensions: { compactRevision: error.compactRevision },
       };
     case "futureRevision":
-      return { detail: `The newest revision is ${newestRevision}.`, extensions: { revision: newestRevision } };
+      return {
+        detail: `The requested revision does not exist yet. The latest revision is ${newestRevision}.`,
+        extensions: { revision: newestRevision },
+      };
     case "requestForgotten":
       return {
         detail:
-          "Nothing was done now. An earlier attempt may have been carried out and forgotten. Read what it would have changed.",
+          "This attempt did nothing, but an earlier attempt may have run and the cluster no longer remembers it. Read the affected data to find out.",
         extensions: { forgotten: true },
       };
     case "requestMismatch":
-      return { detail: "Use a new Idempotency-Key for a new request; repeat a request without changing it." };
+      return {
+        detail:
+          "This Idempotency-Key was already used for a different request. Use a new key, or retry the original request unchanged.",
+      };
     case "limitReached":
       return {
-        detail: `${error.limit} is bounded by ${error.max}, and there are ${error.max} already.`,
+        detail: `The limit ${error.limit} (${error.max}) has been reached.`,
         extensions: { limit: error.limit, max: error.max, ...retryExtension(unavailableRetryMs) },
         headers: retryHeaders(unavailableRetryMs),
       };
@@ -215,7 +227,7 @@ function describe(error: ServiceError, newestRevision: number): Description {
       return describeRule(error);
     case "quotaExceeded":
       return {
-        detail: `Nothing was written. The state takes ${error.used} bytes of ${error.limit}; deleting makes room.`,
+        detail: `Nothing was written. The store uses ${error.used} bytes of its ${error.limit}-byte quota. Delete keys to free space.`,
         extensions: { used: error.used, limit: error.limit },
       };
     case "unauthenticated":
@@ -266,36 +278,43 @@ type Unavailable = Extract<
 function describeUnavailable(error: Unavailable): Description {
   switch (error.kind) {
     case "noLeader":
-      return { detail: "Nothing was written. The cluster has no leader that this node can reach.", ...retry(unavailableRetryMs) };
+      return {
+        detail: "Nothing was written. This node cannot reach a leader. Retry, and check that a quorum of voters is running.",
+        ...retry(unavailableRetryMs),
+      };
     case "outcomeUnknown":
       return {
-        detail: "Repeat the request with the same Idempotency-Key to learn its outcome, or read what it would have changed.",
+        detail:
+          "The write may or may not take effect. Retry with the same Idempotency-Key to learn the outcome, or read the affected data.",
       };
     case "overloaded": {
       const { limit, max, retryMs = overloadedRetryMs } = error;
-      const why = limit === "jwtKeys" ? "This node could not fetch the keys for JWTs yet" : `${limit} is bounded by ${max}`;
+      const why =
+        limit === "jwtKeys"
+          ? "This node has not been able to fetch the JWT signing keys yet"
+          : `The node has reached its limit ${limit} (${max})`;
       return {
-        detail: `Nothing was written. ${why}.`,
+        detail: `Nothing was written. ${why}. Retry later.`,
         extensions: { limit, max, ...retryExtension(retryMs) },
         headers: retryHeaders(retryMs),
       };
     }
     case "shuttingDown":
-      return { detail: "Nothing was written. Another node can answer.", ...retry(unavailableRetryMs) };
+      return { detail: "Nothing was written. This node is shutting down. Retry on another node.", ...retry(unavailableRetryMs) };
     case "revisionNotReached":
       return {
-        detail: `This node is at revision ${error.actual} and was asked for ${error.wanted}.`,
+        detail: `This node is at revision ${error.actual}, and did not reach revision ${error.wanted} in time.`,
         extensions: { wanted: error.wanted, actual: error.actual },
       };
     case "upgradeInProgress":
       return {
-        detail: `Nothing was written. This takes cluster version ${error.needs}, and the cluster is at ${error.clusterVersion} until every member is upgraded.`,
+        detail: `Nothing was written. This operation requires cluster version ${error.needs}. The cluster stays at version ${error.clusterVersion} until every member is upgraded.`,
         extensions: { needs: error.needs, clusterVersion: error.clusterVersion, ...retryExtension(unavailableRetryMs) },
         headers: retryHeaders(unavailableRetryMs),
       };
     case "recovering":
       return {
-        detail: "This node lost part of its data, and does not have it back from a leader yet. Another node can answer.",
+        detail: "This node lost part of its data and has not recovered it from a leader yet. Retry on another node.",
         ...retry(unavailableRetryMs),
       };
     default:

@@ -5,19 +5,19 @@ import type { Problem } from "./problem.ts";
 
 /** The request comes from a web page of another origin. */
 export function originNotAllowed(origin: string): Problem {
-  const detail = `Pages of ${printable(origin)} may not use this node; KEYHOLD_API_HOSTS names those that may, with their port.`;
+  const detail = `The origin ${printable(origin)} is not allowed. To allow it, add its host and port to KEYHOLD_ALLOWED_HOSTS.`;
   return { code: "origin_not_allowed", detail };
 }
 
 /** The request is for a host name that is not this node's. */
 export function misdirectedRequest(host: string): Problem {
-  const detail = `${printable(host)} is not a name of this node; KEYHOLD_API_HOSTS lists its names besides its own addresses.`;
+  const detail = `The host ${printable(host)} is not allowed. Use one of this node's own addresses, or add the name to KEYHOLD_ALLOWED_HOSTS.`;
   return { code: "misdirected_request", detail };
 }
 
 /** The request is for `wanted`, and what it names means something else in the store of this node. */
 export function storeChanged(wanted: string, present: string): Problem {
-  const detail = `Nothing was done. The request is for store ${printable(wanted)}, and this is ${present}: fences, leases and revisions of the other one mean nothing here.`;
+  const detail = `Nothing was done. The request is for store ${printable(wanted)}, but this is store ${present}. Fencing tokens, leases and revisions from another store are not valid here.`;
   return { code: "store_changed", detail };
 }
 
@@ -43,7 +43,7 @@ export type RateLimited = UsedUp & { readonly kind: "rateLimited" };
 
 /** The principal has used up its budget; nothing was done. */
 export function rateLimited({ limit, max, retryAfterMs }: UsedUp): Problem {
-  const detail = `Nothing was done. ${limit} of one principal is bounded by ${max} on each node.`;
+  const detail = `Nothing was done. The principal exceeded the rate limit ${limit} (${max} per node). Retry later.`;
   const headers = ["Retry-After", String(Math.ceil(retryAfterMs / 1_000))];
   return { code: "rate_limited", detail, extensions: { limit, max, retryAfterMs }, headers };
 }
@@ -56,7 +56,7 @@ export type PlaceLimit = {
 
 /** So much is open on this node already; nothing was done. */
 export function tooManyOpen({ limit, max }: PlaceLimit): Problem {
-  const detail = `Nothing was done. ${limit} is bounded by ${max}, and there are ${max} already: end one first, or ask another node.`;
+  const detail = `Nothing was done. The limit ${limit} (${max}) has been reached. Close a watch or a wait first, or use another node.`;
   return { code: "limit_reached", detail, extensions: { limit, max, retryAfterMs: 1_000 }, headers: ["Retry-After", "1"] };
 }
 

@@ -27,43 +27,46 @@ export function describeRule(error: RuleError): Description {
     case "schemaViolation":
       return { detail: violationsText(error.violations), extensions: { violations: error.violations } };
     case "preconditionRequired": {
-      const wanted = "Send If-Match with the ETag of the version that you have read, or If-None-Match: * for a new key.";
-      return { detail: `The policy of ${JSON.stringify(error.prefix)} refuses writes without a condition. ${wanted}` };
+      const wanted = "Send If-Match with the ETag of the version that you read, or If-None-Match: * to create a key.";
+      return { detail: `The policy for ${JSON.stringify(error.prefix)} requires a precondition on every write. ${wanted}` };
     }
     case "commentRequired": {
-      const detail = `The policy of ${JSON.stringify(error.prefix)} asks each write for a comment (Keyhold-Comment).`;
+      const detail = `The policy for ${JSON.stringify(error.prefix)} requires a comment on every write. Send one in Keyhold-Comment.`;
       return { detail, extensions: { errors: [{ path: "header/Keyhold-Comment", message: detail }] } };
     }
     case "prefixFull": {
       const { prefix, unit, used, limit } = error;
-      const detail = `The keys under ${JSON.stringify(prefix)} take ${used} ${unit} of ${limit}; deleting makes room.`;
+      const detail = `The keys under ${JSON.stringify(prefix)} use ${used} of the ${limit} ${unit} that its policy allows. Delete keys to free space.`;
       return { detail, extensions: { prefix, unit, used, limit } };
     }
     case "approvalRequired": {
       const { prefix } = error;
       const way =
-        "One writes it to _staged/{key} (keyhold staged put), and another one approves that (POST /v1/approve/{key}); nobody approves their own.";
+        "Stage it at _staged/{key} (keyhold staged put), then have a different principal approve it (POST /v1/approve/{key}).";
       return {
-        detail: `The policy of ${JSON.stringify(prefix)} asks two principals for each change. ${way}`,
+        detail: `The policy for ${JSON.stringify(prefix)} requires approval for every change. ${way}`,
         extensions: { prefix },
       };
     }
     case "rolloutNotFound":
-      return { detail: "No rollout of this key is under way; its history says how the last one ended." };
+      return { detail: "This key has no active rollout. Its history shows how the last one ended." };
     case "rolloutUnhealthy": {
       const { healthKey } = error;
       return {
-        detail: `The rollout would be aborted at once: ${JSON.stringify(healthKey)} must have the value true.`,
+        detail: `The health key ${JSON.stringify(healthKey)} must have the value true. Otherwise the rollout would be aborted immediately.`,
         extensions: { healthKey },
       };
     }
     case "notANumber": {
-      const detail = "The value of the key is not a whole number of at most 2^53 - 1, so nothing can be added to it.";
+      const detail = "Cannot add to this key: its value is not an integer within ±(2^53 - 1).";
       return { detail, extensions: { errors: [{ path: "path/key", message: detail }] } };
     }
     case "outOfRange": {
       const { value, min, max } = error;
-      return { detail: `The key has ${value}, and the sum would not be from ${min} to ${max}.`, extensions: { value, min, max } };
+      return {
+        detail: `The key's value is ${value}, and the sum would be outside the range ${min} to ${max}.`,
+        extensions: { value, min, max },
+      };
     }
     default:
       return unreachable(error);
@@ -72,10 +75,11 @@ export function describeRule(error: RuleError): Description {
 
 /** One sentence for each of the first violations. */
 function violationsText(violations: readonly SchemaViolation[]): string {
-  if (violations.length === 0) return "This request was refused before. Use a new Idempotency-Key for another attempt.";
+  if (violations.length === 0)
+    return "An earlier attempt of this request failed schema validation. Use a new Idempotency-Key to try again.";
   const sentences = violations.slice(0, 3).map(({ key, prefix, path, message }) => {
     const place = path === "" ? "" : ` at ${path}`;
-    return `${JSON.stringify(key)}${place} ${message} (schema of ${JSON.stringify(prefix)}).`;
+    return `${JSON.stringify(key)}${place} ${message} (schema for ${JSON.stringify(prefix)}).`;
   });
   return sentences.join(" ");
 }

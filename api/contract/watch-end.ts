@@ -14,22 +14,26 @@ export function endOf(refusal: WatchRefusal): WatchEnd {
   switch (refusal.kind) {
     case "compacted": {
       const { compactRevision } = refusal;
-      const detail = `The oldest revision that is kept is ${compactRevision}; open again from a snapshot.`;
+      const detail = `The requested revision has been compacted. The oldest available revision is ${compactRevision}. Reopen the watch from a snapshot.`;
       return { code: "compacted", detail, compactRevision };
     }
     case "futureRevision":
-      return { code: "future_revision", detail: "That revision does not exist yet.", revision: refusal.revision };
+      return { code: "future_revision", detail: "The requested revision does not exist yet.", revision: refusal.revision };
     case "recovering":
       return {
         code: "recovering",
-        detail: "This node lost data and does not have it back from a leader yet; continue at another one.",
+        detail: "This node lost data and has not recovered it from a leader yet. Resume the watch on another node.",
       };
     case "storeChanged": {
       const { storeId } = refusal;
-      return { code: "store_changed", detail: "Revisions of another store mean nothing here; open from a snapshot.", storeId };
+      return {
+        code: "store_changed",
+        detail: "The revision belongs to a different store. Reopen the watch from a snapshot.",
+        storeId,
+      };
     }
     case "unauthenticated":
-      return { code: "unauthenticated", detail: "The token of this socket does not count any more; connect with another one." };
+      return { code: "unauthenticated", detail: "This connection's token is no longer valid. Reconnect with a valid token." };
     case "permissionDenied":
       return { code: "permission_denied", detail: describeAccess(refusal).detail };
     default:

@@ -42,7 +42,7 @@ export function hasRoom({ answered }: Call): boolean {
 export function tooLarge(): Err<Fault> {
   return refuse(
     "resourceExhausted",
-    `An answer has at most ${answerBytesMax} bytes of keys and values, with ${entryBytes} more for each: ask with a limit.`,
+    `The response would exceed ${answerBytesMax} bytes of keys and values, counting ${entryBytes} extra bytes per key. Set a limit on the range.`,
   );
 }
 
@@ -108,7 +108,10 @@ export async function visitEntries(
     after = page.value.next;
     if (after === null || range.endsBy(after) || !hasRoom(call)) return ok(undefined);
     if (call.leftMs() <= 1 || call.response.destroyed)
-      return refuse("deadlineExceeded", "The range has more keys than are read in the time of a request: ask for parts of it.");
+      return refuse(
+        "deadlineExceeded",
+        "The range has too many keys to read within the request timeout. Request smaller ranges.",
+      );
   }
 }
 

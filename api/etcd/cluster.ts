@@ -55,12 +55,16 @@ export async function authenticate(
 ): Promise<Result<object, Fault>> {
   const { context, leftMs } = call;
   if (context.auth === "off")
-    return refuse("failedPrecondition", "This node asks nobody who they are.", "etcdserver: authentication is not enabled");
+    return refuse(
+      "failedPrecondition",
+      "Authentication is not enabled on this node.",
+      "etcdserver: authentication is not enabled",
+    );
   const found = await callerOf(`Bearer ${password}`, null, context, leftMs());
   if (found.ok && found.value.kind === "principal" && found.value.name === name)
     return ok({ header: headerOf(call), token: password });
   // Clients expect 400 here, which by itself is not logged as a refusal.
   context.responder.noteStatus(call.response, 401);
-  const detail = "The password is a token of the principal that is named.";
+  const detail = "Authentication failed. The password must be a Keyhold token of the named principal.";
   return refuse("invalidArgument", detail, "etcdserver: authentication failed, invalid user ID or password");
 }

@@ -26,7 +26,8 @@ export type Comparison = { readonly key: string; readonly request: CompareReques
 
 /** The comparison that is asked for, if it is one of a single key. */
 export function comparisonOf(request: CompareRequest): Result<Comparison, Fault> {
-  if (request.range_end.length > 0) return refuse("unimplemented", "A transaction compares single keys, not ranges.");
+  if (request.range_end.length > 0)
+    return refuse("unimplemented", "Range comparisons are not supported in a transaction. Compare single keys.");
   const key = nameOf(request.key);
   return key.ok ? ok({ key: key.value, request }) : key;
 }

@@ -51,14 +51,16 @@ export async function proclaim({ leader, value }: Read<typeof proclaimRequest>, 
   const done = await call.context.service.execute<"lockProclaim">(command, writeOptions(call));
   if (done.ok) return ok({ header: headerOf(call) });
   return done.error.kind === "notHolder"
-    ? refuse("unknown", "This candidate does not lead.", "election: not leader")
+    ? refuse("unknown", "This candidate is not the leader.", "election: not leader")
     : refused(done.error, call);
 }
 
 function ownerIn(value: Buffer): Result<string, Fault> {
   const owner = value.toString("utf8");
   const isOwner = Buffer.from(owner).equals(value) && labelFault(owner) === null;
-  return isOwner ? ok(owner) : refuse("invalidArgument", `The value of a leader is UTF-8 of at most ${labelBytesMax} bytes.`);
+  return isOwner
+    ? ok(owner)
+    : refuse("invalidArgument", `A leader's value must be valid UTF-8 of at most ${labelBytesMax} bytes.`);
 }
 
 /** Answers `/election/leader`. */
@@ -67,7 +69,7 @@ export async function leader(request: Read<typeof electionRequest>, call: Call):
   if (!name.ok) return name;
   const holder = await holderOf(name.value, call);
   if (!holder.ok) return holder;
-  if (holder.value === null) return refuse("unknown", `Nobody leads ${name.value}.`, "election: no leader");
+  if (holder.value === null) return refuse("unknown", `The election ${name.value} has no leader.`, "election: no leader");
   return ok(leaderAnswer({ ...holder.value, name: name.value }, call));
 }
 

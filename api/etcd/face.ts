@@ -87,8 +87,8 @@ async function answerOf(
   const base64Bytes = asked.takesValues ? Math.ceil((context.limits.valueBytesMax * 4) / 3) : 0;
   const size = {
     bytesMax: base64Bytes + fieldBytesMax,
-    what: "A request",
-    wayOut: "Keep large data elsewhere.",
+    what: "The request",
+    wayOut: "Store large data in a blob store, and keep its address here.",
   };
   const body = await takeBytes({ request, response }, size, context.bodies);
   if (body === null) return null;

@@ -114,6 +114,6 @@ export function holdOfKey(key: Buffer): Result<Hold, Fault> {
   const [, name = "", lease = "", fence = ""] = parts ?? [];
   const leaseId = leaseOf(Number(lease));
   if (parts === null || keyFault(name) !== null || !leaseId.ok)
-    return refuse("invalidArgument", "This is no key that a lock or an election gave.");
+    return refuse("invalidArgument", "This key was not returned by a lock or campaign request.");
   return ok({ name, leaseId: leaseId.value, fence: toFence(Number(fence)) });
 }

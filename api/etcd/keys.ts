@@ -13,14 +13,14 @@ import { bytes, type Reader } from "./proto-json.ts";
 /** A key or the end of a range. One byte more than a name is allowed, because clients add a zero to a key to mean "after it". */
 export const keyBytes: Reader<Buffer> = (json, refuse) => {
   const key = bytes(json, refuse);
-  if (key.length > nameBytesMax + 1) refuse(`has ${key.length} bytes, and a key has at most ${nameBytesMax}`);
+  if (key.length > nameBytesMax + 1) refuse(`has ${key.length} bytes, but the limit for a key is ${nameBytesMax}`);
   return key;
 };
 
 /** The name that these bytes are, or why they are none. */
 export function nameOf(key: Buffer): Result<string, Fault> {
-  if (key.length === 0) return refuse("invalidArgument", "A key has at least one byte.", "etcdserver: key is not provided");
-  if (!isUtf8(key)) return refuse("invalidArgument", "Keys are UTF-8 here, and this one is not.");
+  if (key.length === 0) return refuse("invalidArgument", "The key must not be empty.", "etcdserver: key is not provided");
+  if (!isUtf8(key)) return refuse("invalidArgument", "The key must be valid UTF-8.");
   const name = key.toString("utf8");
   const fault = keyFault(name);
   return fault === null ? ok(name) : refuse("invalidArgument", fault);
@@ -80,7 +80,7 @@ const [openBrace, openBracket] = [0x7b, 0x5b];
 /** The lease that a number names. */
 export function leaseOf(number: number): Result<LeaseId, Fault> {
   const leaseId = parseLeaseId(`l${number}`);
-  const detail = `There is no lease ${number}.`;
+  const detail = `Lease ${number} does not exist.`;
   return leaseId === undefined ? refuse("notFound", detail, "etcdserver: requested lease not found") : ok(leaseId);
 }
 

@@ -46,7 +46,7 @@ async function keysToDelete(request: Read<typeof deleteRequest>, call: Call): Pr
   if (keys.length <= transactionWritesMax) return ok(keys);
   return refuse(
     "invalidArgument",
-    `At most ${transactionWritesMax} keys are deleted together, and this range has ${keys.length}.`,
+    `The range has ${keys.length} keys, but one request can delete at most ${transactionWritesMax}.`,
   );
 }
 

@@ -16,12 +16,13 @@ export const grantRequest = message({ TTL: integer, ID: integer });
 
 /** Answers `/lease/grant`. A second at least, as etcd raises what is too short. */
 export async function grant({ TTL: seconds, ID: id }: Read<typeof grantRequest>, call: Call): Promise<Result<object, Fault>> {
-  if (id !== 0) return refuse("invalidArgument", "The cluster gives leases their ids: leave ID out.");
+  if (id !== 0)
+    return refuse("invalidArgument", "Client-chosen lease ids are not supported. Omit ID, and the cluster assigns one.");
   const ttlMs = Math.max(1, seconds) * 1000;
   if (ttlMs > leaseTtlMsMax)
     return refuse(
       "outOfRange",
-      `A lease lasts at most ${leaseTtlMsMax / 1000} s without a renewal.`,
+      `The lease TTL exceeds the limit of ${leaseTtlMsMax / 1000} s.`,
       "etcdserver: too large lease TTL",
     );
   const granted = await call.context.service.execute<"leaseGrant">(

@@ -74,7 +74,7 @@ export class MessageStream implements BodyStream {
     this.#source.next().then(
       (next) => this.#made(partOf(next)),
       (error: unknown) => {
-        this.#context.logger.error({ err: error }, "a stream of messages failed");
+        this.#context.logger.error({ err: error }, "etcd API stream failed");
         this.#context.onInternalError(error);
         this.#made(null);
       },

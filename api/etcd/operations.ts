@@ -45,8 +45,12 @@ export function operationOf(request: Read<typeof operationRequest>): Result<Oper
   if (put !== undefined) return putOf(put);
   if (range !== undefined) return ok({ kind: "range", request: range });
   if (deletion === undefined)
-    return refuse("unimplemented", "An operation of a transaction is a put, a range or a deletion, and no other transaction.");
-  if (deletion.range_end.length > 0) return refuse("unimplemented", "A transaction deletes single keys, not ranges.");
+    return refuse(
+      "unimplemented",
+      "Each operation in a transaction must be a put, a range or a delete. Nested transactions are not supported.",
+    );
+  if (deletion.range_end.length > 0)
+    return refuse("unimplemented", "Range deletes are not supported in a transaction. Delete single keys.");
   const key = nameOf(deletion.key);
   return key.ok ? ok({ kind: "delete", key: key.value, isPreviousShown: deletion.prev_kv }) : key;
 }
@@ -59,9 +63,9 @@ export function putOf(request: Read<typeof putRequest>): Result<Put, Fault> {
   const leaseId = request.lease === 0 ? ok(null) : leaseOf(request.lease);
   if (!leaseId.ok) return leaseId;
   if (keepsValue && value.length > 0)
-    return refuse("invalidArgument", "A put that keeps the value brings none.", "etcdserver: value is provided");
+    return refuse("invalidArgument", "A put with ignore_value must not have a value.", "etcdserver: value is provided");
   if (keepsLease && leaseId.value !== null)
-    return refuse("invalidArgument", "A put that keeps the lease names none.", "etcdserver: lease is provided");
+    return refuse("invalidArgument", "A put with ignore_lease must not have a lease.", "etcdserver: lease is provided");
   return ok({
     kind: "put",
     key: key.value,
@@ -89,7 +93,11 @@ export function writeOf(operation: WriteOperation, present: ConfigRecord | null)
   if (operation.kind === "delete") return ok(present === null ? null : { kind: "delete", key });
   const { value = present?.value, leaseId = present?.leaseId } = operation;
   if (value === undefined || leaseId === undefined)
-    return refuse("invalidArgument", `There is no key ${key}, of which to keep something.`, "etcdserver: key not found");
+    return refuse(
+      "invalidArgument",
+      `The key ${key} does not exist, so ignore_value and ignore_lease cannot be used.`,
+      "etcdserver: key not found",
+    );
   const contentType = operation.value === undefined ? (present?.contentType ?? "") : contentTypeOf(operation.value);
   return ok({ kind: "put", key, value, contentType, leaseId, comment: null });
 }

@@ -15,7 +15,7 @@ export type Read<Of> = Of extends Reader<infer Value> ? Value : never;
 export const bytes: Reader<Buffer> = (json, refuse) => {
   if (json === undefined || json === null) return nothing;
   const isBase64 = typeof json === "string" && json.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(json);
-  if (!isBase64) refuse("is not base64");
+  if (!isBase64) refuse("must be base64");
   return isBase64 ? Buffer.from(json, "base64") : nothing;
 };
 const nothing = Buffer.alloc(0);
@@ -23,13 +23,13 @@ const nothing = Buffer.alloc(0);
 /** Text; default: empty. */
 export const text: Reader<string> = (json, refuse) => {
   if (json === undefined || json === null) return "";
-  if (typeof json !== "string") refuse("is not a string");
+  if (typeof json !== "string") refuse("must be a string");
   return String(json);
 };
 
 /** True or false; default: false. */
 export const flag: Reader<boolean> = (json, refuse) => {
-  if (typeof json !== "boolean" && json !== undefined && json !== null) refuse("is neither true nor false");
+  if (typeof json !== "boolean" && json !== undefined && json !== null) refuse("must be true or false");
   return json === true;
 };
 
@@ -38,7 +38,7 @@ export const integer: Reader<number> = (json, refuse) => {
   if (json === undefined || json === null) return 0;
   const isText = typeof json === "string" || json instanceof ExactNumber;
   const isInteger = typeof json === "number" ? Number.isInteger(json) : isText && /^-?[0-9]{1,20}$/.test(String(json));
-  if (!isInteger) refuse("is not a 64-bit integer");
+  if (!isInteger) refuse("must be a 64-bit integer");
   return isInteger ? Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number(json), Number.MAX_SAFE_INTEGER)) : 0;
 };
 
@@ -47,7 +47,7 @@ export function oneOf<Name extends string>(...names: readonly [Name, ...Name[]])
   return (json, refuse) => {
     if (json === undefined || json === null) return names[0];
     const name = typeof json === "number" ? names[json] : names.find((one) => one === json);
-    if (name === undefined) refuse(`is none of ${names.join(", ")}`);
+    if (name === undefined) refuse(`must be one of ${names.join(", ")}`);
     return name ?? names[0];
   };
 }
@@ -57,7 +57,7 @@ export function listOf<Item>(read: Reader<Item>, itemsMax: number): Reader<reado
   return (json, refuse) => {
     if (json === undefined || json === null) return [];
     const isList = Array.isArray(json) && json.length <= itemsMax;
-    if (!isList) refuse(`is not a list of at most ${itemsMax}`);
+    if (!isList) refuse(`must be a list of at most ${itemsMax} items`);
     return isList ? json.map((item, place) => read(item, (what) => refuse(`[${place}] ${what}`))) : [];
   };
 }
@@ -74,7 +74,7 @@ export function message<Fields extends { readonly [name: string]: Reader<unknown
   const named = Object.entries(fields).map(([name, read]) => ({ name, camel: camelCase(name), read }));
   return (json, refuse) => {
     const isObject = typeof json === "object" && json !== null && !Array.isArray(json);
-    if (!isObject && json !== undefined) refuse("is not an object");
+    if (!isObject && json !== undefined) refuse("must be an object");
     const found = isObject ? new Map(Object.entries(json)) : new Map<string, unknown>();
     const values = named.map(({ name, camel, read }) => {
       const value = read(found.get(name) ?? found.get(camel), (what) => refuse(`${name} ${what}`));

@@ -26,7 +26,7 @@ export function keysSeen({ comparisons, success, failure }: Transaction): Readon
 export function checkTransaction(transaction: Transaction): Err<Fault> | undefined {
   const seen = keysSeen(transaction).size;
   if (seen > conditionsMax) {
-    const detail = `A transaction depends on at most ${conditionsMax} keys, and this one on ${seen}.`;
+    const detail = `The transaction depends on ${seen} keys, but the limit is ${conditionsMax}.`;
     return refuse("invalidArgument", detail, "etcdserver: too many operations in txn request");
   }
   return checkList(transaction.success) ?? checkList(transaction.failure);
@@ -35,13 +35,22 @@ export function checkTransaction(transaction: Transaction): Err<Fault> | undefin
 function checkList(operations: readonly Operation[]): Err<Fault> | undefined {
   const keys = operations.filter(isWrite).map(({ key }) => key);
   if (new Set(keys).size < keys.length)
-    return refuse("invalidArgument", "A transaction writes each key once.", "etcdserver: duplicate key given in txn request");
+    return refuse(
+      "invalidArgument",
+      "A transaction must not write the same key twice.",
+      "etcdserver: duplicate key given in txn request",
+    );
   const isBetween = operations.some((operation, place) => {
     const touches = (others: readonly Operation[]) =>
       operation.kind === "range" && others.some((other) => isWrite(other) && covers(operation.request, other.key));
     return touches(operations.slice(0, place)) && touches(operations.slice(place + 1));
   });
-  return isBetween ? refuse("unimplemented", "A range is read before or after all writes to it, not between them.") : undefined;
+  return isBetween
+    ? refuse(
+        "unimplemented",
+        "A transaction must read a range before or after all of its writes to that range, not between them.",
+      )
+    : undefined;
 }
 
 /**

@@ -112,7 +112,7 @@ async function write(
   if (writes.length === 0) return ok(revision);
   const { valueBytesMax } = call.context.limits;
   if (writes.reduce((bytes, write) => bytes + (write.kind === "put" ? write.value.length : 0), 0) > valueBytesMax) {
-    const detail = `The values that a request writes, or keeps, have at most ${valueBytesMax} bytes together.`;
+    const detail = `The values that this request writes or keeps exceed the limit of ${valueBytesMax} bytes in total.`;
     return refuse("invalidArgument", detail, "etcdserver: request is too large");
   }
   const conditions = [...records].map(([key, record]): Condition => {
@@ -162,10 +162,7 @@ function isDeleted({ kind, key }: WriteOperation, { seen }: Done): boolean {
 
 /** Reported as an unknown outcome, because a client that is told "refused" would write again. */
 function unreadAfterWrite(revision: Revision, { detail }: Fault): Err<Fault> {
-  return refuse(
-    "deadlineExceeded",
-    `The transaction wrote at revision ${revision}; what it was to read then has no answer. ${detail}`,
-  );
+  return refuse("deadlineExceeded", `The transaction was committed at revision ${revision}, but its reads failed. ${detail}`);
 }
 
 /** A read sees the writes before it, and not those after it. Nothing else happens in their revision. */

@@ -36,7 +36,7 @@ type CreateRequest = NonNullable<Read<typeof watchRequest>["create_request"]>;
 /** Answers `/watch`. */
 export async function watch(request: Read<typeof watchRequest>, call: Call): Promise<Result<MessageSource, Fault>> {
   const { create_request: asked } = request;
-  if (asked === undefined) return refuse("invalidArgument", "A request has one watch, in `create_request`.");
+  if (asked === undefined) return refuse("invalidArgument", "The request must contain exactly one watch, in `create_request`.");
   const selection = selectionOf(asked);
   if (!selection.ok) return selection;
   const { service } = call.context;

@@ -150,7 +150,7 @@ export class Answers {
       if (response.destroyed) return false;
       const part = rest.next();
       if (!part.ok) {
-        this.#logger.warn({ why: part.error }, "an answer was broken off");
+        this.#logger.warn({ why: part.error }, "response aborted");
         response.destroy();
       } else if (part.value === null) response.end();
       else if (part.value !== "") {
@@ -216,7 +216,7 @@ export class Answers {
 
   #cutOldest(): void {
     const [oldest] = this.#unsent;
-    if (oldest !== undefined) this.#end([oldest], "too many bytes of answers are unread");
+    if (oldest !== undefined) this.#end([oldest], "too many response bytes are unread");
   }
 
   /** Counts checks, not time: after a pause of this process its clients must not count as slow. */
@@ -237,7 +237,7 @@ export class Answers {
     this.#cut += slow.length;
     this.#logger.warn(
       { code: "slow_consumer", peer, connections: slow.length },
-      `clients that do not read their answers were cut off: ${why}`,
+      `disconnected clients that do not read their responses: ${why}`,
     );
     for (const { response } of slow) cutOff(response.req.socket);
   }

@@ -25,7 +25,7 @@ export function quotaWarning({ service, logger, nowMs }: QuotaWarningOptions): (
     const { stateBytes: used, stateBytesMax: limit } = service.status();
     logger.warn(
       { code: "quota_exceeded", used, limit, suppressed },
-      "the store is full, and a write was refused with 507: delete, or make room",
+      "storage quota exceeded, writes are rejected with 507: delete keys or raise the quota",
     );
   };
 }

@@ -236,7 +236,7 @@ type Taken = { readonly bytes: Buffer; readonly body: unknown };
 /** The problem of a body that must be JSON and has another type; null when it has that one. */
 export function checkJsonType(contentType = ""): Problem | null {
   if (mediaTypeOf(contentType) === "application/json" && isUtf8Charset(contentType)) return null;
-  return unsupportedMediaType("This body is JSON in UTF-8: send it with Content-Type: application/json.");
+  return unsupportedMediaType("The body must be UTF-8 JSON. Send it with Content-Type: application/json.");
 }
 
 /** The body, parsed and checked unless the route takes it raw; null when the client went away while sending. */
@@ -247,7 +247,11 @@ async function takeBody<Id extends OperationId>(
 ): Promise<Result<Taken, Problem> | null> {
   const encoding = request.headers["content-encoding"];
   if (encoding !== undefined && encoding.toLowerCase() !== "identity") {
-    return err(unsupportedMediaType("Bodies must not have a Content-Encoding."));
+    return err(
+      unsupportedMediaType(
+        "Compressed request bodies are not supported. Remove Content-Encoding and send the body uncompressed.",
+      ),
+    );
   }
   const raw = options.rawBody;
   const wrongType = raw === undefined ? checkJsonType(request.headers["content-type"]) : null;
@@ -255,8 +259,8 @@ async function takeBody<Id extends OperationId>(
   const { bodyBytesMax } = context.limits;
   const size = raw ?? {
     bytesMax: bodyBytesMax,
-    what: "The body of this operation",
-    wayOut: "It needs no more than a few fields.",
+    what: "The request body",
+    wayOut: "This operation takes only a few small fields.",
   };
   const read = await takeBytes({ request, response }, size, context.bodies);
   if (read === null || !read.ok) return read;

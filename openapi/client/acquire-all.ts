@@ -15,7 +15,7 @@ import type { Transport } from "./transport.ts";
 /** Options of `locks.acquireAll`. */
 export type AcquireAllOptions = Omit<AcquireOptions, "limit" | "reentryKey" | "lockDelayMs">;
 
-/** The hold of one of the locks, with which all of them end; `fences` has that of each lock, by its name. */
+/** A hold on several locks, which are released together. `fences` maps each lock's name to its fencing token. */
 export type HoldOfAll = Hold & { readonly fences: ReadonlyMap<string, number> };
 
 type Parts = { readonly transport: Transport; readonly acquire: LockClient["acquire"] };
@@ -58,7 +58,7 @@ async function tryAll(
   if (!reply.ok) return reply;
   const { data, firstSentAt } = reply.value;
   const [first] = data.locks;
-  if (first === undefined) return err({ code: "bad_response", detail: "the grant names no lock", status: 200 });
+  if (first === undefined) return err({ code: "bad_response", detail: "the response granted no lock", status: 200 });
   const deadlineMs = firstSentAt.monotonicMs + transport.settings.requestTimeoutMs;
   const hold = await confirmHold(
     transport,

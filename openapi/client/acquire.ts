@@ -114,7 +114,12 @@ export async function confirmHold(
   // With a long TTL the lock would outlive this call by far, and nobody would hold it.
   const leftMs = heardAtMs + livesMs - clock.monotonicMs();
   if (reason === "expired" && leftMs > 0) await releaseGrant(transport, granted, Math.min(leftMs, 5_000));
-  return err({ code: "lock_lost", reason, fence, detail: `granted, but not renewed in time: ${renewal.error.detail}` });
+  return err({
+    code: "lock_lost",
+    reason,
+    fence,
+    detail: `the lock was granted, but its lease could not be renewed in time: ${renewal.error.detail}`,
+  });
 }
 
 /** Asked again after each wait: the compiler takes a property that was false for one that stays so. */

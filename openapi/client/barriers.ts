@@ -1,7 +1,7 @@
 /**
  * This file waits at barriers: it arrives once, and asks with its ticket until all have come.
  */
-import type { Answered } from "./calls.ts";
+import type { CallResult } from "./calls.ts";
 import { pause } from "./environment.ts";
 import { checkedOption, present, timeMsMax, type WriteOptions } from "./options.ts";
 import { ok } from "./result.ts";
@@ -9,20 +9,22 @@ import type { Transport } from "./transport.ts";
 
 /** Options of `barriers.arrive`. */
 export type ArriveOptions = Omit<WriteOptions, "timeoutMs"> & {
-  /** How many pass together, 1 to 1,000; all of them name the same number. */
+  /** The number of parties that pass together, from 1 to 1,000. Every party must give the same number. */
   readonly parties: number;
-  /** Milliseconds; default a day. */
+  /** The maximum wait in milliseconds. Default: one day. */
   readonly waitMs?: number;
-  /** Of an earlier call whose time was up: goes on waiting, and does not arrive again. */
+  /** The ticket from an earlier call that timed out. The call then resumes waiting instead of arriving again. */
   readonly ticket?: string;
 };
 
-/** Barriers: processes wait for each other, and go on together. */
+/** Barriers, at which processes wait for each other and then continue together. */
 export type BarrierClient = {
   /**
-   * Arrives, and settles when `parties` have. The barrier is a counter under `key`, and can be used again at once. `passed` is false when `waitMs`
-   * is over first: the arrival counts all the same, and a call with its `ticket` goes on waiting. `key_not_found` when the key
-   * was deleted, which resets the barrier.
+   * Arrives at the barrier and waits until all `parties` have arrived. The barrier is a counter stored at `key`, and is reusable
+   * immediately.
+   *
+   * If `waitMs` passes first, `passed` is false. The arrival still counts; call again with its `ticket` to keep waiting. Fails
+   * with `key_not_found` if the key is deleted, which resets the barrier.
    *
    * @example
    * ```ts
@@ -30,7 +32,7 @@ export type BarrierClient = {
    * if (arrived.ok && arrived.value.passed) console.log("begin with part", arrived.value.position);
    * ```
    */
-  readonly arrive: (key: string, options: ArriveOptions) => Answered<"arriveAtBarrier">;
+  readonly arrive: (key: string, options: ArriveOptions) => CallResult<"arriveAtBarrier">;
 };
 
 /** Milliseconds that one request is held: less than proxies wait, and a node that hangs is left after it. */

@@ -148,7 +148,7 @@ export class Batches {
     for (const one of passengers) {
       one.gone = () => {
         left -= 1;
-        if (left === 0) controller.abort(new Error("nobody waits for this batch"));
+        if (left === 0) controller.abort(new Error("every call in this batch has ended"));
       };
       untilMs = Math.min(untilMs, one.untilMs);
       one.passenger.leaves();

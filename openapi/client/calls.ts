@@ -7,8 +7,8 @@ import type { WriteOptions } from "./options.ts";
 import { ok, type Result } from "./result.ts";
 import type { AnswerOf, Call, Transport } from "./transport.ts";
 
-/** What a plain call returns: the answer of its operation, or one of its problems. */
-export type Answered<Operation extends keyof operations> = Promise<
+/** The result of a call: the operation's response, or one of its errors. */
+export type CallResult<Operation extends keyof operations> = Promise<
   Result<AnswerOf<Operation>, ProblemOf<Operation> | ClientError>
 >;
 
@@ -17,7 +17,7 @@ export async function mutate<Operation extends keyof operations>(
   transport: Transport,
   options: WriteOptions,
   call: Pick<Call<Operation>, "operation" | "send" | "together" | "storeId">,
-): Answered<Operation> {
+): CallResult<Operation> {
   const { timeoutMs, signal } = options;
   const reply = await transport.call({ mutates: true, name: transport.nameRequest(options), timeoutMs, signal, ...call });
   return reply.ok ? ok(reply.value.data) : reply;

@@ -15,9 +15,7 @@ import { createTransport } from "./transport.ts";
 import { both, type OptionRules, read, transaction, withOptionChecks, write } from "./unknown-options.ts";
 import { openWatch, type Watch, type WatchOptions } from "./watch.ts";
 
-/**
- * One client of a cluster. Its parts share an endpoint, the options and the end: after `close` every call ends with `aborted`.
- */
+/** A client of one cluster. All its parts share the same endpoints, options and lifetime. */
 export type KeyholdClient = {
   readonly config: ConfigClient;
   readonly leases: LeaseClient;
@@ -28,7 +26,8 @@ export type KeyholdClient = {
   readonly cluster: ClusterClient;
   readonly identity: IdentityClient;
   /**
-   * Changes as they are committed, in the order of revisions, with no gap and no repeat; see WatchOptions. Iterate it once.
+   * Watches committed changes in revision order, without gaps or duplicates, and fails over to another node when needed. Iterate
+   * the result only once. Throws TypeError unless exactly one of `prefix` and `targets` is given.
    *
    * @example
    * ```ts
@@ -39,7 +38,8 @@ export type KeyholdClient = {
    */
   readonly watch: (options: WatchOptions) => Watch;
   /**
-   * Ends every call, watch, live copy and hold of this client; calls end with `aborted`. Holds are not released: they end with their TTL.
+   * Closes the client, with all its calls, watches, live configs and holds. Pending and later calls fail with `aborted`. Locks
+   * are not released: they expire with their TTL.
    *
    * @example
    * ```ts
@@ -50,8 +50,11 @@ export type KeyholdClient = {
 };
 
 /**
- * A client of the cluster at `options.endpoints`, or of the node at one URL. Opens nothing until it is used. Throws TypeError for options
- * that can never work, and so do calls. Every other failure is a Result.
+ * Creates a client for the cluster at `options.endpoints`, or for one node's URL. It does not connect until the first call.
+ *
+ * Network and cluster failures are returned as a `Result`, never thrown. Programming errors are thrown: this function and the
+ * client's methods throw TypeError for invalid options. That includes an unsupported option on a write that looks like a
+ * condition or a TTL, such as `ifRevision`. A read only warns about such an option.
  *
  * @example
  * ```ts

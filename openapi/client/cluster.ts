@@ -3,7 +3,7 @@
  */
 
 import type * as wire from "../generated/types.ts";
-import type { Answered } from "./calls.ts";
+import type { CallResult } from "./calls.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
 import { type CallOptions, present } from "./options.ts";
 import { ok, type Result } from "./result.ts";
@@ -13,12 +13,12 @@ type AdminOperation = "addMember" | "promoteMember" | "removeMember" | "replaceM
 type Outcome<Operation extends AdminOperation> = Promise<Result<AnswerOf<Operation>, ProblemOf<Operation> | ClientError>>;
 
 /**
- * The membership of the cluster. Each change settles when a majority has it on disk; a repeated request changes nothing. Any node takes
- * these calls and forwards them to the leader.
+ * Cluster status and membership. A change resolves once a quorum has it on disk, and retrying it changes nothing. Any node
+ * accepts these calls and forwards them to the leader.
  */
 export type ClusterClient = {
   /**
-   * The view of the node in use, or of the one at `endpoint`. Needs no leader.
+   * Returns the status of the current node, or of the node at `endpoint`. Works without a leader.
    *
    * @example
    * ```ts
@@ -30,7 +30,8 @@ export type ClusterClient = {
     options?: CallOptions & { readonly endpoint?: string },
   ) => Promise<Result<wire.ClusterStatus, ProblemOf<"getCluster"> | ClientError>>;
   /**
-   * Adds a node that receives everything and has no vote; it may be started before or after. An id that was a member once is `id_reused`.
+   * Adds a node as a learner, which replicates the log but does not vote. You can start the node before or after this call. Fails
+   * with `id_reused` if the id belonged to a removed member.
    *
    * @example
    * ```ts
@@ -43,7 +44,7 @@ export type ClusterClient = {
     options?: CallOptions,
   ) => Outcome<"addMember">;
   /**
-   * Makes a learner a voter; `not_caught_up` says by how many entries it lags.
+   * Promotes a learner to voter. Fails with `not_caught_up`, which reports the lag in entries, if the learner is behind.
    *
    * @example
    * ```ts
@@ -53,7 +54,7 @@ export type ClusterClient = {
    */
   readonly promote: (id: string, options?: CallOptions) => Outcome<"promoteMember">;
   /**
-   * Removes a member, also a dead one; its id can never be used again. `last_voter` cannot be removed.
+   * Removes a member, even one that is down. Its id can never be reused. Fails with `last_voter` for the only voter.
    *
    * @example
    * ```ts
@@ -62,7 +63,7 @@ export type ClusterClient = {
    */
   readonly remove: (id: string, options?: CallOptions) => Outcome<"removeMember">;
   /**
-   * Removes the voter `id` and makes the learner `by` a voter, in one change.
+   * Removes the voter `id` and promotes the learner `by`, in one membership change.
    *
    * @example
    * ```ts
@@ -71,7 +72,7 @@ export type ClusterClient = {
    */
   readonly replace: (id: string, replacement: { readonly by: string }, options?: CallOptions) => Outcome<"replaceMember">;
   /**
-   * Hands leadership to `to`, or to the voter with the longest log. `transfer_timed_out` leaves the leader as it was.
+   * Transfers leadership to `to`, or to the voter with the longest log. After `transfer_timed_out`, the leader is unchanged.
    *
    * @example
    * ```ts
@@ -80,14 +81,15 @@ export type ClusterClient = {
    */
   readonly transfer: (options?: CallOptions & { readonly to?: string }) => Outcome<"transferLeadership">;
   /**
-   * Has all revisions before this one dropped, whatever watchers still need: for what must not stay readable. Settles when that has begun.
+   * Compacts all revisions before `revision`, even if watchers still need them. Use it for data that must stop being readable.
+   * Resolves when compaction has started.
    *
    * @example
    * ```ts
    * await client.cluster.compact(41);
    * ```
    */
-  readonly compact: (revision: number, options?: CallOptions) => Answered<"compactHistory">;
+  readonly compact: (revision: number, options?: CallOptions) => CallResult<"compactHistory">;
 };
 
 /** Makes the cluster part of a client. */

@@ -27,51 +27,51 @@ import { type Body, type ConfigEntry, type ConfigItem, decodeEntry, encodeCommen
 /** Options of `config.put`. */
 export type PutOptions = WriteOptions & {
   readonly expect?: Expectation;
-  /** The write counts only while this hold has its lock; else it is `not_holder`. */
+  /** Write only while this hold still has its lock. Otherwise the call fails with `not_holder`. */
   readonly guard?: Guard;
-  /** Default `application/json`, or `application/octet-stream` for a Uint8Array. */
+  /** The value's content type. Default: `application/json`, or `application/octet-stream` for a Uint8Array. */
   readonly contentType?: string;
-  /** The key is deleted when this lease ends. */
+  /** Delete the key when this lease expires or is revoked. */
   readonly leaseId?: string;
   /** A comment for the history, at most 1,024 bytes. */
   readonly comment?: string;
-  /** For a schema: set it whatever the values are that are there (`config.schemas`). */
+  /** When writing a schema, set it even if existing values violate it. See `config.schemas`. */
   readonly force?: boolean;
 };
 
 /** Options of `config.update`. */
 export type UpdateOptions = Omit<PutOptions, "expect" | "force" | "requestId"> & {
-  /** How often it reads, computes and writes at most. Default 16. */
+  /** The maximum number of read-compute-write attempts. Default: 16. */
   readonly roundsMax?: number;
 };
 
 /** Options of `config.list`. */
 export type ListOptions = ReadOptions & {
   readonly prefix?: string;
-  /** Items of a page at most; default 100. */
+  /** The maximum number of items in a page. Default: 100. */
   readonly limit?: number;
-  /** The `cursor` of the page before. */
+  /** The `cursor` of the previous page. */
   readonly cursor?: string;
   readonly keysOnly?: boolean;
-  /** The keys as they were at this revision; default the newest. */
+  /** List the keys as of this revision. Default: the latest. */
   readonly revision?: number;
 };
 
 /**
- * One page of a list; all pages show the store at `revision`. A page before the last may have few items, or none: only `cursor`
- * says whether there are more, and is null on the last one.
+ * One page of keys. All pages of a list show the store at `revision`. A page can be short or empty even though more follow; only
+ * a null `cursor` marks the last page.
  */
 export type ConfigPage = { readonly items: readonly ConfigItem[]; readonly cursor: string | null; readonly revision: number };
 
-/** Options of `config.get`: `revision` reads an old version. */
+/** Options of `config.get`. Set `revision` to read the key as of that revision. */
 export type GetOptions = ReadOptions & { readonly revision?: number };
 
-/** An entry whose value a schema has returned. */
+/** An entry whose value is the output of a schema. */
 export type TypedEntry<Value> = Omit<ConfigEntry, "value"> & { readonly value: Value };
 
-/** Why a key was not read. */
+/** The errors of a read. */
 export type GetError = ProblemOf<"getConfig"> | ClientError;
-/** Why a key was not written. */
+/** The errors of a write. */
 export type PutError = ProblemOf<"putConfig"> | ClientError;
 
 /**
@@ -79,8 +79,11 @@ export type PutError = ProblemOf<"putConfig"> | ClientError;
  */
 export type ConfigClient = {
   /**
-   * The newest version of a key, or the one at `revision`. A missing key is `key_not_found`, a revision that is no longer kept `compacted`.
-   * With a `schema` (zod, valibot, arktype, ...) the value is what that returns, or the result is `invalid_value`.
+   * Reads the latest version of a key, or its version at `revision`. Fails with `key_not_found` if the key does not exist, and
+   * with `compacted` if the revision is no longer available.
+   *
+   * With a `schema` (zod, valibot, arktype or another Standard Schema), the value is the schema's output. A value that does not
+   * match fails with `invalid_value`.
    *
    * @example
    * ```ts
@@ -97,9 +100,11 @@ export type ConfigClient = {
     (key: string, options?: GetOptions): Promise<Result<ConfigEntry, GetError>>;
   };
   /**
-   * Writes a value: anything that JSON can say, text with a `contentType` of text, or bytes. Settles once it is on the disks of a majority,
-   * or with the reason why it is not: `revision_mismatch` says that `expect` was not so, `schema_violation` that the value is not what its
-   * schema takes, `quota_exceeded` that the store is full. Throws TypeError for a value that has no JSON form.
+   * Writes a value: any JSON value, a string with a `text/*` content type, or a Uint8Array. Resolves once a quorum has it on
+   * disk.
+   *
+   * Fails with `revision_mismatch` if `expect` does not hold, `schema_violation` if the value does not match the key's schema,
+   * and `quota_exceeded` if the store is full. Throws TypeError if the value cannot be serialized as JSON.
    *
    * @example
    * ```ts
@@ -109,8 +114,8 @@ export type ConfigClient = {
    */
   readonly put: (key: string, value: unknown, options?: PutOptions) => Promise<Result<wire.ConfigWritten, PutError>>;
   /**
-   * The value of a key, with the values of other keys in the places that refer to them: `{ $ref: "keyhold:payments/host" }`. All are as they were at
-   * one revision. `reference_broken` names a reference that leads nowhere, in a circle, or too far.
+   * Reads a key and replaces each reference, such as `{ $ref: "keyhold:payments/host" }`, with that key's value. All keys are
+   * read at one revision. Fails with `reference_broken` if a reference is dangling, cyclic or nested too deeply.
    *
    * @example
    * ```ts
@@ -121,7 +126,7 @@ export type ConfigClient = {
    */
   readonly resolve: Resolve;
   /**
-   * Whether a value is what the schemas of its key take; `schema_violation` says what is wrong with it. Nothing is written.
+   * Validates a value against the key's schemas, without writing it. Fails with `schema_violation`, which lists the errors.
    *
    * @example
    * ```ts
@@ -130,12 +135,12 @@ export type ConfigClient = {
    * ```
    */
   readonly check: Check;
-  /** JSON Schemas for all keys that begin alike: values that break them are refused. */
+  /** Manages the JSON Schemas that validate the values under a prefix. */
   readonly schemas: SchemaClient;
-  /** Policies for all keys that begin alike: writes without a condition or a comment, or beyond a number of keys or bytes, are refused. */
+  /** Manages the policies that require preconditions or comments under a prefix, or limit its keys and bytes. */
   readonly policies: PolicyClient;
   /**
-   * Deletes a key. `key_not_found` when there is none, `revision_mismatch` when it is not the one that `expect` names.
+   * Deletes a key. Fails with `key_not_found` if it does not exist, and with `revision_mismatch` if `expect` does not hold.
    *
    * @example
    * ```ts
@@ -148,8 +153,8 @@ export type ConfigClient = {
     options?: WriteOptions & { readonly expect?: Exclude<Expectation, "absent">; readonly guard?: Guard },
   ) => Promise<Result<wire.ConfigDeleted, ProblemOf<"deleteConfig"> | ClientError>>;
   /**
-   * One page of the keys under a prefix, in their order, all at one revision; `pagesOf` reads them all. `compacted` when the revision of
-   * the first page is no longer kept: begin again.
+   * Lists one page of the keys under a prefix, in order. Use `pagesOf` to read every page; all are at one revision. Fails with
+   * `compacted` if the first page's revision is no longer available. Restart the list in that case.
    *
    * @example
    * ```ts
@@ -159,8 +164,8 @@ export type ConfigClient = {
    */
   readonly list: (options?: ListOptions) => Promise<Result<ConfigPage, ProblemOf<"listConfig"> | ClientError>>;
   /**
-   * One page of the versions that a key had, the newest first, as far back as they are kept: who wrote each, when and why, and the
-   * `endRevision` that replaced or deleted it. `pagesOf` reads them all.
+   * Lists one page of a key's retained versions, newest first. Each has its author, time and comment, and the `endRevision` that
+   * replaced or deleted it. Use `pagesOf` to read every page.
    *
    * @example
    * ```ts
@@ -170,7 +175,8 @@ export type ConfigClient = {
    */
   readonly history: ReadHistory;
   /**
-   * What changed in a key from one revision to another (default: the newest), as a JSON Patch that also says what was there before.
+   * Compares a key at two revisions (`to` defaults to the latest). Returns a JSON Patch whose operations also have the previous
+   * value. Fails with `key_not_found` if the key existed at neither revision.
    *
    * @example
    * ```ts
@@ -180,7 +186,8 @@ export type ConfigClient = {
    */
   readonly diff: Diff;
   /**
-   * Changes parts of a JSON value by a merge patch (RFC 7396), in which null removes a member; repeats as `update` does. `key_not_found` without a value.
+   * Applies a JSON merge patch (RFC 7396), in which null removes a member. Retries on conflict, like `update`. Fails with
+   * `key_not_found` if the key does not exist.
    *
    * @example
    * ```ts
@@ -189,7 +196,8 @@ export type ConfigClient = {
    */
   readonly patch: Patch;
   /**
-   * Writes the value that a key had at a revision once more, as a new version. `key_not_found` when it had none.
+   * Restores the value that a key had at `toRevision`, as a new version. Fails with `key_not_found` if the key did not exist
+   * then.
    *
    * @example
    * ```ts
@@ -198,8 +206,8 @@ export type ConfigClient = {
    */
   readonly rollback: Rollback;
   /**
-   * Brings all keys under a prefix back to a revision, in one transaction; those on leases are left alone. `too_large` when more than 64 differ,
-   * `revision_mismatch` when one of them changes meanwhile.
+   * Restores all keys under a prefix to `toRevision`, in one transaction. Keys with a lease are skipped. Fails with `too_large`
+   * if more than 64 keys differ, and with `revision_mismatch` if one of them changes concurrently.
    *
    * @example
    * ```ts
@@ -208,15 +216,17 @@ export type ConfigClient = {
    * ```
    */
   readonly rollbackPrefix: RollbackPrefix;
-  /** New values that reach some clients first. */
+  /** Manages gradual rollouts, which give a new value to some clients first. */
   readonly rollouts: RolloutClient;
-  /** Changes that wait for the approval of a second principal. */
+  /** Manages staged changes, which need approval by a second principal. */
   readonly staged: StagedClient;
   /**
-   * Reads the key, calls `compute` for the new value (with null if the key does not exist) and writes it only if nobody else wrote
-   * meanwhile; otherwise it begins again, after a pause. The content type and the lease of the key are kept. `revision_mismatch` is
-   * returned after `roundsMax` rounds. An error of `compute` is thrown. With a `schema` both values must be what it takes, and nothing is
-   * written that could not be read again: else the result is `invalid_value`.
+   * Updates a key with compare-and-set. Reads the key, calls `compute` with its entry (or null), and writes the result only if
+   * the key has not changed. On conflict, it backs off and starts again, so `compute` may run more than once. The key keeps its
+   * content type and lease.
+   *
+   * Fails with `revision_mismatch` after `roundsMax` attempts. With a `schema`, both the old and the new value must match it, or
+   * the call fails with `invalid_value` and writes nothing. An error thrown by `compute` is rethrown.
    *
    * @example
    * ```ts
@@ -237,8 +247,9 @@ export type ConfigClient = {
     ): Promise<Result<wire.ConfigWritten, GetError | PutError>>;
   };
   /**
-   * Adds `by` (default 1) to the whole number that a key has, 0 when there is none, and returns the sum. However many add at once, none is lost, and
-   * each has a sum of its own. `out_of_range` when it would be below `min` or above `max`.
+   * Atomically adds `by` (default 1) to a key's integer value, and returns the sum. A missing key is treated as 0. Concurrent
+   * additions are never lost, and each gets its own sum. Fails with `out_of_range` if the sum would be below `min` or above
+   * `max`.
    *
    * @example
    * ```ts
@@ -248,9 +259,11 @@ export type ConfigClient = {
    */
   readonly add: Add;
   /**
-   * Writes several keys at one revision if all `conditions` hold, and `otherwise` if one does not; `unmet` is the first that did not. With a
-   * hold among the conditions, the writes count only while it still has its lock: whoever was paused, and lost it, changes nothing. A write
-   * that is refused refuses them all. Throws TypeError for a value that has no JSON form.
+   * Runs a transaction at one revision: applies `writes` if all `conditions` hold, and `otherwise` if not. `unmet` is the index
+   * of the first condition that did not hold. With a hold as a condition, a client that was paused and lost its lock changes
+   * nothing.
+   *
+   * If one write is rejected, the whole transaction fails. Throws TypeError if a value cannot be serialized as JSON.
    *
    * @example
    * ```ts
@@ -263,9 +276,9 @@ export type ConfigClient = {
    */
   readonly transact: Transact;
   /**
-   * A copy of everything under `prefix` (such as `shop/`, with its slash), in memory, which follows the cluster from now on: always
-   * readable, typed by a schema, with events for what changes. Close it when it is no longer needed. Throws TypeError when the schema
-   * refuses the defaults.
+   * Keeps an in-memory copy of the keys under `prefix` (such as `shop/`, with its slash) up to date. The copy is always readable,
+   * can be typed by a schema, and reports changes. Close it when you no longer need it. Throws TypeError if the defaults do not
+   * match the schema.
    *
    * @example
    * ```ts

@@ -11,17 +11,17 @@ import type { Transport } from "./transport.ts";
 
 /** Options of `config.add`. */
 export type AddOptions = WriteOptions & {
-  /** The least and the most that the sum may be; default: what JavaScript counts exactly. */
+  /** The minimum and maximum allowed sum. Default: JavaScript's safe integer range. */
   readonly min?: number;
   readonly max?: number;
   readonly expect?: Expectation;
-  /** The key is deleted when this lease ends. Default: it stays on the lease that it is on. */
+  /** Delete the key when this lease expires or is revoked. Default: the key keeps its current lease. */
   readonly leaseId?: string;
   /** A comment for the history, at most 1,024 bytes. */
   readonly comment?: string;
 };
 
-/** As `config.add` is called. */
+/** The signature of `config.add`. */
 export type Add = (
   key: string,
   by?: number,

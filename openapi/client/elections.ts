@@ -2,7 +2,7 @@
  * This file elects leaders. An election is a lock, its leader is the holder, and what others are to know of the leader is the owner; so all that
  * is promised of locks holds for leaders.
  */
-import { type Answered, mutate } from "./calls.ts";
+import { type CallResult, mutate } from "./calls.ts";
 import { pause } from "./environment.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
 import type { Hold } from "./hold.ts";
@@ -14,30 +14,36 @@ import { openWatch, type WatchFailure } from "./watch.ts";
 
 /** Options of `elections.lead`. */
 export type LeadOptions = {
-  /** Milliseconds, 500 to 86,400,000: how long nobody leads after a leader died. Renewed at a third of it. */
+  /**
+   * The lease TTL in milliseconds, from 500 to 86,400,000: how long the election has no leader after the leader crashes. The
+   * lease is renewed every third of its TTL.
+   */
   readonly ttlMs: number;
-  /** What others are told of this candidate while it leads, such as its URL; at most 256 bytes. */
+  /** The value that observers see while this candidate leads, such as its URL. At most 256 bytes. */
   readonly candidate?: string;
-  /** Ends the candidacy. `work` is not told: it ends as well if it looks at this signal, and the next one leads at once. */
+  /**
+   * Ends the candidacy. It does not interrupt `work`; if `work` checks this signal and returns, the next candidate takes over
+   * immediately.
+   */
   readonly signal?: AbortSignal;
 };
 
-/** Who leads. A later leader has a higher fence. */
+/** The current leader. Each new leader has a higher fencing token. */
 export type Leader = { readonly candidate: string | null; readonly fence: number };
 
-/** What `elections.observe` yields; `leader` is null while nobody leads. `failed` is the last one. */
+/** An item from `elections.observe`. `leader` is null while there is no leader. `failed` is always the last item. */
 export type ElectionItem =
   | { readonly kind: "leader"; readonly leader: Leader | null; readonly revision: number }
   | { readonly kind: "failed"; readonly error: WatchFailure };
 
-/**
- * Leader election: of many processes one leads, and another one when it dies or stops.
- */
+/** Leader election: one of many processes leads, and another takes over when it crashes or stops. */
 export type ElectionClient = {
   /**
-   * Waits until this process leads, and runs `work` then. When the leadership is lost before `work` ends, it stands for election again and
-   * runs `work` anew: `work` should end when `hold.signal` is aborted. Settles when `work` has ended while this process led, or when `signal`
-   * was aborted (`aborted`), and at once for what waiting does not mend, such as a missing right. An error of `work` is thrown.
+   * Waits until this process is the leader, then runs `work`. `work` should return when `hold.signal` aborts. If leadership is
+   * lost before `work` returns, the client campaigns again and runs `work` again.
+   *
+   * Resolves when `work` returns while this process is still the leader. Fails with `aborted` when `signal` aborts, and
+   * immediately for errors that a retry cannot fix, such as `permission_denied`. An error thrown by `work` is rethrown.
    *
    * @example
    * ```ts
@@ -58,7 +64,8 @@ export type ElectionClient = {
     work: (hold: Hold) => Value | Promise<Value>,
   ) => Promise<Result<Value, AcquireError>>;
   /**
-   * Waits until this process leads, for up to a day, and returns the hold; `hold.release()` resigns. For one term: `lead` stands again by itself.
+   * Waits up to one day to become the leader, and returns the hold. Call `hold.release()` to resign. Unlike `lead`, it does not
+   * campaign again after losing leadership.
    *
    * @example
    * ```ts
@@ -68,7 +75,8 @@ export type ElectionClient = {
    */
   readonly campaign: (name: string, options: LeadOptions) => Promise<Result<Hold, AcquireError>>;
   /**
-   * Changes what others are told of a leader, or of a member of a group, without an election. `not_holder` when the hold has ended.
+   * Changes the value that observers see for a leader or a group member, without a new election. Fails with `not_holder` if the
+   * hold has ended.
    *
    * @example
    * ```ts
@@ -81,9 +89,9 @@ export type ElectionClient = {
     hold: Pick<Hold, "name" | "leaseId" | "fence" | "storeId">,
     candidate: string,
     options?: WriteOptions,
-  ) => Answered<"proclaim">;
+  ) => CallResult<"proclaim">;
   /**
-   * Who leads now; null when nobody does.
+   * Returns the current leader, or null if there is none.
    *
    * @example
    * ```ts
@@ -93,7 +101,7 @@ export type ElectionClient = {
    */
   readonly leader: (name: string, options?: ReadOptions) => Promise<Result<Leader | null, ProblemOf<"getLock"> | ClientError>>;
   /**
-   * Who leads, now and whenever that changes, until `signal` is aborted. Iterate it once.
+   * Yields the current leader, then every change, until `signal` aborts. Iterate the result only once.
    *
    * @example
    * ```ts

@@ -4,16 +4,16 @@
  */
 import { openWatchSocket, type WatchSocket, type WatchSocketOptions } from "./watch-socket.ts";
 
-/** Milliseconds on two clocks, and timers. `setTimer` returns a function that cancels the timer. */
+/** Two clocks in milliseconds, and timers. `setTimer` returns a function that cancels the timer. */
 export type Clock = {
-  /** Never goes back, but may stand still while the machine is suspended. */
+  /** Never goes backwards, but may stop while the machine is suspended. */
   readonly monotonicMs: () => number;
-  /** Milliseconds since 1970. Goes on while the machine is suspended, but may be set forward or back at any time. */
+  /** Unix time in milliseconds. It advances during a suspend, but can jump in either direction. */
   readonly wallTimeMs: () => number;
   readonly setTimer: (delayMs: number, callback: () => void) => () => void;
 };
 
-/** What the client uses of its surroundings. */
+/** The client's dependencies on its host, which tests can replace. */
 export type Environment = {
   readonly clock: Clock;
   /** Uniform in [0, 1). */
@@ -23,7 +23,7 @@ export type Environment = {
   readonly fetch?: (request: Request) => Promise<Response>;
   /** Reports a likely mistake in the calling program. Default: `console.warn`. */
   readonly warn?: (message: string) => void;
-  /** Begins to connect to a node, for one watch. */
+  /** Opens the connection to a node for one watch. */
   readonly openSocket: (options: WatchSocketOptions) => WatchSocket;
 };
 

@@ -5,7 +5,7 @@
 import type * as wire from "../generated/types.ts";
 import type { InvalidValue } from "./schema.ts";
 
-/** The problems that one operation documents. */
+/** The errors that the OpenAPI spec lists for an operation. */
 export type ProblemOf<Operation extends keyof wire.operations> = ProblemIn<
   wire.operations[Operation]["responses"][keyof wire.operations[Operation]["responses"]]
 >;
@@ -13,23 +13,23 @@ type ProblemIn<Response> = Response extends { readonly content: { readonly "appl
   ? Body
   : never;
 
-/** No endpoint gave an answer before the deadline; nothing was written. */
+/** No endpoint responded before the deadline. Nothing was written. */
 export type Unreachable = { readonly code: "unreachable"; readonly detail: string; readonly attempts: number };
-/** The caller's signal was aborted, or the client was closed. A write may have happened. */
+/** The caller's signal aborted, or the client was closed. A write may still have taken effect. */
 export type Aborted = { readonly code: "aborted"; readonly detail: string };
-/** Something that is not a Keyhold node answered. */
+/** The response did not come from a Keyhold node. */
 export type BadResponse = { readonly code: "bad_response"; readonly detail: string; readonly status: number };
-/** The hold ended before its holder released it. */
+/** The lock was lost before its holder released it. */
 export type LockLost = {
   readonly code: "lock_lost";
   readonly detail: string;
   readonly reason: "expired" | "leaseGone" | "notHolder";
   readonly fence: number;
 };
-/** The errors that any operation can return besides its own problems; `store_changed` only where it names a hold. */
+/** The errors that any call can return in addition to its own. `store_changed` occurs only for calls that name a hold. */
 export type ClientError = Unreachable | Aborted | BadResponse | wire.OutcomeUnknownProblem | wire.StoreChangedProblem;
 
-/** Every code that an error of this package can carry. */
+/** Every error code that this package can return. */
 export type KeyholdErrorCode =
   | wire.ErrorCode
   | wire.WatchErrorCode
@@ -37,100 +37,114 @@ export type KeyholdErrorCode =
   | LockLost["code"]
   | InvalidValue["code"];
 
-type Row = { readonly repeats: boolean; readonly meaning: string };
+type Row = { readonly retryable: boolean; readonly meaning: string };
+
+const rows = {
+  invalid_request: { retryable: false, meaning: "the request is invalid" },
+  unauthenticated: { retryable: false, meaning: "the node requires authentication, and the token is missing or invalid" },
+  permission_denied: { retryable: false, meaning: "none of the caller's roles grants the permission" },
+  role_not_found: { retryable: false, meaning: "the role does not exist" },
+  principal_not_found: { retryable: false, meaning: "the principal does not exist" },
+  token_not_found: { retryable: false, meaning: "the token does not exist" },
+  role_in_use: { retryable: false, meaning: "the role is still assigned to a principal" },
+  role_fixed: { retryable: false, meaning: "the built-in role cannot be changed" },
+  last_admin: { retryable: false, meaning: "the change would leave no valid admin token" },
+  future_revision: { retryable: false, meaning: "the revision does not exist yet" },
+  key_not_found: { retryable: false, meaning: "the key does not exist" },
+  out_of_range: { retryable: false, meaning: "the sum would be below min or above max" },
+  lease_not_found: { retryable: false, meaning: "the lease does not exist, has expired or was revoked" },
+  ticket_not_found: { retryable: false, meaning: "no waiter has this ticket" },
+  not_found: { retryable: false, meaning: "the node does not know the path; the client and node versions may differ" },
+  method_not_allowed: {
+    retryable: false,
+    meaning: "the node does not support the HTTP method; the client and node versions may differ",
+  },
+  lock_held: { retryable: false, meaning: "another client holds the lock" },
+  already_held: { retryable: false, meaning: "this lease already holds the lock or is waiting for it" },
+  wait_timeout: { retryable: false, meaning: "the lock was not granted within waitMs" },
+  wait_cancelled: { retryable: false, meaning: "the waiter was removed from the queue" },
+  not_holder: { retryable: false, meaning: "this fencing token does not hold the lock" },
+  lease_gone: { retryable: false, meaning: "the waiter's lease expired or was revoked" },
+  compacted: { retryable: false, meaning: "the revision has been compacted" },
+  revision_mismatch: { retryable: false, meaning: "the precondition on the key's revision failed" },
+  too_large: { retryable: false, meaning: "the request exceeds a size limit" },
+  unsupported_media_type: { retryable: false, meaning: "the content type or encoding is not supported" },
+  request_mismatch: { retryable: false, meaning: "the request id was already used for a different request" },
+  limit_reached: { retryable: false, meaning: "a limit of the store, the node or the socket was reached" },
+  approval_required: { retryable: false, meaning: "the change must be staged by one principal and approved by another" },
+  rollout_not_found: { retryable: false, meaning: "the key has no active rollout" },
+  rollout_unhealthy: { retryable: false, meaning: "the rollout's health key is not true" },
+  schema_violation: { retryable: false, meaning: "a value failed JSON Schema validation" },
+  reference_broken: { retryable: false, meaning: "a reference to another key cannot be resolved" },
+  precondition_required: { retryable: false, meaning: "the prefix's policy requires a precondition on every write" },
+  prefix_full: { retryable: false, meaning: "the prefix's quota is exceeded; delete keys to free space" },
+  quota_exceeded: { retryable: false, meaning: "the storage quota is exceeded; delete keys to free space" },
+  internal: { retryable: false, meaning: "the node had an unexpected error" },
+  no_leader: { retryable: true, meaning: "no leader could be reached; nothing was written" },
+  overloaded: { retryable: true, meaning: "the node is overloaded; nothing was written" },
+  shutting_down: { retryable: true, meaning: "the node is shutting down; nothing was written" },
+  not_ready: { retryable: false, meaning: "the node is not ready for traffic" },
+  outcome_unknown: { retryable: true, meaning: "the write may or may not take effect" },
+  already_member: { retryable: false, meaning: "a member already has this id or address" },
+  membership_limit: { retryable: false, meaning: "the cluster has reached its limit of member ids, including removed members" },
+  too_many_members: { retryable: false, meaning: "the cluster has reached its limit of members" },
+  id_reused: { retryable: false, meaning: "the id belonged to a removed member; use a new one" },
+  not_member: { retryable: false, meaning: "no member has this id" },
+  not_learner: { retryable: false, meaning: "the member is not a learner" },
+  not_caught_up: { retryable: false, meaning: "the learner is too far behind to be promoted" },
+  instance_unknown: { retryable: false, meaning: "the learner has not registered its data directory yet" },
+  last_voter: { retryable: false, meaning: "the last voter cannot be removed" },
+  change_in_progress: { retryable: false, meaning: "another membership change is in progress" },
+  transfer_in_progress: { retryable: false, meaning: "a leadership transfer is in progress" },
+  no_transfer_target: { retryable: false, meaning: "no voter can take over leadership" },
+  transfer_timed_out: { retryable: false, meaning: "the leadership transfer timed out" },
+  upgrade_in_progress: { retryable: true, meaning: "some members do not support this operation yet; nothing was written" },
+  forward_loop: { retryable: true, meaning: "the leader changed during the request; nothing was changed" },
+  recovering: { retryable: true, meaning: "the node lost data and has not recovered it yet; try another node" },
+  origin_not_allowed: { retryable: false, meaning: "the web page's origin is not allowed" },
+  rate_limited: { retryable: true, meaning: "the principal exceeded its rate limit; nothing was done" },
+  request_timeout: { retryable: true, meaning: "the request did not arrive in time; nothing was written" },
+  expectation_failed: { retryable: false, meaning: "the node does not support the Expect header" },
+  misdirected_request: { retryable: false, meaning: "the endpoint's host name is not allowed on this node" },
+  header_too_large: { retryable: false, meaning: "the request headers are too large" },
+  revision_not_reached: { retryable: true, meaning: "the node did not reach the revision in time" },
+  store_changed: {
+    retryable: false,
+    meaning: "the cluster was recreated or restored; the old store's leases, fencing tokens and revisions are invalid",
+  },
+  slow_consumer: { retryable: true, meaning: "the watcher consumed events too slowly" },
+  unreachable: { retryable: false, meaning: "no endpoint responded before the deadline; nothing was written" },
+  aborted: { retryable: false, meaning: "the caller's signal was aborted, or the client was closed" },
+  bad_response: { retryable: false, meaning: "the response did not come from a Keyhold node" },
+  lock_lost: { retryable: false, meaning: "the lock was lost before its holder released it" },
+  invalid_value: { retryable: false, meaning: "the value failed the caller's schema" },
+} as const satisfies Record<KeyholdErrorCode, Row>;
+
+type ErrorTable = {
+  readonly [Code in keyof typeof rows]: (typeof rows)[Code] & {
+    /** @deprecated Use `retryable`. */
+    readonly repeats: (typeof rows)[Code]["retryable"];
+  };
+};
 
 /**
- * All error codes. `repeats`: the client tries again, on another node, under the same request id, until its deadline, and returns the code
- * only after that.
+ * Every error code with its meaning. If `retryable` is true, the client retries on another node with the same request id, and
+ * returns the code only once its deadline has passed.
  */
-export const errorTable = {
-  invalid_request: { repeats: false, meaning: "the request is malformed" },
-  unauthenticated: { repeats: false, meaning: "the node wants a token, and was given none that is valid" },
-  permission_denied: { repeats: false, meaning: "no role of the caller grants this" },
-  role_not_found: { repeats: false, meaning: "there is no such role" },
-  principal_not_found: { repeats: false, meaning: "there is no such principal" },
-  token_not_found: { repeats: false, meaning: "there is no such token" },
-  role_in_use: { repeats: false, meaning: "a principal still has the role" },
-  role_fixed: { repeats: false, meaning: "the role is built in" },
-  last_admin: { repeats: false, meaning: "nobody could manage identity any more" },
-  future_revision: { repeats: false, meaning: "the revision does not exist yet" },
-  key_not_found: { repeats: false, meaning: "the key does not exist" },
-  out_of_range: { repeats: false, meaning: "the sum would be out of its bounds" },
-  lease_not_found: { repeats: false, meaning: "the lease does not exist or has ended" },
-  ticket_not_found: { repeats: false, meaning: "no waiter has this ticket" },
-  not_found: { repeats: false, meaning: "the node does not know the path: client and node differ in version" },
-  method_not_allowed: { repeats: false, meaning: "the node does not know the verb: client and node differ in version" },
-  lock_held: { repeats: false, meaning: "somebody holds the lock" },
-  already_held: { repeats: false, meaning: "this lease holds the lock or waits for it" },
-  wait_timeout: { repeats: false, meaning: "the wait ended before the lock was free" },
-  wait_cancelled: { repeats: false, meaning: "the waiter was removed from the queue" },
-  not_holder: { repeats: false, meaning: "this fence does not hold the lock" },
-  lease_gone: { repeats: false, meaning: "the lease ended while its owner waited" },
-  compacted: { repeats: false, meaning: "the revision is no longer kept" },
-  revision_mismatch: { repeats: false, meaning: "the key has another revision" },
-  too_large: { repeats: false, meaning: "the body is too large" },
-  unsupported_media_type: { repeats: false, meaning: "the content type is not accepted" },
-  request_mismatch: { repeats: false, meaning: "the request id named another request before" },
-  limit_reached: { repeats: false, meaning: "a limit of the store or the socket is reached" },
-  approval_required: { repeats: false, meaning: "the change must be staged by one principal and approved by another" },
-  rollout_not_found: { repeats: false, meaning: "no rollout of the key is under way" },
-  rollout_unhealthy: { repeats: false, meaning: "the health key of the rollout is not true" },
-  schema_violation: { repeats: false, meaning: "a value is not what its schema takes" },
-  reference_broken: { repeats: false, meaning: "a value refers to another one that cannot be put in its place" },
-  precondition_required: { repeats: false, meaning: "the policy of the prefix refuses writes that expect nothing" },
-  prefix_full: { repeats: false, meaning: "the policy of the prefix leaves no room; deleting makes some" },
-  quota_exceeded: { repeats: false, meaning: "the store is full; deleting makes room" },
-  internal: { repeats: false, meaning: "the node failed" },
-  no_leader: { repeats: true, meaning: "no leader could be reached; nothing was written" },
-  overloaded: { repeats: true, meaning: "a queue of the node is full; nothing was written" },
-  shutting_down: { repeats: true, meaning: "the node is shutting down; nothing was written" },
-  not_ready: { repeats: false, meaning: "the node should not get traffic" },
-  outcome_unknown: { repeats: true, meaning: "the write may or may not happen" },
-  already_member: { repeats: false, meaning: "the id or the address is a member's" },
-  membership_limit: { repeats: false, meaning: "the cluster remembers as many ids of members, past ones included, as it can" },
-  too_many_members: { repeats: false, meaning: "the cluster has as many members as it can have" },
-  id_reused: { repeats: false, meaning: "the id was a member once; take a new one" },
-  not_member: { repeats: false, meaning: "no member has this id" },
-  not_learner: { repeats: false, meaning: "the member is no learner" },
-  not_caught_up: { repeats: false, meaning: "the learner lags too far to vote" },
-  instance_unknown: { repeats: false, meaning: "the learner has not published its data folder yet" },
-  last_voter: { repeats: false, meaning: "the last voter cannot leave" },
-  change_in_progress: { repeats: false, meaning: "another change of the membership is under way" },
-  transfer_in_progress: { repeats: false, meaning: "leadership is being handed over" },
-  no_transfer_target: { repeats: false, meaning: "no voter can take the leadership" },
-  transfer_timed_out: { repeats: false, meaning: "the leadership was not taken in time" },
-  upgrade_in_progress: { repeats: true, meaning: "not every member knows this command yet; nothing was written" },
-  forward_loop: { repeats: true, meaning: "the leader changed during the request; nothing was changed" },
-  recovering: { repeats: true, meaning: "the node lost data and does not have it back yet; another one can answer" },
-  origin_not_allowed: { repeats: false, meaning: "the page that sent the request may not use this node" },
-  rate_limited: { repeats: true, meaning: "the principal has used up what it may use each second; nothing was done" },
-  request_timeout: { repeats: true, meaning: "the request did not arrive in time; nothing was written" },
-  expectation_failed: { repeats: false, meaning: "the node does not support the Expect header" },
-  misdirected_request: { repeats: false, meaning: "the host name of the endpoint is not one of the node's" },
-  header_too_large: { repeats: false, meaning: "the head of the request is too large" },
-  revision_not_reached: { repeats: true, meaning: "the node did not reach the revision in time" },
-  store_changed: {
-    repeats: false,
-    meaning: "the cluster was made again or restored: it knows nothing of what the old store gave out",
-  },
-  slow_consumer: { repeats: true, meaning: "the watcher took events too slowly" },
-  unreachable: { repeats: false, meaning: "no endpoint answered before the deadline; nothing was written" },
-  aborted: { repeats: false, meaning: "the caller's signal was aborted, or the client was closed" },
-  bad_response: { repeats: false, meaning: "something that is not a Keyhold node answered" },
-  lock_lost: { repeats: false, meaning: "the hold ended before its holder released it" },
-  invalid_value: { repeats: false, meaning: "the schema of the caller refuses the value" },
-} as const satisfies Record<KeyholdErrorCode, Row>;
+export const errorTable = Object.fromEntries(
+  Object.entries(rows).map(([code, row]) => [code, { ...row, repeats: row.retryable }]),
+) as ErrorTable;
 
 /** Whether the client repeats requests that were answered with `code`. */
 export function repeats(code: string): boolean {
-  return Object.hasOwn(errorTable, code) && errorTable[code as KeyholdErrorCode].repeats;
+  return Object.hasOwn(errorTable, code) && errorTable[code as KeyholdErrorCode].retryable;
 }
 
 /** The problem `outcome_unknown`, made by the client when a request that may have been carried out got no answer. */
 export function outcomeUnknown(detail: string): wire.OutcomeUnknownProblem {
   return {
     type: "urn:keyhold:problem:outcome_unknown",
-    title: "The write may or may not happen",
+    title: "Write outcome is unknown",
     status: 504,
     code: "outcome_unknown",
     detail,
@@ -141,20 +155,20 @@ export function outcomeUnknown(detail: string): wire.OutcomeUnknownProblem {
 export function storeChanged(): wire.StoreChangedProblem {
   return {
     type: "urn:keyhold:problem:store_changed",
-    title: "The store is another one",
+    title: "Store has changed",
     status: 412,
     code: "store_changed",
-    detail: "The cluster was made again, or another one is at its address: it knows nothing of this hold.",
+    detail: "The cluster was recreated, or a different cluster is at this address. The hold is not valid there.",
   };
 }
 
 /** The problem `invalid_request`, made by the client for arguments that no request can say. */
 export function invalidRequest(detail: string): wire.InvalidRequestProblem {
   const type = "urn:keyhold:problem:invalid_request";
-  return { type, title: "The request is malformed", status: 400, code: "invalid_request", detail };
+  return { type, title: "Invalid request", status: 400, code: "invalid_request", detail };
 }
 
-/** The reason on a hold's signal: why the lock may no longer be relied on. */
+/** The abort reason of a hold's signal. It says why the lock can no longer be relied on. */
 export class LockLostError extends Error {
   override readonly name = "LockLostError";
   readonly code = "lock_lost";

@@ -14,27 +14,25 @@ import { openWatch, type WatchFailure } from "./watch.ts";
 
 /** Options of `groups.join`. */
 export type JoinOptions = Omit<LeadOptions, "candidate"> & {
-  /** The name of this member, such as the host and the process: no other member has it at the same time. */
+  /** This member's name, such as its host and process id. Only one member can have a name at a time. */
   readonly member: string;
-  /** What others are told of it, such as its URL; at most 256 bytes. */
+  /** The value that observers see for this member, such as its URL. At most 256 bytes. */
   readonly about?: string;
 };
 
-/** A present member. One that joins again has a higher fence than before. */
+/** A current member. A member that rejoins gets a higher fencing token. */
 export type GroupMember = { readonly member: string; readonly about: string | null; readonly fence: number };
 
-/** What `groups.observe` yields: all members, by name. `failed` is the last one. */
+/** An item from `groups.observe`: all members, ordered by name. `failed` is always the last item. */
 export type GroupItem =
   | { readonly kind: "members"; readonly members: readonly GroupMember[]; readonly revision: number }
   | { readonly kind: "failed"; readonly error: WatchFailure };
 
-/**
- * Group membership: who is there now, for service discovery, for sharing work, or to begin when enough have come.
- */
+/** Group membership, for service discovery, sharing work, or waiting until enough processes have started. */
 export type GroupClient = {
   /**
-   * Joins the group, and stays for as long as `work` runs; as `elections.lead`, of which this is one with a single candidate: a membership that was
-   * lost is taken up again, with `work` run anew.
+   * Joins the group and stays a member while `work` runs. It behaves and fails like `elections.lead`: if the membership is lost,
+   * the client rejoins and runs `work` again.
    *
    * @example
    * ```ts
@@ -55,7 +53,7 @@ export type GroupClient = {
     work: (hold: Hold) => Value | Promise<Value>,
   ) => Promise<Result<Value, AcquireError>>;
   /**
-   * Who is there now, in the order of names.
+   * Lists the current members, ordered by name.
    *
    * @example
    * ```ts
@@ -68,7 +66,7 @@ export type GroupClient = {
     options?: ReadOptions,
   ) => Promise<Result<readonly GroupMember[], ProblemOf<"listLocks"> | ClientError>>;
   /**
-   * Who is there, now and whenever that changes, until `signal` is aborted. Iterate it once.
+   * Yields the current members, and again after every change, until `signal` aborts. Iterate the result only once.
    *
    * @example
    * ```ts

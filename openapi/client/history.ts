@@ -9,23 +9,23 @@ import { type ConfigEntry, decodeEntry } from "./value.ts";
 
 /** Options of `config.history`. */
 export type HistoryOptions = ReadOptions & {
-  /** Versions of a page at most; default 100. */
+  /** The maximum number of versions in a page. Default: 100. */
   readonly limit?: number;
-  /** The `cursor` of the page before. */
+  /** The `cursor` of the previous page. */
   readonly cursor?: string;
 };
 
-/** A version that a key had; `endRevision` is null for the newest. */
+/** One version of a key. `endRevision` is null for the current version. */
 export type ConfigVersion = ConfigEntry & { readonly endRevision: number | null };
 
-/** One page of a history; `cursor` is null on the last one. */
+/** One page of a key's history. `cursor` is null on the last page. */
 export type HistoryPage = {
   readonly items: readonly ConfigVersion[];
   readonly cursor: string | null;
   readonly revision: number;
 };
 
-/** As `config.history` is called. */
+/** The signature of `config.history`. */
 export type ReadHistory = (
   key: string,
   options?: HistoryOptions,

@@ -10,7 +10,10 @@ import { type CallOptions, callMsOf, present } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
 
-/** Why a hold was not resumed. `lock_lost`: it has ended, or is of another store. After any other error the token may still be good. */
+/**
+ * The errors of `locks.resume`. `lock_lost` means that the hold has ended or belongs to another store. After any other error, the
+ * token may still be valid.
+ */
 export type ResumeError = LockLost | ProblemOf<"verifyLock"> | ProblemOf<"keepAliveLease"> | ClientError;
 
 /** Makes a hold of a token: the fence must hold the lock, under this lease of this store, and the lease must have been renewed. */
@@ -29,7 +32,7 @@ export async function resumeHold(
     if (code === "not_holder") return lost(fence, "notHolder", "the lock is free or has another holder");
     return code === "store_changed" ? lost(fence, "notHolder", detail) : verified;
   }
-  if (verified.value.leaseId !== leaseId) return lost(fence, "notHolder", "the fence is that of another lease");
+  if (verified.value.leaseId !== leaseId) return lost(fence, "notHolder", "the fencing token belongs to a different lease");
   const renewal = await renewLease(transport, leaseId, {
     timeoutMs: Math.max(0, deadlineMs - clock.monotonicMs()),
     attemptTimeoutMs: renewalAttemptMs(ttlMs, settings.attemptTimeoutMs),
@@ -40,7 +43,7 @@ export async function resumeHold(
     const { data, sentAt } = renewal.value;
     return ok(new Hold(transport, { name, fence, storeId, leaseId, ttlMs: data.ttlMs, aliveAt: sentAt }));
   }
-  return renewal.error.code === "lease_not_found" ? lost(fence, "leaseGone", `lease ${leaseId} has ended`) : renewal;
+  return renewal.error.code === "lease_not_found" ? lost(fence, "leaseGone", `lease ${leaseId} expired or was revoked`) : renewal;
 }
 
 function lost(fence: number, reason: LockLost["reason"], detail: string): Result<never, LockLost> {

@@ -17,7 +17,7 @@ import { err, ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
 import { read, unsupportedOption } from "./unknown-options.ts";
 
-/** Why a release failed; the hold then ends with its TTL. */
+/** The errors of `hold.release`. After a failed release, the hold expires with its TTL. */
 export type ReleaseError = ProblemOf<"releaseLock"> | ClientError;
 
 /**
@@ -40,12 +40,13 @@ export function renewalAttemptMs(ttlMs: number, attemptTimeoutMs: number): numbe
 const lookEveryMs = 1_000;
 
 /**
- * `held`: renewed in time. `jeopardy`: no renewal was acknowledged for half of the TTL, and the lock is safe for `remainingMs()` only.
- * `lost`: the lock may be somebody else's. `released`: given back, or handed over.
+ * The state of a hold. `held`: the lease is being renewed in time. `jeopardy`: no renewal was acknowledged for half of the TTL,
+ * so the lock is safe only for `remainingMs()`. `lost`: another client may have the lock. `released`: the hold was released or
+ * handed over.
  */
 export type HoldState = "held" | "jeopardy" | "lost" | "released";
 
-/** What another process needs to go on with a hold; can be sent as JSON. Whoever has it can use the lock. */
+/** The data that another process needs to resume a hold. It can be sent as JSON. Any process that has it can use the lock. */
 export type HoldToken = {
   readonly name: string;
   readonly fence: number;
@@ -63,7 +64,7 @@ export type HoldFacts = HoldToken & {
 };
 
 /**
- * A held lock. Renews itself until it is released or lost.
+ * A held lock. It renews its lease until it is released or lost.
  *
  * @example
  * ```ts
@@ -76,11 +77,11 @@ export type HoldFacts = HoldToken & {
  */
 export class Hold {
   readonly name: string;
-  /** Pass it to the resource that the lock protects, which must refuse a smaller one than it has seen. */
+  /** The fencing token. Pass it to the protected resource, which must reject any token lower than the highest it has seen. */
   readonly fence: number;
   /**
-   * The store that the fence belongs to. A cluster that was made again has another one, and its fences begin again: a resource that
-   * guards against stale holders must accept a fence only with the store that it expects.
+   * The store that issued the fencing token. A recreated cluster has a new store, whose tokens start again, so a fenced resource
+   * must accept tokens only from the store that it expects.
    */
   readonly storeId: string;
   readonly leaseId: string;
@@ -102,7 +103,7 @@ export class Hold {
   #cancelDeadline = () => {};
   #released: Promise<Result<wire.LockReleased, ReleaseError>> | undefined;
 
-  /** Called by `locks.acquire`. */
+  /** Internal. Use `locks.acquire` to get a hold. */
   constructor(transport: Transport, facts: HoldFacts) {
     this.name = facts.name;
     this.fence = facts.fence;
@@ -116,14 +117,14 @@ export class Hold {
     this.#states = new Listeners(transport.settings.environment.clock);
     this.#asks = new Listeners(transport.settings.environment.clock);
     this.#unlinkClosed = onAbort(transport.closed, () => {
-      this.#end("expired", "the client was closed, so the hold is not renewed");
+      this.#end("expired", "the client was closed, so the hold is no longer renewed");
     });
     this.#schedule();
   }
 
   /**
-   * Aborted, with a LockLostError as reason, once the lock may no longer be relied on: lost, not renewed in time, or released. After a
-   * suspend it is aborted when it is read, or within a second. A wall clock that is set forward may abort it early.
+   * Aborts, with a `LockLostError` as its reason, once the lock is lost, not renewed in time, or released. After a suspend, it
+   * aborts as soon as you read this property, or within a second. A forward jump of the wall clock may abort it early.
    */
   get signal(): AbortSignal {
     this.#checkDeadline();
@@ -131,8 +132,8 @@ export class Hold {
   }
 
   /**
-   * How many milliseconds the lock is safe without another renewal, by the clock that counted more since the last one; 0 when
-   * it is no longer held.
+   * Returns how many milliseconds the lock is safe without another renewal, or 0 if it is no longer held. It uses whichever of
+   * the monotonic and wall clocks has advanced more since the last renewal.
    *
    * @example
    * ```ts
@@ -146,14 +147,14 @@ export class Hold {
     return this.#ended.signal.aborted ? 0 : this.#leftMs();
   }
 
-  /** How the hold stands now. After a suspend it is right when it is read. */
+  /** The hold's current state. It is accurate when read, even right after a suspend. */
   get state(): HoldState {
     this.#look();
     return this.#state;
   }
 
   /**
-   * Calls `listener` with each new state. Returns a function that ends this.
+   * Calls `listener` on every state change. Returns a function that unsubscribes.
    *
    * @example
    * ```ts
@@ -169,8 +170,8 @@ export class Hold {
   }
 
   /**
-   * Calls `listener` when somebody asks for the lock (`locks.askForRelease`), within a third of the TTL. The hold goes on until it is released: let go
-   * when it suits the work. Returns a function that ends this.
+   * Calls `listener` when another client calls `locks.askForRelease`, within a third of the TTL. The hold continues until you
+   * release it. Returns a function that unsubscribes.
    *
    * @example
    * ```ts
@@ -189,9 +190,11 @@ export class Hold {
   }
 
   /**
-   * Ends this hold, but not the lock, and returns what another process needs to go on with it: `locks.resume(token)`, within what is left
-   * of the TTL. The fence stays the same, so what was written under it must have arrived before: nothing can tell the two processes apart.
-   * Give the token to one process only. `lock_lost` when the hold has ended.
+   * Ends this hold without releasing the lock, and returns a token. Another process must pass it to `locks.resume` within the
+   * remaining TTL. Fails with `lock_lost` if the hold has already ended.
+   *
+   * The fencing token stays the same, so a resource cannot distinguish the two processes. Let your writes finish first, and give
+   * the token to only one process.
    *
    * @example
    * ```ts
@@ -208,7 +211,7 @@ export class Hold {
       const isLost = reason !== "released" && reason !== "handedOver";
       return err({ code: "lock_lost", reason: isLost ? reason : "notHolder", detail: String(signal.reason?.message), fence });
     }
-    const detail = "the hold was handed over, and is released by the process that resumed it";
+    const detail = "the hold was handed over; the process that resumed it must release it";
     // Before the end: a listener may release what has ended.
     this.#released = Promise.resolve(err({ code: "aborted", detail }));
     this.#end("handedOver", "the hold was handed over");
@@ -216,8 +219,8 @@ export class Hold {
   }
 
   /**
-   * Asks the cluster, linearizably, whether this fence holds the lock. `not_holder` ends the hold. The answer may be out of date when it
-   * arrives; what protects a resource is that it compares fences itself.
+   * Checks with a linearizable read that this hold still has the lock. If not, it fails with `not_holder` and ends the hold. The
+   * result can be out of date when it arrives; a resource is safe only if it compares fencing tokens itself.
    *
    * @example
    * ```ts
@@ -236,7 +239,8 @@ export class Hold {
   }
 
   /**
-   * Gives the lock to the next waiter. Safe to repeat: every call returns the outcome of the first that was answered.
+   * Releases the lock to the next waiter. It is safe to call again: every call returns the first definite outcome. Fails with
+   * `not_holder` if the lock was already lost.
    *
    * @example
    * ```ts
@@ -251,7 +255,7 @@ export class Hold {
     return this.#released;
   }
 
-  /** Releases; if that fails, the hold ends with its TTL. */
+  /** Releases the lock. If that fails, the hold expires with its TTL. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release();
   }
@@ -320,7 +324,7 @@ export class Hold {
       this.#schedule();
       this.#noteAsked(reply.value.data.releaseAsked);
     } else if (reply.error.code === "lease_not_found") {
-      this.#end("leaseGone", `lease ${this.leaseId} has ended`);
+      this.#end("leaseGone", `lease ${this.leaseId} expired or was revoked`);
     } else if (reply.error.code === "store_changed") {
       this.#end("leaseGone", reply.error.detail);
     } else {
@@ -336,7 +340,7 @@ export class Hold {
   }
 
   #checkDeadline(): void {
-    if (this.#leftMs() <= 0) this.#end("expired", "no renewal was acknowledged in time");
+    if (this.#leftMs() <= 0) this.#end("expired", "no lease renewal was acknowledged in time");
   }
 
   #look(): void {

@@ -7,29 +7,31 @@ import { contained } from "./listeners.ts";
 import type { Settings } from "./options.ts";
 import type { Call, Transport } from "./transport.ts";
 
-/** The name of an operation in keyhold.yaml, such as `putConfig`. */
+/** An `operationId` from the OpenAPI spec, such as `putConfig`. */
 export type OperationName = keyof operations;
 
-/** How a call ended. */
+/** The outcome of a call. */
 export type CallEnd = {
-  /** The code of its error; null when it succeeded. */
+  /** The error code, or null on success. */
   readonly code: KeyholdErrorCode | null;
   readonly detail: string | null;
-  /** From the call to its result, repeats and pauses included. */
+  /** The total duration, including retries and backoff. */
   readonly durationMs: number;
-  /** Attempts after which another one was made, or none was left to make. */
+  /** The number of attempts that got no response or a retryable error. */
+  readonly retries: number;
+  /** @deprecated Use `retries`. */
   readonly setbacks: number;
 };
 
 /**
- * One attempt that a node did not answer, or refused for now. The client goes on by itself, at another node, as long as it has time; a
- * watch does so for ever, from where it was.
+ * Reported when an attempt gets no response or a retryable error. The client retries on another node until the request deadline.
+ * A watch retries indefinitely, and resumes where it stopped.
  */
-export type CallSetback = { readonly operation: OperationName | "watch"; readonly endpoint: string; readonly detail: string };
+export type RetryEvent = { readonly operation: OperationName | "watch"; readonly endpoint: string; readonly detail: string };
 
 /**
- * Functions that are told what the client does. They are called at once, in the context of the caller, and cannot change a call: what they
- * throw is thrown in a turn of its own.
+ * Callbacks for logging, metrics and tracing. They run synchronously in the caller's context and cannot affect a call. An error
+ * that a hook throws is rethrown asynchronously.
  *
  * @example
  * ```ts
@@ -37,31 +39,42 @@ export type CallSetback = { readonly operation: OperationName | "watch"; readonl
  *   endpoints: ["http://127.0.0.1:7001"],
  *   hooks: {
  *     call: ({ operation }) => ({ code, durationMs }) => console.log(operation, code ?? "ok", durationMs),
- *     setback: ({ operation, endpoint, detail }) => console.warn(`${operation} at ${endpoint}: ${detail}`),
+ *     retry: ({ operation, endpoint, detail }) => console.warn(`${operation} at ${endpoint}: ${detail}`),
  *   },
  * });
  * client.close();
  * ```
  */
 export type ClientHooks = {
-  /** Called when a call to the cluster begins. What it returns is called once, when that has ended. */
+  /** Called when a call to the cluster starts. The function that it returns is called once, when the call ends. */
   readonly call?: (call: { readonly operation: OperationName }) => (end: CallEnd) => void;
-  readonly setback?: (setback: CallSetback) => void;
+  /** Called after each attempt that gets no response or a retryable error. */
+  readonly retry?: (event: RetryEvent) => void;
+  /** @deprecated Use `retry`. */
+  readonly setback?: (event: RetryEvent) => void;
 };
 
+/** Calls the `retry` hook, and its deprecated alias. */
+export function reportRetry({ environment: { clock }, hooks }: Settings, event: RetryEvent): void {
+  contained(clock, () => hooks.retry?.(event));
+  contained(clock, () => hooks.setback?.(event));
+}
+
 /** `call` with the hooks around it. */
-export function withHooks(call: Transport["call"], { environment: { clock }, hooks }: Settings): Transport["call"] {
-  if (hooks.call === undefined && hooks.setback === undefined) return call;
+export function withHooks(call: Transport["call"], settings: Settings): Transport["call"] {
+  const { hooks } = settings;
+  const { clock } = settings.environment;
+  if (hooks.call === undefined && hooks.retry === undefined && hooks.setback === undefined) return call;
   return async <Operation extends OperationName>(request: Call<Operation>) => {
     const { operation } = request;
     const beganMs = clock.monotonicMs();
     const onEnd = contained(clock, () => hooks.call?.({ operation }));
-    let setbacks = 0;
+    let retries = 0;
     const end = (code: KeyholdErrorCode | null, detail: string | null) =>
-      contained(clock, () => onEnd?.({ code, detail, durationMs: clock.monotonicMs() - beganMs, setbacks }));
+      contained(clock, () => onEnd?.({ code, detail, durationMs: clock.monotonicMs() - beganMs, retries, setbacks: retries }));
     const failed = (endpoint: string, detail: string) => {
-      setbacks += 1;
-      contained(clock, () => hooks.setback?.({ operation, endpoint, detail }));
+      retries += 1;
+      reportRetry(settings, { operation, endpoint, detail });
     };
     try {
       const result = await call({ ...request, failed });

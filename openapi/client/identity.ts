@@ -3,7 +3,7 @@
  */
 
 import type * as wire from "../generated/types.ts";
-import type { Answered } from "./calls.ts";
+import type { CallResult } from "./calls.ts";
 import { type CallOptions, present, type WriteOptions } from "./options.ts";
 import { ok } from "./result.ts";
 import type { Call, Transport } from "./transport.ts";
@@ -23,26 +23,30 @@ type IdentityOperation =
   | "revokeToken"
   | "listAudit";
 
-/** Options of a list, which comes in pages. */
+/** Pagination options. */
 export type IdentityListOptions = CallOptions & { readonly limit?: number; readonly cursor?: string };
-/** Which records of the audit trail: of one principal, of one action, and with numbers above `after`. */
+/** Filters the audit log by principal, by action, and to record numbers above `after`. */
 export type AuditOptions = IdentityListOptions & {
   readonly principal?: string;
   readonly action?: wire.AuditAction;
   readonly after?: number;
 };
-/** Something to be done: to one key or lock (`name`), to all that begin alike (`prefix`), or to everything of its kind. */
-export type Deed = {
+/** An action to check: on one key or lock (`name`), on a `prefix`, or on every resource of the kind. */
+export type PermissionQuery = {
   readonly verb: wire.Grant["verbs"][number];
   readonly kind: wire.Grant["kind"];
   readonly name?: string;
   readonly prefix?: string;
 };
 
-/** Who may do what. All but the first two take the right to read or manage identity. */
+/**
+ * Authentication and authorization. Except for `whoami`, `can` and `audit`, the methods require permission to read or manage
+ * identity.
+ */
 export type IdentityClient = {
   /**
-   * The principal that the client's token belongs to, with its roles and what they grant; `principal` is null on a node that asks for no token.
+   * Returns the principal that the client's token belongs to, with its roles and permissions. `principal` is null if
+   * authentication is off.
    *
    * @example
    * ```ts
@@ -50,9 +54,9 @@ export type IdentityClient = {
    * if (self.ok) console.log(self.value.principal, self.value.roles);
    * ```
    */
-  readonly whoami: (options?: CallOptions) => Answered<"getSelf">;
+  readonly whoami: (options?: CallOptions) => CallResult<"getSelf">;
   /**
-   * Whether the caller may do something, without doing it.
+   * Checks whether the caller may perform an action, without performing it.
    *
    * @example
    * ```ts
@@ -60,9 +64,9 @@ export type IdentityClient = {
    * if (answer.ok && !answer.value.allowed) console.log("read only");
    * ```
    */
-  readonly can: (deed: Deed, options?: CallOptions) => Answered<"getPermission">;
+  readonly can: (query: PermissionQuery, options?: CallOptions) => CallResult<"getPermission">;
   /**
-   * One page of the roles, with what they grant.
+   * Lists one page of roles, with their permissions.
    *
    * @example
    * ```ts
@@ -70,27 +74,27 @@ export type IdentityClient = {
    * if (page.ok) for (const role of page.value.items) console.log(role.name, role.grants);
    * ```
    */
-  readonly roles: (options?: IdentityListOptions) => Answered<"listRoles">;
+  readonly roles: (options?: IdentityListOptions) => CallResult<"listRoles">;
   /**
-   * Makes a role, or replaces what it grants, at once and for everybody who has it.
+   * Creates a role or replaces its permissions. The change applies immediately to every principal with the role.
    *
    * @example
    * ```ts
    * await client.identity.putRole("billing", [{ kind: "config", verbs: ["read"], prefix: "billing/" }]);
    * ```
    */
-  readonly putRole: (name: string, grants: readonly wire.Grant[], options?: WriteOptions) => Answered<"putRole">;
+  readonly putRole: (name: string, grants: readonly wire.Grant[], options?: WriteOptions) => CallResult<"putRole">;
   /**
-   * Deletes a role. `role_in_use` names a principal that still has it.
+   * Deletes a role. Fails with `role_in_use`, naming a principal, if the role is still assigned.
    *
    * @example
    * ```ts
    * await client.identity.deleteRole("billing");
    * ```
    */
-  readonly deleteRole: (name: string, options?: WriteOptions) => Answered<"deleteRole">;
+  readonly deleteRole: (name: string, options?: WriteOptions) => CallResult<"deleteRole">;
   /**
-   * One page of the principals, with their roles.
+   * Lists one page of principals, with their roles.
    *
    * @example
    * ```ts
@@ -98,18 +102,19 @@ export type IdentityClient = {
    * if (page.ok) for (const { name, roles } of page.value.items) console.log(name, roles);
    * ```
    */
-  readonly principals: (options?: IdentityListOptions) => Answered<"listPrincipals">;
+  readonly principals: (options?: IdentityListOptions) => CallResult<"listPrincipals">;
   /**
-   * Makes a principal, or replaces its roles.
+   * Creates a principal or replaces its roles. Fails with `role_not_found` for an unknown role.
    *
    * @example
    * ```ts
    * await client.identity.putPrincipal("invoices", ["billing"]);
    * ```
    */
-  readonly putPrincipal: (name: string, roles: readonly string[], options?: WriteOptions) => Answered<"putPrincipal">;
+  readonly putPrincipal: (name: string, roles: readonly string[], options?: WriteOptions) => CallResult<"putPrincipal">;
   /**
-   * Says how many leases a principal may have, those of its locks and waits among them; null: any number. One more is `limit_reached`.
+   * Sets how many leases a principal may have, including those of its locks and waits. Null removes the quota. Requests beyond it
+   * fail with `limit_reached`.
    *
    * @example
    * ```ts
@@ -120,18 +125,18 @@ export type IdentityClient = {
     name: string,
     limits: { readonly leasesMax: number | null },
     options?: WriteOptions,
-  ) => Answered<"limitPrincipal">;
+  ) => CallResult<"limitPrincipal">;
   /**
-   * Deletes a principal with its tokens. What it holds stays until its leases end.
+   * Deletes a principal and its tokens. Its locks and leased keys remain until their leases expire.
    *
    * @example
    * ```ts
    * await client.identity.deletePrincipal("invoices");
    * ```
    */
-  readonly deletePrincipal: (name: string, options?: WriteOptions) => Answered<"deletePrincipal">;
+  readonly deletePrincipal: (name: string, options?: WriteOptions) => CallResult<"deletePrincipal">;
   /**
-   * One page of the tokens: never with their secrets, which nobody keeps.
+   * Lists one page of tokens. Secrets are never stored, so they are not included.
    *
    * @example
    * ```ts
@@ -139,10 +144,12 @@ export type IdentityClient = {
    * if (page.ok) for (const token of page.value.items) console.log(token.id, token.principal, token.expiresAt);
    * ```
    */
-  readonly tokens: (options?: IdentityListOptions) => Answered<"listTokens">;
+  readonly tokens: (options?: IdentityListOptions) => CallResult<"listTokens">;
   /**
-   * A new token for a principal. The answer is the only place where it is ever shown. Its older ones go on to count, until they are revoked.
-   * `request_mismatch` when that answer was lost: it names the token, whose secret nobody has. Revoke it, and create another one.
+   * Creates a token for a principal. Only this result contains the secret. Existing tokens stay valid until they are revoked.
+   *
+   * If the response was lost, the call fails with `request_mismatch` and names the token, whose secret cannot be recovered.
+   * Revoke it and create another.
    *
    * @example
    * ```ts
@@ -153,18 +160,18 @@ export type IdentityClient = {
   readonly createToken: (
     token: { readonly principal: string; readonly expiresInMs?: number; readonly label?: string },
     options?: WriteOptions,
-  ) => Answered<"createToken">;
+  ) => CallResult<"createToken">;
   /**
-   * Ends a token, by its id. After the answer no node takes a write with it, and its watches end.
+   * Revokes a token by its id. Once this resolves, no node accepts a write with the token, and its watches are closed.
    *
    * @example
    * ```ts
    * await client.identity.revokeToken("3f9c2d71a0b54e88");
    * ```
    */
-  readonly revokeToken: (id: string, options?: WriteOptions) => Answered<"revokeToken">;
+  readonly revokeToken: (id: string, options?: WriteOptions) => CallResult<"revokeToken">;
   /**
-   * One page of the audit trail, the newest record first: who changed identity and members, and who broke locks. Takes the right `audit:read`.
+   * Lists one page of the audit log, newest first: changes to identity and membership, and broken locks. Requires `audit:read`.
    *
    * @example
    * ```ts
@@ -172,7 +179,7 @@ export type IdentityClient = {
    * if (page.ok) for (const { at, principal, target } of page.value.items) console.log(at, principal, target);
    * ```
    */
-  readonly audit: (options?: AuditOptions) => Answered<"listAudit">;
+  readonly audit: (options?: AuditOptions) => CallResult<"listAudit">;
 };
 
 const identity = "/v1/identity";
@@ -184,7 +191,7 @@ function createCall(transport: Transport) {
     operation: Operation,
     send: Call<Operation>["send"],
     options: WriteOptions = {},
-  ): Answered<Operation> => {
+  ): CallResult<Operation> => {
     const { timeoutMs, signal } = options;
     const mutates = !/^(get|list)/.test(operation);
     const name = mutates ? { name: transport.nameRequest(options) } : {};

@@ -24,7 +24,7 @@ export type {
 } from "../generated/types.ts";
 export type { AcquireAllOptions, HoldOfAll } from "./acquire-all.ts";
 export type { ArriveOptions, BarrierClient } from "./barriers.ts";
-export type { Answered } from "./calls.ts";
+export type { CallResult } from "./calls.ts";
 export { createClient, type KeyholdClient } from "./client.ts";
 export type {
   ConfigClient,
@@ -36,6 +36,7 @@ export type {
   UpdateOptions,
 } from "./config.ts";
 export type { Add, AddOptions } from "./counters.ts";
+export type { Answered, CallSetback, Deed, RefusedValue } from "./deprecated.ts";
 export type { ElectionClient, ElectionItem, Leader, LeadOptions } from "./elections.ts";
 export type { Clock, Environment } from "./environment.ts";
 export {
@@ -50,11 +51,11 @@ export type { GroupClient, GroupItem, GroupMember, JoinOptions } from "./groups.
 export type { ConfigVersion, HistoryOptions, HistoryPage, ReadHistory } from "./history.ts";
 export type { Hold, HoldState, HoldToken } from "./hold.ts";
 export type { ResumeError } from "./hold-token.ts";
-export type { CallEnd, CallSetback, ClientHooks, OperationName } from "./hooks.ts";
-export type { AuditOptions, Deed, IdentityClient, IdentityListOptions } from "./identity.ts";
+export type { CallEnd, ClientHooks, OperationName, RetryEvent } from "./hooks.ts";
+export type { AuditOptions, IdentityClient, IdentityListOptions, PermissionQuery } from "./identity.ts";
 export type { AnyValues, LiveChange, LiveConfig, LiveError, LiveOptions, LiveStatus } from "./live.ts";
 export type { LiveCache } from "./live-cache.ts";
-export type { LiveDifference, RefusedValue } from "./live-values.ts";
+export type { LiveDifference, RejectedValue } from "./live-values.ts";
 export type { AcquireError, AcquireOptions, LockClient } from "./locks.ts";
 export type { CallOptions, ClientOptions, ReadOptions, RetryOptions, WriteOptions } from "./options.ts";
 export { pagesOf } from "./pages.ts";

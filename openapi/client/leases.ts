@@ -10,22 +10,20 @@ import type { Reply, Transport } from "./transport.ts";
 
 /** Options of `leases.grant`. */
 export type GrantOptions = WriteOptions & {
-  /** Milliseconds, 500 to 86,400,000: the lease ends so long after its last renewal. */
+  /** The time to live in milliseconds, from 500 to 86,400,000. The lease expires this long after its last renewal. */
   readonly ttlMs: number;
-  /** Who holds it, for people who inspect it; at most 256 bytes. */
+  /** A descriptive label for the lease's owner. At most 256 bytes. */
   readonly owner?: string;
 };
-/** Which page of a list to read: `limit` items (default 100) after `cursor`. */
+/** Pagination options: up to `limit` items (default 100) after `cursor`. */
 export type PageOptions = ReadOptions & { readonly limit?: number; readonly cursor?: string };
 
 type KeepAliveError = ProblemOf<"keepAliveLease"> | ClientError;
 
-/**
- * Leases, to which keys and locks can be tied. A lease is not renewed by itself.
- */
+/** Leases, to which keys and locks can be attached. The client does not renew these leases automatically. */
 export type LeaseClient = {
   /**
-   * Grants a lease of `ttlMs`, which counts from before the answer. `limit_reached` when the store has as many as it can have.
+   * Grants a lease. Its TTL starts before the response arrives. Fails with `limit_reached` if the limit on leases is reached.
    *
    * @example
    * ```ts
@@ -36,7 +34,8 @@ export type LeaseClient = {
    */
   readonly grant: (options: GrantOptions) => Promise<Result<wire.LeaseGranted, ProblemOf<"grantLease"> | ClientError>>;
   /**
-   * Restarts the TTL, from a moment after this call began. An ended lease is `lease_not_found`, and does not come back.
+   * Restarts the lease's TTL, from a moment after this call started. Fails with `lease_not_found` if the lease has expired or was
+   * revoked; it cannot be revived.
    *
    * @example
    * ```ts
@@ -46,7 +45,8 @@ export type LeaseClient = {
    */
   readonly keepAlive: (leaseId: string, options?: CallOptions) => Promise<Result<wire.LeaseRenewed, KeepAliveError>>;
   /**
-   * Ends the lease with its keys, holds and waits. `lease_not_found` when it has ended already.
+   * Revokes a lease, which deletes its keys, releases its locks and cancels its waits. Fails with `lease_not_found` if the lease
+   * has already ended.
    *
    * @example
    * ```ts
@@ -58,7 +58,7 @@ export type LeaseClient = {
     options?: WriteOptions,
   ) => Promise<Result<wire.LeaseRevoked, ProblemOf<"revokeLease"> | ClientError>>;
   /**
-   * A lease with what is tied to it, and how many milliseconds it has left.
+   * Returns a lease with its attachments and remaining time. Fails with `lease_not_found` if the lease has ended.
    *
    * @example
    * ```ts
@@ -68,7 +68,8 @@ export type LeaseClient = {
    */
   readonly get: (leaseId: string, options?: ReadOptions) => Promise<Result<wire.Lease, ProblemOf<"getLease"> | ClientError>>;
   /**
-   * One page of the leases, or of those with one `owner`, in the order of their ids; `pagesOf` reads them all, each page at its own revision.
+   * Lists one page of leases in id order, optionally for one `owner`. Use `pagesOf` to read every page; each is at its own
+   * revision.
    *
    * @example
    * ```ts

@@ -7,11 +7,11 @@ import type { StoredValues } from "./live-values.ts";
 import type { Settings } from "./options.ts";
 import { decodeBase64, encodeBase64, type JsonForm } from "./value.ts";
 
-/** Keeps one text. */
+/** Persistent storage for one string, in which `config.live` keeps its last valid values. */
 export type LiveCache = {
-  /** The text that was kept last; null when there is none. */
+  /** Returns the last string that was written, or null if there is none. */
   readonly read: () => Promise<string | null>;
-  /** Replaces it, as a whole or not at all. Not called again before the promise has settled. */
+  /** Replaces the string atomically. It is not called again until the promise settles. */
   readonly write: (text: string) => Promise<void>;
 };
 
@@ -54,7 +54,7 @@ export class LiveKeeper {
     const answered = new AbortController();
     const unlink = onAbort(signal, () => answered.abort());
     let kept: KeptValues | undefined;
-    this.failure = `the cache did not answer within ${readMsMax} ms`;
+    this.failure = `the cache did not respond within ${readMsMax} ms`;
     const reading = async () => {
       try {
         const text = await this.#cache.read();
@@ -111,8 +111,8 @@ function parseKept(text: string, { prefix, json }: LiveForm): KeptValues {
   const kept = json.parse(text) as Partial<KeptText> | null;
   const { keyhold, prefix: ofPrefix, storeId, revision, values } = kept ?? {};
   if (keyhold !== 1 || typeof storeId !== "string" || typeof revision !== "number" || !Array.isArray(values))
-    throw new Error("it holds something else");
-  if (ofPrefix !== prefix) throw new Error(`it holds the prefix ${JSON.stringify(ofPrefix)}`);
+    throw new Error("its content is not a Keyhold cache");
+  if (ofPrefix !== prefix) throw new Error(`it was written for the prefix ${JSON.stringify(ofPrefix)}`);
   const stored = (values as KeptText["values"]).map(
     ({ name, value, encoding }) => [name, encoding === "base64" ? decodeBase64(String(value)) : value] as const,
   );

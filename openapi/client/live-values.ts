@@ -8,16 +8,16 @@ import { isSameValue, type JsonForm } from "./value.ts";
 /** What the cluster has, by name: the key without the prefix of the copy. */
 export type StoredValues = ReadonlyMap<string, unknown>;
 
-/** A stored value that the schema refuses. The copy goes on with the last good one of this name, or with its default. */
-export type RefusedValue = { readonly name: string; readonly detail: string };
+/** A stored value that does not match the schema. The live config keeps the name's last valid value, or its default. */
+export type RejectedValue = { readonly name: string; readonly detail: string };
 
 /** What a copy shows: `value` is what the schema makes of `stored`. */
 export type Shown<Value> = { readonly value: Value; readonly stored: StoredValues };
 
 /** What became of new values: `shown` is null when the schema refuses even what was good before. */
-export type Acceptance<Value> = { readonly shown: Shown<Value> | null; readonly refused: readonly RefusedValue[] };
+export type Acceptance<Value> = { readonly shown: Shown<Value> | null; readonly refused: readonly RejectedValue[] };
 
-/** One name whose value is another one than before; undefined where there is none. */
+/** A name whose value changed. `before` or `after` is undefined if the name had no value. */
 export type LiveDifference = { readonly name: string; readonly before: unknown; readonly after: unknown };
 
 /** What a copy must be, what stands in it for names that are not stored, and how its values are written, by which they are compared. */

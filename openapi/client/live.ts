@@ -14,7 +14,7 @@ import {
   frozen,
   type LiveDifference,
   type LiveRules,
-  type RefusedValue,
+  type RejectedValue,
   type Shown,
   type StoredValues,
 } from "./live-values.ts";
@@ -26,27 +26,30 @@ import type { Transport } from "./transport.ts";
 import { openWatch, type WatchFailure } from "./watch.ts";
 import type { EventsItem, SnapshotItem } from "./watch-cursor.ts";
 
-/** Values by name, when no schema says more. */
+/** The type of a live config that has no schema. */
 export type AnyValues = Readonly<Record<string, unknown>>;
 
 /** Options of `config.live`. */
 export type LiveOptions<Schema extends StandardSchema = StandardSchema<AnyValues>> = {
   /**
-   * What the copy as a whole must be: an object with a property for each key, named without the prefix. Any synchronous Standard Schema,
-   * such as `z.object({ theme: z.string(), "pool/size": z.number() })`. Default: anything.
+   * Validates the whole config as one object, with a property for each key, named without the prefix. Use any synchronous
+   * Standard Schema, such as `z.object({ theme: z.string(), "pool/size": z.number() })`. Default: no validation.
    */
   readonly schema?: Schema;
-  /** Values of names that are not stored. With them the copy can be read at once, before anything is known. */
+  /** Values for names that are not stored. With defaults, the config is readable before the first response. */
   readonly defaults?: InputOf<Schema>;
-  /** Keeps the last good values for the next start, which may find the cluster away: `cacheFile(path)` of `@keyhold/client/node`. */
+  /**
+   * Saves the last valid values, so that the program can start while the cluster is unreachable. In Node.js, use
+   * `cacheFile(path)` from `@keyhold/client/node`.
+   */
   readonly cache?: LiveCache;
-  /** Who this is to rollouts. Without it, the copy has a new value only once that is promoted. */
+  /** Identifies this client to rollouts. Without it, a new value appears only once it is promoted. */
   readonly subject?: RolloutSubject;
-  /** Ends the copy, as `close` does. */
+  /** Closes the live config when it aborts. */
   readonly signal?: AbortSignal;
 };
 
-/** What has changed in a copy: all of `value`, as it was at `revision` of the store, and each name that differs. */
+/** A change to a live config: the complete `value` as of `revision`, and the names that differ. */
 export type LiveChange<Value> = {
   readonly value: Value;
   readonly differences: readonly LiveDifference[];
@@ -54,28 +57,31 @@ export type LiveChange<Value> = {
   readonly storeId: string;
 };
 
-/** How a copy stands. */
+/** The status of a live config. */
 export type LiveStatus = {
   /**
-   * `connecting`: no node has shown the keys yet. `live`: a node sends every change. `away`: no node does, and the copy may be out of date.
-   * `closed`: it will not change any more.
+   * `connecting`: no node has returned the keys yet. `live`: a node is sending every change. `away`: the client is disconnected,
+   * and the values may be out of date. `closed`: the values no longer change.
    */
   readonly state: "connecting" | "live" | "away" | "closed";
-  /** Where `value` comes from. */
+  /** Where `value` came from. */
   readonly source: "nothing" | "defaults" | "cache" | "cluster";
-  /** What is stored and refused by the schema; the copy shows the last good value of each, or its default. */
-  readonly refused: readonly RefusedValue[];
-  /** Why the last good values cannot be kept, or could not be read; null when all is well. */
+  /** The stored values that do not match the schema. For each, the config shows the last valid value or the default. */
+  readonly rejected: readonly RejectedValue[];
+  /** @deprecated Use `rejected`. */
+  readonly refused: readonly RejectedValue[];
+  /** Why the cache could not be read or written, or null. */
   readonly cacheFailure: string | null;
-  /** Why a node ended the last watch; null when none did. Another one is tried. */
+  /** Why a node ended the last watch, or null. The client opens a new watch. */
   readonly watchFailure: WatchFailure | null;
 };
 
-/** Why a copy is not ready: nothing came in time, or nothing that its schema takes. */
+/** The errors of `ready`: no values arrived in time, the values do not match the schema, or the call was aborted. */
 export type LiveError = Unreachable | InvalidValue | Aborted;
 
 /**
- * A live copy of the values under a prefix. `Before` is what `value` is while nothing is known: undefined, unless there are defaults.
+ * An in-memory copy of the values under a prefix, kept up to date by a watch. `Before` is the type of `value` until the first
+ * values arrive: undefined, unless there are defaults.
  *
  * @example
  * ```ts
@@ -88,17 +94,18 @@ export type LiveError = Unreachable | InvalidValue | Aborted;
  * ```
  */
 export type LiveConfig<Value, Before = never> = {
-  /** The newest good values: another object after each change. Reading it costs nothing and never fails. It is frozen with all that is in it. */
+  /** The latest valid values, as a deeply frozen object that is replaced on every change. Reading it is free and never fails. */
   readonly value: Value | Before;
   /**
-   * The copy shows every change up to this revision of the store; null while it knows none. So it has a write of yours once this is not
-   * below the `modRevision` that the write returned.
+   * The revision up to which the copy includes every change, or null before the first values arrive. The copy includes one of
+   * your writes once this is at least that write's `modRevision`.
    */
   readonly revision: number | null;
   readonly status: LiveStatus;
   /**
-   * Settles as soon as the values came from the cluster. After `timeoutMs` (default: the client's `requestTimeoutMs`) those of the cache
-   * are as good; without any it is `unreachable`. `invalid_value`: the schema refuses what is stored, and nothing good was known before.
+   * Waits for the first values from the cluster. After `timeoutMs` (default: the client's `requestTimeoutMs`), it returns the
+   * cached values, or fails with `unreachable` if there are none. Fails with `invalid_value` if the stored values do not match
+   * the schema and no valid values are known.
    *
    * @example
    * ```ts
@@ -109,7 +116,7 @@ export type LiveConfig<Value, Before = never> = {
    */
   readonly ready: (options?: CallOptions) => Promise<Result<Value, LiveError>>;
   /**
-   * Calls `listener` after each change of `value`; once for all changes of a revision. Returns a function that ends this.
+   * Calls `listener` when `value` changes, once per revision. Returns a function that unsubscribes.
    *
    * @example
    * ```ts
@@ -121,17 +128,17 @@ export type LiveConfig<Value, Before = never> = {
    */
   readonly onChange: (listener: (change: LiveChange<Value>) => void) => () => void;
   /**
-   * Calls `listener` after each change of `status`. Returns a function that ends this.
+   * Calls `listener` when `status` changes. Returns a function that unsubscribes.
    *
    * @example
    * ```ts
    * const settings = client.config.live("shop/");
-   * settings.onStatus(({ state, refused }) => console.log(state, refused.length, "values are refused"));
+   * settings.onStatus(({ state, rejected }) => console.log(state, rejected.length, "values are invalid"));
    * ```
    */
   readonly onStatus: (listener: (status: LiveStatus) => void) => () => void;
   /**
-   * Ends the copy. It can still be read.
+   * Stops updating. The last values remain readable.
    *
    * @example
    * ```ts
@@ -140,7 +147,7 @@ export type LiveConfig<Value, Before = never> = {
    * ```
    */
   readonly close: () => void;
-  /** Closes it, and settles when the cache has its last values. */
+  /** Closes the live config, and waits until its last values are in the cache. */
   readonly [Symbol.asyncDispose]: () => Promise<void>;
 };
 
@@ -181,7 +188,14 @@ const nothing: StoredValues = new Map();
 class LiveRun<Schema extends StandardSchema> {
   readonly changes: Listeners<LiveChange<OutputOf<Schema>>>;
   readonly statuses: Listeners<LiveStatus>;
-  status: LiveStatus = { state: "connecting", source: "nothing", refused: [], cacheFailure: null, watchFailure: null };
+  status: LiveStatus = {
+    state: "connecting",
+    source: "nothing",
+    rejected: [],
+    refused: [],
+    cacheFailure: null,
+    watchFailure: null,
+  };
   readonly #transport: Transport;
   readonly #prefix: string;
   readonly #subject: RolloutSubject | undefined;
@@ -215,7 +229,7 @@ class LiveRun<Schema extends StandardSchema> {
     if (defaults !== undefined) {
       const { shown, refused } = acceptValues(this.#rules, nothing, nothing);
       if (shown === null)
-        throw new TypeError(`the schema refuses the defaults: ${refused.map(({ detail }) => detail).join("; ")}`);
+        throw new TypeError(`the defaults do not match the schema: ${refused.map(({ detail }) => detail).join("; ")}`);
       this.#shown = shown;
       this.status = { ...this.status, source: "defaults" };
     }
@@ -249,7 +263,7 @@ class LiveRun<Schema extends StandardSchema> {
       const issues = refused.map(({ name, detail }) => ({ message: detail, path: [name] }));
       return err({ code: "invalid_value", detail: refused.map(({ detail }) => detail).join("; "), issues });
     }
-    const detail = this.status.watchFailure?.detail ?? `no node showed ${this.#prefix} within ${timeoutMs} ms`;
+    const detail = this.status.watchFailure?.detail ?? `no node returned the keys under ${this.#prefix} within ${timeoutMs} ms`;
     return err({ code: "unreachable", detail, attempts: this.#watchesEnded + 1 });
   }
 
@@ -326,13 +340,13 @@ class LiveRun<Schema extends StandardSchema> {
     const { shown, refused } = accepted;
     const isFirst = this.status.source !== source;
     this.#position = position;
-    if (shown === null) this.#tell({ refused });
+    if (shown === null) this.#tell({ rejected: refused, refused });
     else {
       const differences = differencesOf(before, shown, this.#rules);
       // The same object as long as nothing has changed.
       this.#shown = before === null || differences.length > 0 ? shown : { ...shown, value: before.value };
       if (source === "cluster" && (isFirst || differences.length > 0)) this.#keeper?.keep({ ...position, stored: shown.stored });
-      this.#tell({ refused, source });
+      this.#tell({ rejected: refused, refused, source });
       if (differences.length > 0) this.changes.tell({ value: shown.value, differences, ...position });
     }
     if (source === "cluster") this.#loaded.abort();

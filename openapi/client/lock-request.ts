@@ -79,7 +79,9 @@ export async function releaseGrant(transport: Transport, granted: wire.LockGrant
     storeId,
     timeoutMs: Math.min(transport.settings.requestTimeoutMs, timeoutMs),
   });
-  return aborted(released.ok ? "the lock was released" : "the lock was granted and ends with its TTL");
+  return aborted(
+    released.ok ? "the lock was released" : "the lock was granted and could not be released, so it expires with its TTL",
+  );
 }
 
 /**
@@ -96,7 +98,7 @@ export async function cancelAcquire(transport: Transport, request: AcquireReques
   // Twice: between learning the ticket and cancelling it the lock may be granted.
   for (let round = 0; round < 2; round++) {
     const reply = await requestAcquire(transport, { ...request, holdMs: 0, timeoutMs: leftMs(), signal: undefined });
-    if (!reply.ok) return aborted(`asking again gave ${reply.error.code}`);
+    if (!reply.ok) return aborted(`checking the request's outcome failed with ${reply.error.code}`);
     const found = reply.value.data;
     if ("fence" in found) return releaseGrant(transport, found, leftMs());
     const { ticket } = found;
@@ -107,10 +109,10 @@ export async function cancelAcquire(transport: Transport, request: AcquireReques
       name: transport.nameRequest(),
       timeoutMs: leftMs(),
     });
-    if (cancelled.ok) return aborted("the queue was left");
+    if (cancelled.ok) return aborted("the wait was cancelled");
     if (cancelled.error.code !== "ticket_not_found") break;
   }
-  return aborted("the wait could not be cancelled and ends by its deadline");
+  return aborted("the wait could not be cancelled, so it ends at its deadline");
 }
 
 function aborted(outcome: string): Aborted {

@@ -17,51 +17,64 @@ import type { Transport } from "./transport.ts";
 
 /** Options of `locks.acquire` and `locks.using`. */
 export type AcquireOptions = {
-  /** Milliseconds, 500 to 86,400,000: how long the lock outlives a holder that died. Renewed at a third of it. */
+  /**
+   * The lease TTL in milliseconds, from 500 to 86,400,000: how long the lock stays held after its holder crashes. The lease is
+   * renewed every third of its TTL.
+   */
   readonly ttlMs: number;
   /**
-   * Milliseconds: the longest wait in the queue; default 0: try once. A place in the queue is lost when it was not renewed for a TTL; then
-   * a new one is taken, at the end, for what is left of the wait.
+   * The maximum time to wait in the queue, in milliseconds. Default: 0, which tries once. If the waiter's lease is not renewed
+   * for a whole TTL, it loses its position and rejoins at the back for the remaining time.
    */
   readonly waitMs?: number;
-  /** Who holds it, for people who inspect the lock; at most 256 bytes. */
+  /** A descriptive label for the holder, shown when the lock is inspected. At most 256 bytes. */
   readonly owner?: string;
   /**
-   * How many may hold the lock at once, this one included; 1 to 100, default 1: alone. Granted when every holder allows one more. Readers that say
-   * 100 share a lock that a writer has alone; if all say 3, it is a semaphore. Fences do not order holders that have a lock together:
-   * `fencedRedis` is for locks that one has alone.
+   * The maximum number of concurrent holders, including this one, from 1 to 100. Default: 1, an exclusive lock. The lock is
+   * granted only if every current holder's limit also allows one more. For a read-write lock, readers pass 100 and writers pass
+   * 1. If every client passes 3, the lock is a semaphore.
+   *
+   * Fencing tokens do not order concurrent holders, so use `fencedRedis` only with exclusive locks.
    */
   readonly limit?: number;
   /**
-   * Names one line of work, best at random: while it holds the lock, another acquire with this key gets the same fence at once, in any process of
-   * the same principal. The lock is free when all of these holds are released.
+   * Makes the lock reentrant for one unit of work. Use a random value. While the lock is held with this key, another acquire with
+   * the same key gets the same fencing token immediately, in any process of the same principal. The lock is free once all of
+   * these holds are released.
    */
   readonly reentryKey?: string;
-  /** Milliseconds, up to 60,000, in which nobody gets the lock after this hold ended without a release; for resources that cannot compare fences. */
+  /**
+   * If this hold ends without a release, the lock is not granted again for this many milliseconds, at most 60,000. Use it for
+   * resources that cannot check fencing tokens.
+   */
   readonly lockDelayMs?: number;
-  /** Milliseconds after which the hold is not renewed any more, and ends within its TTL: for work that may hang. Default: until it is released. */
+  /**
+   * Stop renewing after this many milliseconds, so that the hold expires within its TTL. Use it for work that may hang. Default:
+   * renew until released.
+   */
   readonly renewForMs?: number;
-  /** Gives up: leaves the queue, or the lock. Without effect once the hold was returned. */
+  /**
+   * Cancels the acquisition: leaves the queue, or releases a lock that was just granted. It has no effect once the hold is
+   * returned.
+   */
   readonly signal?: AbortSignal;
 };
 
-/** Which page of the locks under `prefix` to read: `limit` items (default 100) after `cursor`. */
+/** Options of `locks.list`: up to `limit` locks (default 100) under `prefix`, after `cursor`. */
 export type LockListOptions = ReadOptions & { readonly prefix?: string; readonly limit?: number; readonly cursor?: string };
 
 /**
- * Why a lock was not acquired: `lock_held` (tried once), `wait_timeout`, `aborted`, ... `lease_gone`: the place in the queue was lost,
- * and no time was left for another one. `lock_lost`: granted, but the answer came too late, and no node renewed the lease in time; the
- * lock is released again if it can be.
+ * The errors of an acquisition, such as `lock_held`, `wait_timeout` and `aborted`. `lease_gone` means that the queue position was
+ * lost with no time left to rejoin. `lock_lost` means that the grant arrived too late and the lease could not be renewed in time;
+ * the client then tries to release the lock.
  */
 export type AcquireError = ProblemOf<"acquireLock"> | LockLost | ClientError;
 
-/**
- * Locks with fences.
- */
+/** Distributed locks with fencing tokens. */
 export type LockClient = {
   /**
-   * Settles when the lock is held, or with an error: `lock_held` without a wait, `wait_timeout` after one, `aborted` when `signal` was. The
-   * hold renews itself, and the caller must release it.
+   * Acquires a lock. The returned hold renews itself, and the caller must release it. Fails with `lock_held` if the lock is taken
+   * and `waitMs` is 0, with `wait_timeout` if `waitMs` passes, and with `aborted` if `signal` aborts.
    *
    * @example
    * ```ts
@@ -74,8 +87,11 @@ export type LockClient = {
    */
   readonly acquire: (name: string, options: AcquireOptions) => Promise<Result<Hold, AcquireError>>;
   /**
-   * Acquires up to 32 locks, all or none, each with a fence of its own. They share one hold, and end together. While it waits it holds none of
-   * them, so callers cannot deadlock, in whatever order they name them; but those who want a single lock may be served first again and again.
+   * Acquires up to 32 locks, all or none, each with its own fencing token. They share one hold and are released together. It
+   * fails like `acquire`.
+   *
+   * It holds no lock while it waits, so callers cannot deadlock, whatever order they use. Clients that acquire single locks can
+   * starve it, however.
    *
    * @example
    * ```ts
@@ -88,7 +104,7 @@ export type LockClient = {
    */
   readonly acquireAll: (names: readonly string[], options: AcquireAllOptions) => Promise<Result<HoldOfAll, AcquireError>>;
   /**
-   * As `acquire`, but without a wait, and a lock that somebody else holds is no error: then the value is null.
+   * Tries once to acquire a lock. Unlike `acquire`, it succeeds with null if another client holds the lock.
    *
    * @example
    * ```ts
@@ -100,7 +116,8 @@ export type LockClient = {
    */
   readonly tryAcquire: (name: string, options: Omit<AcquireOptions, "waitMs">) => Promise<Result<Hold | null, AcquireError>>;
   /**
-   * Goes on with a hold that another process handed over, once the cluster has said that it still holds the lock and has renewed its lease.
+   * Resumes a hold that another process handed over. It first verifies the hold with the cluster and renews its lease. Fails with
+   * `lock_lost` if the hold has ended.
    *
    * @example
    * ```ts
@@ -113,8 +130,8 @@ export type LockClient = {
    */
   readonly resume: (token: HoldToken, options?: CallOptions) => Promise<Result<Hold, ResumeError>>;
   /**
-   * Holds the lock while `work` runs, and releases it afterwards in any case. `lock_lost` when the hold ended before `work` did; `work`
-   * should stop when `hold.signal` is aborted. An error of `work` is thrown.
+   * Acquires a lock, runs `work`, and always releases the lock afterwards. `work` should stop when `hold.signal` aborts. Fails
+   * like `acquire`, or with `lock_lost` if the hold ends before `work` does. An error thrown by `work` is rethrown.
    *
    * @example
    * ```ts
@@ -131,7 +148,7 @@ export type LockClient = {
     work: (hold: Hold) => Value | Promise<Value>,
   ) => Promise<Result<Value, AcquireError>>;
   /**
-   * Who holds a lock, and who waits for it, in order. A lock that nobody uses has no holders.
+   * Returns a lock's holders and its waiters, in order. A free lock has no holders.
    *
    * @example
    * ```ts
@@ -141,7 +158,8 @@ export type LockClient = {
    */
   readonly inspect: (name: string, options?: ReadOptions) => Promise<Result<wire.Lock, ProblemOf<"getLock"> | ClientError>>;
   /**
-   * One page of the locks under a prefix that are held or waited for; `pagesOf` reads them all, each page at its own revision.
+   * Lists one page of the locks under a prefix that have holders or waiters. Use `pagesOf` to read every page; each is at its own
+   * revision.
    *
    * @example
    * ```ts
@@ -151,8 +169,8 @@ export type LockClient = {
    */
   readonly list: (options?: LockListOptions) => Promise<Result<wire.LockPage, ProblemOf<"listLocks"> | ClientError>>;
   /**
-   * Removes another client's waiter from the queue; that client is told `wait_cancelled`. `ticket_not_found` when it waits no more, or has
-   * the lock.
+   * Removes a waiter from the queue. That client's call fails with `wait_cancelled`. Fails with `ticket_not_found` if the wait
+   * has ended or was granted.
    *
    * @example
    * ```ts
@@ -167,8 +185,8 @@ export type LockClient = {
     options?: WriteOptions,
   ) => Promise<Result<wire.WaitCancelled, ProblemOf<"cancelWait"> | ClientError>>;
   /**
-   * Asks whoever holds a lock to let go of it, and changes nothing else: their `hold.onReleaseAsked` is called within a third of their TTL. It takes
-   * the right to break the lock. `not_holder` when nobody holds it.
+   * Asks a lock's holders to release it, without forcing them. Their `hold.onReleaseAsked` listeners are called within a third of
+   * their TTL. Requires permission to break the lock. Fails with `not_holder` if the lock is free.
    *
    * @example
    * ```ts
@@ -181,8 +199,8 @@ export type LockClient = {
     options?: WriteOptions & { readonly by?: string; readonly reason?: string },
   ) => Promise<Result<wire.HoldersAsked, ProblemOf<"askForRelease"> | ClientError>>;
   /**
-   * Ends another client's hold. That client may believe to hold the lock until its next renewal, which only the fence can make harmless.
-   * The audit trail records `reason`. `not_holder` when nobody holds it.
+   * Forcibly releases another client's hold, and records `reason` in the audit log. That client may believe that it has the lock
+   * until its next renewal; only fencing tokens protect against that. Fails with `not_holder` if the lock is free.
    *
    * @example
    * ```ts

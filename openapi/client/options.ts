@@ -8,69 +8,76 @@ import type { JsonForm } from "./value.ts";
 
 /** Options of `createClient`. */
 export type ClientOptions = {
-  /** Base URLs of the nodes, e.g. `http://10.0.0.1:7001`; at least one. A path before `/v1` is kept. */
+  /** The base URLs of one or more nodes, such as `http://10.0.0.1:7001`. A URL may include a proxy's path prefix. */
   readonly endpoints: readonly string[];
-  /** Milliseconds, 1 to 86,400,000, from call to result, all repeats included. Default 10,000: longer than any election. */
+  /**
+   * The deadline of a call, including all retries, in milliseconds from 1 to 86,400,000. Default: 10,000, which outlasts a leader
+   * election.
+   */
   readonly requestTimeoutMs?: number;
-  /** Milliseconds, 1 to 86,400,000, that one node may take before the next one is asked. Default 3,000. */
+  /**
+   * The timeout of one attempt, after which the client tries the next node, in milliseconds from 1 to 86,400,000. Default: 3,000.
+   */
   readonly attemptTimeoutMs?: number;
   readonly retry?: Partial<RetryOptions>;
   /**
-   * Proves who the caller is, for nodes that ask: `khk_...` or a JWT. Default: none. It is in no message of this package. For a token that is
-   * replaced while the client runs, give a function that returns the present one. It is called for each request; when it throws or returns no
-   * token, the one before is sent.
+   * The authentication token: `khk_...` or a JWT. It never appears in an error message. Default: none.
+   *
+   * To rotate the token while the client runs, pass a function. It is called for each request; if it throws or returns no token,
+   * the previous token is sent.
    */
   readonly token?: string | (() => string) | undefined;
-  /** Sent with every request, e.g. for a proxy. */
+  /** Extra headers for every request, for example for a proxy. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** For `https://` endpoints: the CA of the nodes' certificates, in PEM. Default: those that everybody trusts. Node.js only. */
+  /** The CA certificate for `https://` endpoints, in PEM. Default: the publicly trusted CAs. Node.js only. */
   readonly ca?: string | undefined;
-  /** The certificate of this client, in PEM, for nodes that ask for one; with its `key`. Node.js only. */
+  /** The client certificate for mutual TLS, in PEM. Requires `key`. Node.js only. */
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
   /**
-   * Reads and writes values in place of `JSON`, which rounds numbers with more than 15 digits. Give it what keeps them, such as
-   * `{ parse, stringify }` of lossless-json, where programs in other languages store such numbers.
+   * Replaces `JSON` for parsing and serializing values. `JSON` rounds numbers with more than 15 digits. If other programs store
+   * such numbers, pass a lossless implementation, such as `{ parse, stringify }` from lossless-json.
    */
   readonly json?: JsonForm;
-  /** Ends all calls, watches and holds of this client, as `close` does. */
+  /** Closes the client when it aborts, like `close`. */
   readonly signal?: AbortSignal;
-  /** Told what the client does, for logs, metrics and traces. */
+  /** Callbacks for logging, metrics and tracing. */
   readonly hooks?: ClientHooks;
-  /** For tests: clock, randomness, fetch, sockets. */
+  /** Replaces the clock, randomness, fetch, sockets or warnings, mainly for tests. */
   readonly environment?: Partial<Environment>;
 };
 
-/** How a call is repeated. Delays are milliseconds. */
+/** The retry policy: exponential backoff with full jitter. Delays are in milliseconds. */
 export type RetryOptions = {
-  /** The first pause is random between 0 and this; it doubles with every repeat. Default 50. */
+  /** The upper limit of the first random delay. It doubles with each retry. Default: 50. */
   readonly delayMsMin: number;
-  /** The longest pause. Default 1,000. */
+  /** The maximum delay. Default: 1,000. */
   readonly delayMsMax: number;
-  /** Requests sent for one call at most. Default 50; the deadline usually comes first. */
+  /** The maximum number of attempts per call. Default: 50; the deadline usually comes first. */
   readonly attemptsMax: number;
 };
 
 /** Options of every call. */
 export type CallOptions = {
-  /** Instead of the client's `requestTimeoutMs`; 0 to 86,400,000, else the call rejects with a TypeError. */
+  /** Overrides the client's `requestTimeoutMs`. A value outside 0 to 86,400,000 rejects the call with a TypeError. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 };
 
 /** Options of every read. */
 export type ReadOptions = CallOptions & {
-  /** `linearizable` (the default) sees every write that was acknowledged before; `stale` reads what the asked node has. */
+  /** `linearizable` (the default) sees every write that was acknowledged earlier. `stale` reads the node's local state. */
   readonly consistency?: "linearizable" | "stale";
-  /** Wait until the asked node has reached this revision. */
+  /** Wait until the node has reached this revision. */
   readonly minRevision?: number;
 };
 
 /** Options of every mutation. */
 export type WriteOptions = CallOptions & {
   /**
-   * The id of the request; default a new UUID. The same id with the same arguments gives the same answer, as long as the nodes
-   * remember it: 24 hours, but only through the next 100,000 requests. Requests without an id of their own have no such limit.
+   * The idempotency key. Default: a new UUID. A call with the same id and arguments returns the same result, as long as the
+   * cluster remembers the id: for 24 hours or the next 100,000 requests, whichever ends first. With the default id, a call runs
+   * at most once even beyond that limit.
    */
   readonly requestId?: string;
 };
@@ -116,7 +123,7 @@ export function toSettings(given: ClientOptions | string): Settings {
   if (!Array.isArray(options?.endpoints)) {
     throw new TypeError('createClient needs { endpoints: ["http://HOST:7001", ...] }, or the URL of one node');
   }
-  if (options.endpoints.length === 0) throw new TypeError("endpoints is empty");
+  if (options.endpoints.length === 0) throw new TypeError("endpoints is empty: pass the URL of at least one node");
   const tls = tlsOf(options);
   const time = { min: 1, max: timeMsMax };
   const json = options.json ?? JSON;
@@ -141,7 +148,7 @@ export function toSettings(given: ClientOptions | string): Settings {
 }
 
 function tlsOf({ ca, cert, key }: ClientOptions): ClientTls | undefined {
-  if ((cert === undefined) !== (key === undefined)) throw new TypeError("cert and key belong together: give both, or none");
+  if ((cert === undefined) !== (key === undefined)) throw new TypeError("pass both cert and key, or neither");
   return ca === undefined && cert === undefined ? undefined : present({ ca, cert, key });
 }
 
@@ -159,16 +166,16 @@ function authorizationOf(token: ClientOptions["token"]): Settings["authorization
 }
 
 function bearer(token: string): string {
-  if (typeof token !== "string") throw new TypeError("token is a string, or a function that returns one at once");
+  if (typeof token !== "string") throw new TypeError("token must be a string, or a synchronous function that returns one");
   // What is read from a file often ends with a line break; a header with one would be refused with the token in the message.
   const text = token.trim();
-  if (!/^[\x21-\x7e]+$/.test(text)) throw new TypeError("token is empty, or has characters that no token has");
+  if (!/^[\x21-\x7e]+$/.test(text)) throw new TypeError("token is empty, or contains whitespace or non-ASCII characters");
   return `Bearer ${text}`;
 }
 
 function toBaseUrl(endpoint: string): string {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
-  if (url === undefined || !/^https?:$/.test(url.protocol)) throw new TypeError(`endpoint ${endpoint} is not a http(s) URL`);
+  if (url === undefined || !/^https?:$/.test(url.protocol)) throw new TypeError(`endpoint ${endpoint} is not an http(s) URL`);
   return url.origin + url.pathname.replace(/\/+$/, "");
 }
 

@@ -4,8 +4,8 @@
 import type { Result } from "./result.ts";
 
 /**
- * The pages of a list, one after the other, until it is over or a page fails: then the failure is the last. `read` calls the list, with
- * what it is given added to the options. Pages of config show the store at one revision; those of locks and leases each at their own.
+ * Yields every page of a list. `read` must call the list method with its argument spread into the options. If a page fails, that
+ * failure is the last item. Config pages are all at one revision; lock and lease pages are each at their own.
  *
  * @example
  * ```ts

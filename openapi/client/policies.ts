@@ -9,11 +9,11 @@ import { ok, type Result } from "./result.ts";
 import { createRules, type ListRules, type SetRuleOptions } from "./rules.ts";
 import type { Transport } from "./transport.ts";
 
-/** Policies for all keys that begin alike. */
+/** Policies for the keys under a prefix. */
 export type PolicyClient = {
   /**
-   * From now on writes to keys that begin with `prefix` are refused when they are not what the policy asks for: `precondition_required` without
-   * `expect`, `invalid_request` without a comment, `prefix_full` when there would be too many keys or bytes.
+   * Sets the policy for a prefix. Writes that violate it then fail: with `precondition_required` if they lack `expect`,
+   * `invalid_request` if they lack a comment, and `prefix_full` if they exceed the limit on keys or bytes.
    *
    * @example
    * ```ts
@@ -23,7 +23,8 @@ export type PolicyClient = {
    */
   readonly set: (prefix: string, policy: wire.Policy, options?: SetRuleOptions) => ReturnType<ConfigClient["put"]>;
   /**
-   * The policy for exactly this prefix, as the entry that it is. Those of shorter prefixes count as well.
+   * Reads the policy for exactly this prefix, as a config entry. Policies of shorter prefixes also apply to its keys. Fails with
+   * `key_not_found` if there is none.
    *
    * @example
    * ```ts
@@ -33,7 +34,7 @@ export type PolicyClient = {
    */
   readonly get: (prefix: string, options?: GetOptions) => ReturnType<ConfigClient["get"]>;
   /**
-   * The policies that count, with the keys and bytes that there are, for prefixes of which the caller may read everything.
+   * Lists the policies in effect, with their current key and byte usage, for the prefixes that the caller may read in full.
    *
    * @example
    * ```ts
@@ -43,7 +44,7 @@ export type PolicyClient = {
    */
   readonly usage: (options?: ReadOptions) => Promise<Result<wire.Policies, ProblemOf<"getPolicies"> | ClientError>>;
   /**
-   * One page of the policies for prefixes that begin with `prefix`; `pagesOf` reads them all.
+   * Lists one page of the policies whose prefix starts with `prefix`. Use `pagesOf` to read every page.
    *
    * @example
    * ```ts
@@ -53,7 +54,7 @@ export type PolicyClient = {
    */
   readonly list: ListRules;
   /**
-   * From now on the policy does not count any more.
+   * Deletes the policy for a prefix. Fails with `key_not_found` if there is none.
    *
    * @example
    * ```ts

@@ -7,7 +7,7 @@ import { present, type ReadOptions } from "./options.ts";
 import { ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
 
-/** As `config.resolve` is called; `revision` reads everything as it was then. */
+/** The signature of `config.resolve`. Set `revision` to read all keys as of that revision. */
 export type Resolve = (
   key: string,
   options?: ReadOptions & { readonly revision?: number },

@@ -89,7 +89,7 @@ function leavesOpen(setback: Setback): boolean {
 function lastWord({ attempts, mayHaveHappened }: Retries, setback: Setback): Problem | Unreachable {
   if (mayHaveHappened) {
     const last = setback.kind === "refused" ? setback.problem.detail : setback.detail;
-    return outcomeUnknown(`no definite answer after ${attempts} attempts; the last: ${last}`);
+    return outcomeUnknown(`the outcome is unknown after ${attempts} attempts; last error: ${last}`);
   }
   if (setback.kind === "refused") return setback.problem;
   return { code: "unreachable", detail: setback.detail, attempts };

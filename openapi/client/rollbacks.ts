@@ -1,7 +1,7 @@
 /**
  * This file compares config with its past, and brings the past back as new versions.
  */
-import { type Answered, mutate } from "./calls.ts";
+import { type CallResult, mutate } from "./calls.ts";
 import { present, type ReadOptions, type WriteOptions } from "./options.ts";
 import { ok } from "./result.ts";
 import { type Expectation, sentExpectation } from "./transactions.ts";
@@ -10,22 +10,28 @@ import type { Transport } from "./transport.ts";
 /** Options of `config.rollback` and `config.rollbackPrefix`. */
 export type RollbackOptions = WriteOptions & {
   readonly toRevision: number;
-  /** A comment for the history; by default it names the revision. */
+  /** A comment for the history. The default comment names the revision. */
   readonly comment?: string;
 };
 
-/** As `config.diff` is called. */
+/** The signature of `config.diff`. */
 export type Diff = (
   key: string,
   options: ReadOptions & { readonly from: number; readonly to?: number },
-) => Answered<"diffConfig">;
-/** As `config.rollback` is called. */
-export type Rollback = (key: string, options: RollbackOptions & { readonly expect?: Expectation }) => Answered<"rollbackConfig">;
-/** As `config.rollbackPrefix` is called. With the `fromRevision` of a dry run, exactly that plan is carried out, or nothing; a `requestId` needs it. */
+) => CallResult<"diffConfig">;
+/** The signature of `config.rollback`. */
+export type Rollback = (
+  key: string,
+  options: RollbackOptions & { readonly expect?: Expectation },
+) => CallResult<"rollbackConfig">;
+/**
+ * The signature of `config.rollbackPrefix`. Pass the `fromRevision` of a dry run to apply exactly that plan or nothing. A
+ * `requestId` requires `fromRevision`.
+ */
 export type RollbackPrefix = (
   prefix: string,
   options: RollbackOptions & { readonly dryRun?: boolean; readonly fromRevision?: number },
-) => Answered<"rollbackPrefix">;
+) => CallResult<"rollbackPrefix">;
 
 /** Makes these three parts of config. */
 export function createPast(transport: Transport): { diff: Diff; rollback: Rollback; rollbackPrefix: RollbackPrefix } {

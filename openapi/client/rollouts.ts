@@ -2,38 +2,41 @@
  * This file starts and ends rollouts, and decides which of the two values of a key is that of a client.
  */
 import type * as wire from "../generated/types.ts";
-import { type Answered, mutate } from "./calls.ts";
+import { type CallResult, mutate } from "./calls.ts";
 import { present, type WriteOptions } from "./options.ts";
 import { sentExpectation } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
 import type { ConfigEntry } from "./value.ts";
 
-/** Who reads config, as far as rollouts care. */
+/** The identity of a client, which decides the value that it gets during a rollout. */
 export type RolloutSubject = {
-  /** The same at each start, such as the name of a host or a customer: it decides the bucket. */
+  /** A stable id, such as a host name or a customer id. It determines the bucket. */
   readonly id: string;
   readonly labels?: Readonly<Record<string, string>>;
 };
 
-/** Options of `config.rollouts.promote` and `abort`; `expect` is the modRevision that the key must have. */
+/** Options of `config.rollouts.promote` and `abort`. `expect` is the modRevision that the key must have. */
 export type RolloutEndOptions = WriteOptions & { readonly expect?: { readonly revision: number } };
 
 /** Options of `config.rollouts.start`. */
 export type RolloutOptions = RolloutEndOptions & {
-  /** 1 to 16. After a last step with `forMs` the value is promoted; one without lasts until somebody decides. */
+  /**
+   * From 1 to 16 steps. If the last step has `forMs`, the value is promoted after it. Otherwise that step lasts until you promote
+   * or abort.
+   */
   readonly steps: readonly wire.RolloutStep[];
-  /** Subjects that have all of these get the value in every step. */
+  /** Subjects with all of these labels get the new value in every step. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** The rollout is aborted as soon as this key is anything but `true`, or gone. */
+  /** Abort the rollout as soon as this key is deleted or has any value other than `true`. */
   readonly healthKey?: string;
   readonly comment?: string;
 };
 
-/** New values that reach some clients first. The cluster keeps the schedule, so nobody has to stay. */
+/** Gradual rollouts. The cluster runs the schedule, so the caller does not need to stay connected. */
 export type RolloutClient = {
   /**
-   * Starts to roll out a JSON value of at most 64 KiB on a key that exists, in place of a rollout that is under way. Any other write to the key
-   * ends it. `rollout_unhealthy` when the health key is not `true`.
+   * Starts rolling out a JSON value of at most 64 KiB on an existing key, replacing any active rollout. Any other write to the
+   * key cancels the rollout. Fails with `rollout_unhealthy` if the health key is not `true`.
    *
    * @example
    * ```ts
@@ -41,25 +44,25 @@ export type RolloutClient = {
    * await client.config.rollouts.start("flags/checkout", "new", { steps, healthKey: "health/checkout" });
    * ```
    */
-  readonly start: (key: string, value: unknown, options: RolloutOptions) => Answered<"startRollout">;
+  readonly start: (key: string, value: unknown, options: RolloutOptions) => CallResult<"startRollout">;
   /**
-   * Gives the new value to all now. `rollout_not_found` when the rollout has ended already.
+   * Gives the new value to all clients now. Fails with `rollout_not_found` if the rollout has already ended.
    *
    * @example
    * ```ts
    * await client.config.rollouts.promote("flags/checkout");
    * ```
    */
-  readonly promote: (key: string, options?: RolloutEndOptions) => Answered<"promoteRollout">;
+  readonly promote: (key: string, options?: RolloutEndOptions) => CallResult<"promoteRollout">;
   /**
-   * Takes the new value from all who have it.
+   * Returns all clients to the old value. Fails with `rollout_not_found` if the rollout has already ended.
    *
    * @example
    * ```ts
    * await client.config.rollouts.abort("flags/checkout");
    * ```
    */
-  readonly abort: (key: string, options?: RolloutEndOptions) => Answered<"abortRollout">;
+  readonly abort: (key: string, options?: RolloutEndOptions) => CallResult<"abortRollout">;
 };
 
 /** Makes `config.rollouts`. */
@@ -94,7 +97,8 @@ export function createRollouts(transport: Transport): RolloutClient {
 }
 
 /**
- * The value of an entry for one subject: that of its rollout if that has reached the subject, else its own. Without a subject, its own.
+ * Returns the value of an entry for a subject: the rollout's value if the rollout includes the subject, and otherwise the entry's
+ * own value. Without a subject, it returns the entry's own value.
  *
  * @example
  * ```ts

@@ -7,13 +7,13 @@ import type { ClientError, ProblemOf } from "./errors.ts";
 import { ok, type Result } from "./result.ts";
 import type { ConfigItem } from "./value.ts";
 
-/** Options of setting a rule. */
+/** Options for setting a schema or a policy. */
 export type SetRuleOptions = Omit<PutOptions, "contentType" | "force" | "leaseId">;
 
 /** One page of schemas or policies. */
 export type RulePage = Omit<ConfigPage, "items"> & { readonly items: readonly (ConfigItem & { readonly prefix: string })[] };
 
-/** As rules are listed: those for prefixes that begin with `prefix`. */
+/** The signature of `schemas.list` and `policies.list`. */
 export type ListRules = (options?: ListOptions) => Promise<Result<RulePage, ProblemOf<"listConfig"> | ClientError>>;
 
 /** What schemas and policies have in common. */

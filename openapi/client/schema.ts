@@ -4,7 +4,7 @@
  */
 import { err, ok, type Result } from "./result.ts";
 
-/** What is used of a Standard Schema, version 1. */
+/** The part of Standard Schema version 1 that the client uses. */
 export type StandardSchema<Input = unknown, Output = Input> = {
   readonly "~standard": {
     readonly version: 1;
@@ -14,23 +14,23 @@ export type StandardSchema<Input = unknown, Output = Input> = {
   };
 };
 
-/** What a schema answers: a value, or what is wrong. */
+/** The result of a validation: the output value, or the issues. */
 export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };
 
-/** One thing that is wrong; `path` leads to it from the top of the value. */
+/** One validation error. `path` locates it within the value. */
 export type SchemaIssue = {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 };
 
-/** A stored value, or one that was to be stored, is not what the schema of the caller takes. Nothing was written. */
+/** A value that was read or was about to be written does not match the caller's schema. Nothing was written. */
 export type InvalidValue = { readonly code: "invalid_value"; readonly detail: string; readonly issues: readonly SchemaIssue[] };
 
-/** What may be stored where `Schema` reads it. */
+/** The input type of `Schema`: the form in which a value is stored. */
 export type InputOf<Schema extends StandardSchema> = NonNullable<Schema["~standard"]["types"]>["input"];
-/** What `Schema` makes of a stored value. */
+/** The output type of `Schema`. */
 export type OutputOf<Schema extends StandardSchema> = NonNullable<Schema["~standard"]["types"]>["output"];
 
 /** The value as the schema returns it. A schema that throws refuses the value. */
@@ -55,7 +55,7 @@ export function checkValueNow<Schema extends StandardSchema>(
     if (!(answer instanceof Promise)) return read(answer);
     // Nobody waits for it, so nobody would hear of its failure.
     answer.catch(() => undefined);
-    return read({ issues: [{ message: "the schema is asynchronous, and a live copy needs its answer at once" }] });
+    return read({ issues: [{ message: "the schema is asynchronous, but config.live requires a synchronous one" }] });
   } catch (error) {
     return read({ issues: [{ message: String(error) }] });
   }

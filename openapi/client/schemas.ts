@@ -13,21 +13,21 @@ import { encodeValue } from "./value.ts";
 /** Options of `config.check`. */
 export type CheckOptions = CallOptions & Pick<PutOptions, "contentType">;
 
-/** As `config.check` is called. */
+/** The signature of `config.check`. */
 export type Check = (
   key: string,
   value: unknown,
   options?: CheckOptions,
 ) => Promise<Result<wire.ConfigChecked, ProblemOf<"checkConfig"> | ClientError>>;
 
-/** Options of `config.schemas.set`; `force` sets a schema whatever the values are that are there. */
+/** Options of `config.schemas.set`. `force` sets the schema even if existing values violate it. */
 export type SetSchemaOptions = SetRuleOptions & Pick<PutOptions, "force">;
 
-/** JSON Schemas (2020-12) for all keys that begin alike. */
+/** JSON Schemas for the keys under a prefix. They use draft 2020-12, though not all of that draft is supported. */
 export type SchemaClient = {
   /**
-   * From now on, whatever is written to a key that begins with `prefix` must be what `schema` takes. With values that are not, it is refused as
-   * `schema_violation`, which names the first of them.
+   * Sets the schema that every later write under `prefix` must satisfy. Fails with `schema_violation`, naming the first
+   * offenders, if existing values violate it.
    *
    * @example
    * ```ts
@@ -38,7 +38,8 @@ export type SchemaClient = {
    */
   readonly set: (prefix: string, schema: object, options?: SetSchemaOptions) => ReturnType<ConfigClient["put"]>;
   /**
-   * The schema for exactly this prefix, as the entry that it is. Those of shorter prefixes count as well.
+   * Reads the schema for exactly this prefix, as a config entry. Schemas of shorter prefixes also apply to its keys. Fails with
+   * `key_not_found` if there is none.
    *
    * @example
    * ```ts
@@ -48,7 +49,7 @@ export type SchemaClient = {
    */
   readonly get: (prefix: string, options?: GetOptions) => ReturnType<ConfigClient["get"]>;
   /**
-   * One page of the schemas for prefixes that begin with `prefix`; `pagesOf` reads them all.
+   * Lists one page of the schemas whose prefix starts with `prefix`. Use `pagesOf` to read every page.
    *
    * @example
    * ```ts
@@ -58,7 +59,7 @@ export type SchemaClient = {
    */
   readonly list: ListRules;
   /**
-   * From now on the schema does not count any more.
+   * Deletes the schema for a prefix. Fails with `key_not_found` if there is none.
    *
    * @example
    * ```ts
@@ -67,7 +68,7 @@ export type SchemaClient = {
    */
   readonly delete: (prefix: string, options?: Parameters<ConfigClient["delete"]>[1]) => ReturnType<ConfigClient["delete"]>;
   /**
-   * Whether a schema could be set: `schema_violation` names the values that break it. Nothing is written.
+   * Checks whether a schema could be set, without writing it. Fails with `schema_violation`, naming the values that violate it.
    *
    * @example
    * ```ts

@@ -1,7 +1,7 @@
 /**
  * This file stages changes that need a second principal, lists them, and approves or rejects them.
  */
-import { type Answered, mutate } from "./calls.ts";
+import { type CallResult, mutate } from "./calls.ts";
 import type { ConfigClient, ConfigPage, ListOptions, PutOptions } from "./config.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
 import type { WriteOptions } from "./options.ts";
@@ -12,16 +12,16 @@ import type { ConfigItem } from "./value.ts";
 const root = "_staged/";
 const deletionType = "application/vnd.keyhold.deletion+json";
 
-/** Options of staging a change; its comment becomes that of the version. */
+/** Options for staging a change. Its comment becomes the comment of the approved version. */
 export type StageOptions = Omit<PutOptions, "force" | "leaseId">;
 
-/** One page of staged changes: `key` is the one that is to change, and `modRevision` what an approval names. */
+/** One page of staged changes. `key` is the key to be changed, and `modRevision` is the revision to approve. */
 export type StagedPage = Omit<ConfigPage, "items"> & { readonly items: readonly (ConfigItem & { readonly deletes: boolean })[] };
 
-/** Changes under a policy with `approvalRequired`: one principal stages them, another one approves. */
+/** Changes under a policy with `approvalRequired`: one principal stages a change, and another approves it. */
 export type StagedClient = {
   /**
-   * Stages a value, in place of what is staged for the key. It takes the right to write `_staged/{key}`.
+   * Stages a value, replacing any change that is already staged for the key. Requires write permission on `_staged/{key}`.
    *
    * @example
    * ```ts
@@ -40,7 +40,7 @@ export type StagedClient = {
    */
   readonly delete: (key: string, options?: StageOptions) => ReturnType<ConfigClient["put"]>;
   /**
-   * One page of the changes that wait, for keys that begin with `prefix`.
+   * Lists one page of the pending changes for keys under `prefix`.
    *
    * @example
    * ```ts
@@ -50,16 +50,17 @@ export type StagedClient = {
    */
   readonly list: (options?: ListOptions) => Promise<Result<StagedPage, ProblemOf<"listConfig"> | ClientError>>;
   /**
-   * Makes the change that was staged at `revision`. `revision_mismatch` when another one was staged since, `approval_required` for its own author.
+   * Applies the change that was staged at `revision`. Fails with `revision_mismatch` if a newer change was staged, and with
+   * `approval_required` if the caller staged it.
    *
    * @example
    * ```ts
    * await client.config.staged.approve("prod/pool", { revision: 51 });
    * ```
    */
-  readonly approve: (key: string, options: WriteOptions & { readonly revision: number }) => Answered<"approveChange">;
+  readonly approve: (key: string, options: WriteOptions & { readonly revision: number }) => CallResult<"approveChange">;
   /**
-   * Drops what is staged for a key.
+   * Discards the staged change for a key. Fails with `key_not_found` if there is none.
    *
    * @example
    * ```ts

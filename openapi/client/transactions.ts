@@ -9,51 +9,51 @@ import { err, ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
 import { type ConfigEntry, decodeEntry, encodeBase64, encodeValue, isJson, type JsonForm } from "./value.ts";
 
-/** What must be true of a key at the moment of the write; `revision` is its modRevision. */
+/** A precondition on a key, checked atomically with the write. `revision` is the modRevision that the key must have. */
 export type Expectation = "absent" | "exists" | { readonly revision: number };
 
-/** What must be true at the moment of the writes: a version of a key, or that a lock is still held by a hold. */
+/** A transaction's precondition: on a key's existence, revision, version or value, or that a hold still has its lock. */
 export type Condition =
   | { readonly key: string; readonly expect: Expectation }
-  /** 0 when the key must not exist. */
+  /** Version 0 means that the key must not exist. */
   | { readonly key: string; readonly version: number }
-  /** The very bytes that `config.put` stores for this value: members of an object in the same order. */
+  /** Compares the bytes that `config.put` would store, so object members must be in the same order. */
   | { readonly key: string; readonly value: unknown; readonly contentType?: string }
   | { readonly lock: Guard };
 
-/** A hold of this process, or the name and the fence of one. */
+/** A hold, or the lock name and fencing token of one. */
 export type Guard = Pick<Hold, "name" | "fence"> & Partial<Pick<Hold, "storeId">>;
 
-/** What is written: a value, as `config.put` takes it, or nothing any more. */
+/** One write in a transaction: a value, as `config.put` takes it, or a delete. */
 export type TransactionWrite =
   | {
       readonly key: string;
       readonly value: unknown;
-      /** Default `application/json`, or `application/octet-stream` for a Uint8Array. */
+      /** The value's content type. Default: `application/json`, or `application/octet-stream` for a Uint8Array. */
       readonly contentType?: string;
-      /** The key is deleted when this lease ends. */
+      /** Delete the key when this lease expires or is revoked. */
       readonly leaseId?: string;
       readonly comment?: string;
     }
   | { readonly key: string; readonly delete: true };
 
-/** A transaction: up to 64 conditions, and 64 writes in each list, in at most 1 MiB. */
+/** A transaction. The limits are 64 conditions, 64 writes per list, and 1 MiB. */
 export type Transaction = {
   readonly conditions?: readonly Condition[];
-  /** Made when all conditions hold; each key once. */
+  /** The writes to apply if all conditions hold. Each key may appear only once. */
   readonly writes: readonly TransactionWrite[];
-  /** Made when one does not. Default: nothing. */
+  /** The writes to apply if a condition does not hold. Default: none. */
   readonly otherwise?: readonly TransactionWrite[];
-  /** Up to 64 keys that are read at the revision of the transaction, after its writes. */
+  /** Up to 64 keys to read at the transaction's revision, after its writes. */
   readonly reads?: readonly string[];
 };
 
-/** What a transaction did. `reads` is there when it had any: what `config.get` would return for each. */
+/** The result of a transaction. If it had `reads`, there is one `config.get` result for each. */
 export type Transacted = Omit<wire.TransactionAnswer, "reads"> & {
   readonly reads?: readonly Result<ConfigEntry, ProblemOf<"getConfig">>[];
 };
 
-/** As `config.transact` is called. */
+/** The signature of `config.transact`. */
 export type Transact = (
   transaction: Transaction,
   options?: WriteOptions,

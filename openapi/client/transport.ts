@@ -300,14 +300,14 @@ async function attemptOnce(
         : await alone();
     if (data !== undefined) return { kind: "answered", data };
     if (isProblem(error)) return { kind: "refused", problem: error };
-    const detail = `${target.baseUrl} answered ${response.status} without a problem document`;
+    const detail = `${target.baseUrl} returned HTTP ${response.status} without a Keyhold error body`;
     // The answer of a proxy whose node is down.
     if ([502, 503, 504].includes(response.status)) return { kind: "unanswered", detail, wasSent: true };
     return { kind: "foreign", error: { code: "bad_response", detail, status: response.status } };
   } catch (error) {
-    if (!hasLeft) return { kind: "unanswered", detail: "it was not sent in time", wasSent: false };
+    if (!hasLeft) return { kind: "unanswered", detail: "the request timed out before it was sent", wasSent: false };
     if (ending.isOver) {
-      const detail = `${target.baseUrl} did not answer within ${Math.round(target.timeoutMs)} ms`;
+      const detail = `${target.baseUrl} did not respond within ${Math.round(target.timeoutMs)} ms`;
       return { kind: "unanswered", detail, wasSent: true };
     }
     const { message, wasSent } = readNetworkError(error);
@@ -337,7 +337,7 @@ async function sendAlone(
     return await send({ fetch, ...target });
   } catch (error) {
     if (isMade) throw error;
-    return { error: invalidRequest(`the arguments make no request: ${String(error)}`), response: { status: 400 } };
+    return { error: invalidRequest(`invalid arguments: ${String(error)}`), response: { status: 400 } };
   }
 }
 
@@ -364,7 +364,7 @@ function readNetworkError(error: unknown): { readonly message: string; readonly 
   for (const cause of causes) {
     if (typeof cause !== "object" || cause === null || !("code" in cause)) continue;
     const code = String(cause.code);
-    if (refusedCertificate.test(code)) return { message: `its certificate is refused (${code})`, wasSent: false };
+    if (refusedCertificate.test(code)) return { message: `TLS certificate verification failed (${code})`, wasSent: false };
     return { message: code, wasSent: !unsentCauses.includes(code) };
   }
   // "fetch failed" says less than why.
@@ -373,5 +373,5 @@ function readNetworkError(error: unknown): { readonly message: string; readonly 
 }
 
 function aborted({ mayHaveHappened }: Retries): Aborted {
-  return { code: "aborted", detail: mayHaveHappened ? "aborted; the write may or may not happen" : "aborted" };
+  return { code: "aborted", detail: mayHaveHappened ? "aborted; the write may or may not take effect" : "aborted" };
 }

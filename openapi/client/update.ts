@@ -46,12 +46,12 @@ export function createUpdate(transport: Transport, get: PlainGet, put: ConfigCli
   };
 }
 
-/** As `config.patch` is called. */
+/** The signature of `config.patch`. */
 export type Patch = (
   key: string,
   patch: unknown,
   options?: Pick<UpdateOptions, "comment" | "roundsMax" | "signal" | "timeoutMs"> & {
-    /** Patches this version or none: `revision_mismatch` when the key has another one. */
+    /** Patch only this version. The call fails with `revision_mismatch` if the key has a different one. */
     readonly expect?: { readonly revision: number };
   },
 ) => Promise<Result<wire.ConfigWritten, GetError | ProblemOf<"patchConfig">>>;
@@ -61,7 +61,7 @@ export function createPatch(transport: Transport, get: PlainGet): Patch {
   return async (key, patch, options = {}) => {
     const { bytes, contentType } = encodeValue(patch, "application/merge-patch+json", transport.settings.json);
     if (hasNonFinite(patch))
-      throw new TypeError("a patch has no NaN and no Infinity: as JSON they are null, which removes a member");
+      throw new TypeError("a patch must not contain NaN or Infinity: JSON encodes them as null, which would remove the member");
     const comment = present({ "Keyhold-Comment": options.comment === undefined ? undefined : encodeComment(options.comment) });
     const { expect } = options;
     const rounds = expect === undefined ? options : { ...options, roundsMax: 1 };

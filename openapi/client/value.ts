@@ -3,12 +3,12 @@
  */
 import type * as wire from "../generated/types.ts";
 
-/** A version of a key. `value` is the parsed JSON, a string for `text/*`, a Uint8Array for anything else. */
+/** A version of a key. `value` is the parsed JSON, a string for `text/*`, or a Uint8Array for any other type. */
 export type ConfigEntry = Omit<wire.ConfigEntry, "encoding">;
-/** As ConfigEntry, from a list that may leave values out. */
+/** A `ConfigEntry` from a list, where `keysOnly` omits the value. */
 export type ConfigItem = Omit<wire.ConfigItem, "encoding">;
 
-/** Reads and writes JSON, as `JSON` does. */
+/** A replacement for `JSON.parse` and `JSON.stringify`. */
 export type JsonForm = { readonly parse: (text: string) => unknown; readonly stringify: (value: unknown) => string };
 
 /** A value as it is sent. */
@@ -25,7 +25,7 @@ export function encodeValue(value: unknown, contentType: string | undefined, jso
     throw new TypeError(`a value of type ${contentType} must be a string or a Uint8Array`);
   }
   const text = json.stringify(value) as string | undefined;
-  if (text === undefined) throw new TypeError("the value has no JSON form");
+  if (text === undefined) throw new TypeError("the value cannot be serialized as JSON");
   return { bytes: text, contentType: contentType ?? "application/json" };
 }
 

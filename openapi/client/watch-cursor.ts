@@ -5,12 +5,12 @@
 import type * as wire from "../generated/types.ts";
 import { type ConfigEntry, decodeEntry } from "./value.ts";
 
-/** One change; `configPut` has the entry with its value decoded. */
+/** One change. A `configPut` event has the entry with its value decoded. */
 export type WatchEvent =
   | Exclude<wire.WatchEvent, { readonly kind: "configPut" }>
   | (ConfigEntry & Pick<wire.ConfigPutEvent, "kind" | "previous">);
 
-/** Everything that is watched, at one revision. It replaces what was known before. */
+/** The state of all watched targets at one revision. It replaces any earlier state. */
 export type SnapshotItem = {
   readonly kind: "snapshot";
   readonly revision: number;
@@ -25,16 +25,16 @@ export type EventsItem = {
   readonly wallTimeMs: number;
   readonly events: readonly WatchEvent[];
 };
-/** What a watch yields while it goes on. */
+/** The items that a running watch yields. */
 export type CursorItem =
   | SnapshotItem
-  /** Once, and again after a snapshot for `resync`: everything up to `revision` was yielded, live changes follow. */
+  /** Everything up to `revision` has been yielded, and live changes follow. Yielded once, and again after a `resync`. */
   | { readonly kind: "synced"; readonly revision: number }
   | EventsItem
   /** No more changes up to `revision` will follow. */
   | { readonly kind: "progress"; readonly revision: number };
 
-/** Where a watch begins: with a snapshot, now, or at a revision. */
+/** Where a watch starts: from a snapshot, now, or at a revision. */
 export type WatchStart = wire.WatchOpen["from"];
 
 /** The progress of one watch over all its sessions. */

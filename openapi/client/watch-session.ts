@@ -51,7 +51,7 @@ export class WatchSession {
     this.#options = options;
     const { endpoint, headers, tls, json, environment } = options;
     this.#socket = environment.openSocket({ endpoint, headers, tls, json });
-    this.#startTimer("no hello");
+    this.#startTimer("no hello message");
     this.#listen();
     this.#unlink = onAbort(options.signal, () => {
       this.#push({ kind: "dead", detail: "closed" });
@@ -62,7 +62,7 @@ export class WatchSession {
 
   /** Asks for the watch; `opened` or `refused` follows. */
   open(request: Omit<wire.WatchOpen, "watchId">): void {
-    this.#startTimer("no answer to watch:open");
+    this.#startTimer("no response to watch:open");
     this.#socket.emit("watch:open", { watchId, ...request, timeoutMs: toldMs(this.#options.timeoutMs) }, (ack) => {
       this.#cancelTimer();
       if (ack.ok) this.#push({ kind: "opened", startRevision: ack.startRevision });

@@ -4,35 +4,41 @@
  */
 import type * as wire from "../generated/types.ts";
 import { linkedController, pause } from "./environment.ts";
-import { contained } from "./listeners.ts";
+import { reportRetry } from "./hooks.ts";
 import type { Transport } from "./transport.ts";
 import { type CursorItem, WatchCursor, type WatchStart } from "./watch-cursor.ts";
 import { type SessionMessage, WatchSession } from "./watch-session.ts";
 
 /** Options of `client.watch`. */
 export type WatchOptions = {
-  /** What to watch; `prefix` is short for config keys under it. Exactly one of the two. */
+  /** What to watch. `prefix` is shorthand for the config keys under it. Give exactly one of `targets` and `prefix`. */
   readonly targets?: readonly wire.WatchTarget[];
   readonly prefix?: string;
-  /** `snapshot` (default): a snapshot, then changes. `now`: only changes. A revision: changes from it on. */
+  /**
+   * `snapshot` (the default) yields a snapshot, then changes. `now` yields only new changes. A revision yields the changes from
+   * that revision on.
+   */
   readonly from?: WatchStart;
-  /** The store that a saved revision belongs to, so that a restored store is noticed. */
+  /** The store that a saved revision belongs to, so that the client detects a restored store. */
   readonly storeId?: string;
-  /** Start over with a snapshot when the wanted revisions are no longer kept, instead of failing. Default false. */
+  /** Restart from a snapshot instead of failing when the needed revisions were compacted or the store changed. Default: false. */
   readonly resync?: boolean;
-  /** Has large revisions sent in several messages, for proxies that limit their size; they are yielded whole. Default false. */
+  /**
+   * Receive large revisions in several messages, for proxies that limit message size. They are still yielded whole. Default:
+   * false.
+   */
   readonly fragments?: boolean;
   readonly signal?: AbortSignal;
 };
 
-/** Why a watch cannot go on. */
+/** The error that ended a watch. */
 export type WatchFailure = Omit<wire.WatchError, "watchId">;
 
-/** What a watch yields. `failed` is always the last item; a watch that is closed ends without it. */
+/** An item from a watch. `failed` is always the last item. A watch that is closed ends without it. */
 export type WatchItem = CursorItem | { readonly kind: "failed"; readonly error: WatchFailure };
 
 /**
- * A watch, to be iterated once.
+ * A stream of changes. Iterate it only once.
  *
  * @example
  * ```ts
@@ -46,7 +52,7 @@ export type WatchItem = CursorItem | { readonly kind: "failed"; readonly error: 
  */
 export type Watch = AsyncIterable<WatchItem> & {
   /**
-   * Ends the iteration after the present item.
+   * Ends the iteration after the current item.
    *
    * @example
    * ```ts
@@ -56,7 +62,7 @@ export type Watch = AsyncIterable<WatchItem> & {
    */
   readonly close: () => void;
   /**
-   * The id of the watched store, to be saved with a revision. Undefined until a node has answered.
+   * Returns the id of the watched store, which you should save with a revision. It is undefined until a node has responded.
    *
    * @example
    * ```ts
@@ -151,7 +157,7 @@ class WatchRun {
           this.#cursor.restart();
           this.storeId = undefined;
         }
-        if (end.next === "retry") this.#tellSetback(endpoint, end.detail);
+        if (end.next === "retry") reportRetry(settings, { operation: "watch", endpoint, detail: end.detail });
         failures = end.next === "retry" && end.workedForAWhile ? 0 : failures + 1;
         endpoints.leave(endpoint, end.next === "retry" && end.isSilent ? "silent" : "refused");
         await pause(settings.environment.clock, backoffMs(failures), signal);
@@ -159,11 +165,6 @@ class WatchRun {
     } finally {
       unlink();
     }
-  }
-
-  #tellSetback(endpoint: string, detail: string): void {
-    const { environment, hooks } = this.#transport.settings;
-    contained(environment.clock, () => hooks.setback?.({ operation: "watch", endpoint, detail }));
   }
 
   async *#session(endpoint: string, signal: AbortSignal): AsyncGenerator<WatchItem, SessionEnd, undefined> {
@@ -213,7 +214,7 @@ class WatchRun {
 
   #greet(session: WatchSession, hello: wire.Hello): SessionEnd | undefined {
     if (this.storeId !== undefined && this.storeId !== hello.storeId) {
-      const detail = `the store is ${hello.storeId}, the watch began on ${this.storeId}`;
+      const detail = `the watch started on store ${this.storeId}, but the node has store ${hello.storeId}`;
       return this.#afterRefusal({ watchId: "", code: "store_changed", detail, storeId: hello.storeId }, false);
     }
     this.storeId = hello.storeId;
@@ -291,5 +292,5 @@ function toTargets(options: WatchOptions): readonly wire.WatchTarget[] {
   const { targets, prefix } = options;
   if (targets !== undefined && prefix === undefined) return targets;
   if (prefix !== undefined && targets === undefined) return [{ kind: "config", prefix }];
-  throw new TypeError("a watch needs targets or a prefix, not both");
+  throw new TypeError("pass either targets or prefix to watch, but not both");
 }

@@ -7,7 +7,7 @@ export const document: Record<string, unknown> = {
     "title": "Keyhold",
     "version": "1.0.0",
     "summary": "A Raft-backed lock and config service.",
-    "description": "Locks are leases with fencing tokens; config is versioned values with compare-and-set; changes are watched as\nserver-sent events (`GET /v1/watch`) or over Socket.IO (`x-socket-io`).\n\n- Any node answers any request: followers forward, they never redirect.\n- **Revision** is the store's own counter: one per committed change, dense, never reused, below 2^53.\n- Keys and lock names are paths such as `payments/db/pool`: UTF-8, 1 to 480 bytes, no control characters, no `.` or `..`\n  between slashes (clients and proxies would resolve them). Slashes may be sent raw or as `%2F`.\n- Every error is `application/problem+json` (RFC 9457) with a stable `code`. Unknown query parameters are refused under\n  `/v1`, so that a typo is not silently ignored. An unknown path answers 404 `not_found`, a known path with another\n  method 405 `method_not_allowed` with `Allow`. What is refused before that is under `x-refused`.\n- A mutation with an `Idempotency-Key` and `Keyhold-Request-Since` is carried out at most once however often, how late and to\n  whatever node it is sent; what may have been forgotten meanwhile answers 504 `outcome_unknown` with `forgotten`. With the\n  `Idempotency-Key` alone this holds as long as the key is remembered: 24 hours of cluster time after its answer, and no longer\n  than through the next 100,000 named requests. `PATCH` takes them together with `If-Match`. An operation without them does\n  the same when it is repeated: its `x-repeat` says why.\n- **Store**: fences, leases, tickets and revisions mean something in the store that gave them out, and a cluster that is made again at the same\n  addresses begins a new one, where the same numbers are somebody else's. Send the `storeId` of the hold (or the `Keyhold-Store` of any\n  answer) as `Keyhold-Store`, with any request: a node of another store then does nothing, and answers 412 `store_changed`.\n- A node with `auth: required` wants a token with everything but probes, this document and the pages for people: `Authorization: Bearer khk_...`, or `auth.token` of\n  Socket.IO. `x-permission` of an operation says what it takes: `open`, `authenticated` (any valid token; what is asked for belongs to the\n  caller, or is checked one by one), or the rights, as `kind:verb`. A name that is forbidden is answered alike whether or not it exists.\n- 503 means that nothing was written; 504 `outcome_unknown` that the write may or may not happen: repeat it with the same\n  `Idempotency-Key` to learn its outcome.\n\nThe examples assume `KEYHOLD` to hold the URL of any node. Every node also serves pages for people: `/ui` shows the cluster and what it\nholds, `/docs` this document, `/sdk` the SDK.\n",
+    "description": "Keyhold provides locks with fencing tokens, and versioned configuration with compare-and-set. Clients watch changes as\nserver-sent events (`GET /v1/watch`) or over Socket.IO (`x-socket-io`).\n\n- **Routing.** Any node handles any request. Followers forward to the leader and never redirect.\n- **Revisions.** The store's revision increases by one with each committed change. Revisions have no gaps, are never reused,\n  and stay below 2^53.\n- **Names.** Keys and lock names are paths such as `payments/db/pool`: 1 to 480 bytes of UTF-8, without control characters and\n  without `.` or `..` segments. Send slashes raw or as `%2F`. Proxies may rewrite paths, for example by merging `//`, so a\n  name can also go in the query string: `/v1/config/-?key=a//b`.\n- **Errors.** Every error is `application/problem+json` (RFC 9457) with a stable `code`. Under `/v1`, an unknown query\n  parameter is an error, so a typo is never ignored. An unknown path returns 404 `not_found`. A known path with the wrong\n  method returns 405 `method_not_allowed` with an `Allow` header. `x-refused` lists the errors that can occur before routing.\n- **Preconditions.** An operation that lists `If-Match` and `If-None-Match` evaluates them (RFC 9110). Every other mutation\n  rejects them with 400. No mutation evaluates `If-Unmodified-Since`: it is rejected unless `If-Match` overrides it.\n- **Retries and idempotency.** A mutation with `Idempotency-Key` and `Keyhold-Request-Since` runs at most once, however often,\n  however late and on whichever node you retry it. If the cluster may have forgotten the request, it returns 504\n  `outcome_unknown` with `forgotten`. With `Idempotency-Key` alone, the guarantee lasts while the cluster remembers the key:\n  for 24 hours of cluster time after the response, or the next 100,000 requests with such a key, whichever ends first. `PATCH`\n  also requires `If-Match`. Operations without these headers are safe to retry, and `x-repeat` explains why.\n- **Failed writes.** 503 means that nothing was written. 504 `outcome_unknown` means that the write may or may not take\n  effect. Retry it with the same `Idempotency-Key` to learn the outcome.\n- **Store identity.** Fencing tokens, leases, tickets and revisions are valid only in the store that issued them. A cluster\n  recreated at the same addresses has a new store, which reuses the same numbers. To guard against that, send a hold's\n  `storeId`, or the `Keyhold-Store` header of any response, as `Keyhold-Store` with any request. A node of a different store\n  does nothing and returns 412 `store_changed`.\n- **Authentication.** With `auth: required`, every request needs a token, except for the probes, this spec and the web UI.\n  Send `Authorization: Bearer khk_...`, or `auth.token` over Socket.IO. Each operation's `x-permission` is `open` (no token),\n  `authenticated` (any valid token; the resource belongs to the caller or is authorized item by item), or the required\n  permissions as `kind:verb`. A denied request gets the same response whether or not the name exists.\n\nThe examples assume that `$KEYHOLD` is the URL of any node. Every node also serves the web UI at `/ui`, this reference at\n`/docs` and the SDK reference at `/sdk`.\n",
     "license": {
       "name": "MIT",
       "identifier": "MIT"
@@ -32,11 +32,11 @@ export const document: Record<string, unknown> = {
     },
     {
       "name": "leases",
-      "description": "A lease ends unless it is renewed. It never expires before its TTL has passed, whatever fails."
+      "description": "A lease expires unless it is renewed. No failure makes it expire before its TTL has passed."
     },
     {
       "name": "locks",
-      "description": "Locks for one holder, or for several (`limit`), with a FIFO queue inside the replicated state and a fence for every hold."
+      "description": "Exclusive or shared (`limit`) locks, with a replicated FIFO queue and a fencing token for every hold."
     },
     {
       "name": "coordination",
@@ -44,19 +44,19 @@ export const document: Record<string, unknown> = {
     },
     {
       "name": "batch",
-      "description": "Many operations on config, leases and locks in one request."
+      "description": "Many config, lease and lock operations in one request."
     },
     {
       "name": "cluster",
-      "description": "The state of the cluster and its members. Only a leader changes the members; other nodes forward the request to it."
+      "description": "Cluster status and membership. Only the leader changes membership; other nodes forward these requests to it."
     },
     {
       "name": "identity",
-      "description": "Who may do what. Principals have roles, roles have grants, and tokens prove who a principal is."
+      "description": "Authentication and authorization. A token identifies a principal, a principal has roles, and a role grants permissions.\n"
     },
     {
       "name": "ops",
-      "description": "Probes, metrics and this document."
+      "description": "Health probes, metrics and this spec."
     }
   ],
   "paths": {
@@ -68,7 +68,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "List keys under a prefix",
-        "description": "Keys in byte order of their UTF-8. All pages of one list are read at the revision of the first. When that revision was\ncompacted meanwhile, the next page answers 410, and the client begins the list again.\n",
+        "description": "Lists keys in UTF-8 byte order. Pagination is consistent: every page is read at the revision of the first page. If that\nrevision is compacted in the meantime, the next page returns 410 and the client must restart the list.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Prefix"
@@ -82,7 +82,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "keysOnly",
             "in": "query",
-            "description": "Leave the values out.",
+            "description": "Omit the values.",
             "schema": {
               "type": "boolean",
               "default": false
@@ -91,7 +91,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "revision",
             "in": "query",
-            "description": "List the keys as they were at this revision. A cursor has its own.",
+            "description": "List the keys as of this revision. A cursor carries its own revision.",
             "schema": {
               "$ref": "#/components/schemas/Revision"
             }
@@ -114,7 +114,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "One page.",
+            "description": "One page of results.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -209,12 +209,12 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "Read a key",
-        "description": "With `raw` the answer is the value as it was written, byte for byte, under its own content type.",
+        "description": "Returns the key's entry. With `raw`, returns the stored bytes unchanged, with their own content type.",
         "parameters": [
           {
             "name": "raw",
             "in": "query",
-            "description": "The bytes of the value instead of the entry.",
+            "description": "Return the value's bytes instead of the entry.",
             "schema": {
               "type": "boolean",
               "default": false
@@ -223,7 +223,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "revision",
             "in": "query",
-            "description": "Read the key as it was at this revision.",
+            "description": "Read the key as of this revision.",
             "schema": {
               "$ref": "#/components/schemas/Revision"
             }
@@ -231,7 +231,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "waitMs",
             "in": "query",
-            "description": "A long poll. For up to so many ms the answer is held back while it would be 304, or, without `If-None-Match`, 404. Not with `revision`.",
+            "description": "Long poll for up to this many milliseconds. The node waits while the response would be 304, or 404 if the request has\nno `If-None-Match`. Cannot be combined with `revision`.\n",
             "schema": {
               "type": "integer",
               "minimum": 0,
@@ -266,7 +266,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The entry, or with `raw` its bytes.",
+            "description": "The entry, or the value's bytes with `raw`.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -318,13 +318,13 @@ export const document: Record<string, unknown> = {
               },
               "*/*": {
                 "schema": {
-                  "description": "With `raw`: the bytes of the value."
+                  "description": "The value's bytes, with `raw`."
                 }
               }
             }
           },
           "304": {
-            "description": "The key still has the ETag that was asked for.",
+            "description": "The key matches `If-None-Match`.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -394,7 +394,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "Write a key",
-        "description": "The body is the value, kept byte for byte with its content type, at most 1 MiB. A JSON type (`application/json`, `*+json`)\nmust parse; `text/*` must be UTF-8; no `Content-Type` means `application/octet-stream`. Form types and content\nencodings are refused with 415: curl sends `application/x-www-form-urlencoded` unless it is told otherwise, which is hardly ever meant.\n`If-Match` and `If-None-Match` together are refused. JSON of more than 64 KiB takes turns with batches, and is refused as `overloaded` where one would be.\n\nA key that begins with `_schemas/` has a JSON Schema (2020-12) as its value: that of `_schemas/payments/` is for the values of all keys that begin with\n`payments/`. What breaks one is refused with `schema_violation`, by whatever way it is written; and so is a schema that values break\nwhich are there already, unless `force` is given. Setting one takes the right to read what it is for.\n\nIn the same way the value of `_policies/payments/` is a policy (`Policy`): whether writes must be conditional (428) or have a comment, and how\nmany keys and bytes there may be (507).\n",
+        "description": "Stores the request body byte for byte, with its content type. The limit is 1 MiB. A JSON type (`application/json`,\n`*+json`) must parse, and `text/*` must be UTF-8. The default type is `application/octet-stream`. Form types and content\nencodings get 415, because curl sends `application/x-www-form-urlencoded` by default and that is rarely intended. JSON\nover 64 KiB shares a queue with batches, and fails with `overloaded` when a batch would.\n\n**Schemas.** A key under `_schemas/` holds a JSON Schema. For example, `_schemas/payments/` validates the value of every\nkey under `payments/`. Schemas use draft 2020-12, but Keyhold does not support all of that draft. Any write of a value\nthat violates a schema fails with `schema_violation`. So does setting a schema that existing values violate, unless you\npass `force`. Setting a schema requires read permission on its prefix.\n\n**Policies.** Likewise, `_policies/payments/` holds a `Policy`. It can require a precondition (428) or a comment, and\nlimit the number of keys and bytes (507).\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IfMatch"
@@ -405,7 +405,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "lease",
             "in": "query",
-            "description": "Delete the key when this lease ends.",
+            "description": "Delete the key when this lease expires or is revoked.",
             "schema": {
               "$ref": "#/components/schemas/LeaseId"
             }
@@ -413,7 +413,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "force",
             "in": "query",
-            "description": "Set a schema whatever the values are that are there. They stay, and must keep it when they are written again.",
+            "description": "Set a schema even if existing values violate it. Those values stay, but must conform when they are next written.\n",
             "schema": {
               "type": "boolean",
               "default": false
@@ -422,7 +422,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "Keyhold-Comment",
             "in": "header",
-            "description": "The reason for the change, for people. UTF-8, percent-encoded where a header cannot carry it (and `%` itself as `%25`).",
+            "description": "The reason for the change, shown in the history. UTF-8; percent-encode `%` itself and any character that a header\ncannot carry.\n",
             "schema": {
               "type": "string",
               "maxLength": 1024
@@ -613,8 +613,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Change a part of a JSON value",
-        "description": "A JSON merge patch (RFC 7396): members of objects take the place of those that are there, and null takes one away. It is merged with the newest\nversion and written only over that one, again if somebody else wrote meanwhile. What says nothing new makes no\nversion. An `Idempotency-Key` needs the ETag of a version in `If-Match`: that one is what a repeat is merged with, too. Numbers keep all of their digits. A key that is on a lease stays on it, whoever has that lease.\nA node does the patches of one key one after the other; one that has waited for half its time is refused as `overloaded`, and nothing of it is written.\n",
+        "summary": "Patch a JSON value",
+        "description": "Applies a JSON merge patch (RFC 7396): object members replace existing ones, and null removes a member. The node merges\nthe patch with the latest version and writes with compare-and-set, retrying if another client writes in between. A patch\nthat changes nothing creates no version. Numbers keep all their digits. The key keeps its lease, whichever principal owns\nit.\n\nAn `Idempotency-Key` requires one ETag in `If-Match`, so that a retry merges with the same version. A node runs the\npatches of one key in sequence. A patch that has waited for half of its timeout fails with `overloaded` and writes\nnothing.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IfMatch"
@@ -625,7 +625,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "Keyhold-Comment",
             "in": "header",
-            "description": "As in a `PUT`.",
+            "description": "The reason for the change, encoded as for `PUT`.",
             "schema": {
               "type": "string",
               "maxLength": 1024
@@ -756,7 +756,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "Delete a key",
-        "description": "Without `If-Match` a key that does not exist answers 404; with it 412 (`actual` null).",
+        "description": "A missing key returns 404. With `If-Match`, it returns 412 with `actual` set to null.",
         "parameters": [
           {
             "$ref": "#/components/parameters/IfMatch"
@@ -791,7 +791,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The key is gone.",
+            "description": "The key was deleted.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -868,12 +868,12 @@ export const document: Record<string, unknown> = {
           "leases"
         ],
         "summary": "List leases",
-        "description": "Leases in the order of their grant. Each page is read at its own revision.",
+        "description": "Lists leases in the order in which they were granted. Each page is read at its own revision.",
         "parameters": [
           {
             "name": "owner",
             "in": "query",
-            "description": "Only those with this owner.",
+            "description": "List only the leases with this owner.",
             "schema": {
               "$ref": "#/components/schemas/Owner"
             }
@@ -902,7 +902,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "One page.",
+            "description": "One page of results.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -981,7 +981,7 @@ export const document: Record<string, unknown> = {
           "leases"
         ],
         "summary": "Grant a lease",
-        "description": "Locks and config keys can be attached to it; all of them end with it.",
+        "description": "Attach locks and config keys to a lease to have them released and deleted when it expires or is revoked.",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -1015,7 +1015,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "201": {
-            "description": "The lease was granted; its TTL counts from now.",
+            "description": "The lease was granted, and its TTL has started.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -1118,7 +1118,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The lease and what is attached to it.",
+            "description": "The lease, with its attached locks and keys.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -1179,8 +1179,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "leases"
         ],
-        "summary": "End a lease now",
-        "description": "Its locks are released to the next waiters and its keys deleted, at most 64 of them in a revision.",
+        "summary": "Revoke a lease",
+        "description": "Releases the lease's locks to the next waiters and deletes its keys, at most 64 per revision.",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -1203,7 +1203,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The lease has ended.",
+            "description": "The lease was revoked.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -1269,12 +1269,12 @@ export const document: Record<string, unknown> = {
       "post": {
         "operationId": "keepAliveLease",
         "x-permission": "authenticated",
-        "x-repeat": "Renewing twice does the same as renewing once.",
+        "x-repeat": "Renewing twice has the same effect as renewing once.",
         "tags": [
           "leases"
         ],
         "summary": "Renew a lease",
-        "description": "The full TTL counts again from a moment after this request was sent. It needs no `Idempotency-Key`, because renewing twice\ndoes the same as renewing once. A lease that has ended stays ended.\n",
+        "description": "Restarts the full TTL, from a moment after this request was sent. Renewal is idempotent, so it needs no `Idempotency-Key`.\nAn expired or revoked lease cannot be renewed.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Store"
@@ -1291,7 +1291,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "Renewed.",
+            "description": "The lease was renewed.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -1352,8 +1352,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "locks"
         ],
-        "summary": "List locks that are held or waited for",
-        "description": "Names in byte order of their UTF-8. Each page is read at its own revision and shows no waiters; `getLock` shows them.",
+        "summary": "List locks that have holders or waiters",
+        "description": "Lists locks in UTF-8 byte order. Each page is read at its own revision. Waiters are omitted; use `getLock` to see them.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Prefix"
@@ -1382,7 +1382,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "One page.",
+            "description": "One page of results.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -1476,7 +1476,7 @@ export const document: Record<string, unknown> = {
           "locks"
         ],
         "summary": "Inspect a lock",
-        "description": "A free lock, also one that nobody ever held, has no holders and no queue. Shows at most 100 waiters.",
+        "description": "Returns the holders and the first 100 waiters. A free lock, including one that was never held, has neither.",
         "parameters": [
           {
             "$ref": "#/components/parameters/Consistency"
@@ -1496,7 +1496,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "Who holds it and who waits.",
+            "description": "The lock's holders and waiters.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -1592,8 +1592,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "locks"
         ],
-        "summary": "Acquire a lock, waiting in its queue if asked to",
-        "description": "With `ttlMs` the hold gets a lease of its own; with `leaseId` it is attached to that lease. With `waitMs` 0 the request\ntries once (409 `lock_held`); otherwise it joins the FIFO queue for at most `waitMs`, and the answer is held back for up to\n`holdMs`. A request that is still in the queue then is answered 202. To go on waiting, repeat the very same request with\nthe `idempotencyKey` of the 202; the place in the queue stays.\n\nA place in the queue needs a lease that has not ended. A lease of its own begins with the wait, and its full TTL counts\nagain from the grant. While a response is held back, its node renews the lease as long as the connection is open; every\nrepeat of the request renews it as well. Between them, keep it alive yourself (`POST /v1/leases/{id}/keepalive`) if\nthat takes longer than the TTL. So a waiter whose client is gone leaves the queue within one TTL after its connection\nended, and does not keep others waiting for longer; a later repeat answers 410 `lease_gone`. A client that still wants the\nlock joins again, at the end of the queue, with a new `Idempotency-Key`. The end of `waitMs` and a cancel also end a wait.\n\nWith a `limit` above 1 others may hold the lock as well. Nobody passes the queue: while somebody waits who must be alone, everybody\nwho comes later waits, too.\n",
+        "summary": "Acquire a lock",
+        "description": "With `ttlMs`, the hold gets its own lease. With `leaseId`, it is attached to that lease. With `waitMs` 0, the request\ntries once and returns 409 `lock_held` if the lock is taken. Otherwise it joins the FIFO queue for up to `waitMs`, and\nlong polls for up to `holdMs`. If it is still queued by then, the response is 202. To keep waiting at the same position,\nsend the identical request again with the `idempotencyKey` from the 202.\n\nA waiter needs a live lease. A lease created by `ttlMs` starts when the wait starts, and its full TTL restarts when the\nlock is granted. The node renews that lease during the long poll while the connection is open, and every retry renews it\ntoo. If the gap between requests can exceed the TTL, renew it with `POST /v1/leases/{id}/keepalive`. A waiter whose client\nhas disconnected therefore leaves the queue within one TTL, and a later retry returns 410 `lease_gone`. To rejoin at the\nback of the queue, use a new `Idempotency-Key`. A wait also ends when `waitMs` passes or it is cancelled.\n\nA `limit` above 1 shares the lock with other holders. No request skips the queue: while an exclusive waiter is queued, all\nlater requests wait behind it.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/HoldMs"
@@ -1644,7 +1644,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "The lock is held. The fence is the revision of the grant; for one name it only ever increases.",
+            "description": "The lock is held. `fence` is the fencing token: the revision of the grant, which only increases for a given name.\n",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -1683,7 +1683,7 @@ export const document: Record<string, unknown> = {
             }
           },
           "202": {
-            "description": "Still in the queue.",
+            "description": "The request is still in the queue.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -1781,8 +1781,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "locks"
         ],
-        "summary": "Release a hold",
-        "description": "The next waiter is granted in the same log entry, at a revision of its own. A hold's own lease ends with it. A hold that was entered several times ends with as many releases, so give each an `Idempotency-Key`.",
+        "summary": "Release a lock",
+        "description": "Releases one hold. The next waiter gets the lock in the same log entry, at its own revision. A lease that the hold owns is\nrevoked with it. A reentrant hold needs one release per acquisition, so give each release an `Idempotency-Key`.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -1819,7 +1819,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "Released.",
+            "description": "The hold was released.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -1898,12 +1898,12 @@ export const document: Record<string, unknown> = {
       "post": {
         "operationId": "verifyLock",
         "x-permission": "lock:read",
-        "x-repeat": "It changes nothing.",
+        "x-repeat": "The operation is read-only.",
         "tags": [
           "locks"
         ],
-        "summary": "Ask whether a fence still holds the lock",
-        "description": "A linearizable read. The answer may be out of date when it arrives; what protects a resource is that it compares fences itself.",
+        "summary": "Check that a fencing token still holds the lock",
+        "description": "This is a linearizable read, but the result can be out of date when it arrives. A resource is safe only if it compares\nfencing tokens itself.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Store"
@@ -1933,7 +1933,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "It held the lock when it was asked.",
+            "description": "The fencing token held the lock at the time of the read.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -2015,7 +2015,7 @@ export const document: Record<string, unknown> = {
           "name": "ticket",
           "in": "path",
           "required": true,
-          "description": "The ticket that a 202 returned, or that the lock's queue shows.",
+          "description": "The ticket from a 202 response, or from the lock's queue.",
           "schema": {
             "$ref": "#/components/schemas/Ticket"
           }
@@ -2027,8 +2027,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "locks"
         ],
-        "summary": "Take a waiter out of the queue",
-        "description": "Answers 404 `ticket_not_found` when nobody waits under this ticket (any more), also when it was granted meanwhile.",
+        "summary": "Cancel a wait",
+        "description": "Removes a waiter from the queue. Returns 404 `ticket_not_found` if no waiter has this ticket, for example because it has\nbeen granted the lock.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -2051,7 +2051,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The waiter has left the queue.",
+            "description": "The waiter was removed from the queue.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -2127,13 +2127,13 @@ export const document: Record<string, unknown> = {
         "tags": [
           "locks"
         ],
-        "summary": "End a hold without its holder",
-        "description": "For administrators. Of several holders it ends the one who has had the lock for longest. The old holder may still believe for a while that it holds the lock; only fences protect against\nthat. A free lock answers 409 `not_holder`.\n",
+        "summary": "Break a lock",
+        "description": "Lets an administrator release another client's hold. If the lock has several holders, the oldest hold is released. The\nformer holder may believe for a while that it still has the lock; only fencing tokens protect against that. Returns 409\n`not_holder` if the lock is free.\n",
         "parameters": [
           {
             "name": "reason",
             "in": "query",
-            "description": "Why. The audit trail records it, and watchers get it as the `comment` of the release.",
+            "description": "Why the lock is being broken. The audit log records it, and watchers receive it as the release's `comment`.\n",
             "schema": {
               "type": "string",
               "minLength": 1,
@@ -2158,7 +2158,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The hold with this fence has ended.",
+            "description": "The hold with this fencing token was released.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -2234,8 +2234,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "locks"
         ],
-        "summary": "Ask the holder to let go",
-        "description": "For whoever could also break the lock, and would rather wait. Everybody who holds it is told with the next renewal of their lease (`releaseAsked`), and at once over Socket.IO\n(`lock:asked`). Nothing else happens: the hold goes on for as long as its holder likes. A free lock answers 409 `not_holder`.\n",
+        "summary": "Ask the holders to release a lock",
+        "description": "A cooperative alternative to breaking the lock, which requires the same permission. Each holder is notified in its next\nlease renewal (`releaseAsked`), and immediately over Socket.IO (`lock:asked`). The holder decides whether and when to\nrelease. Returns 409 `not_holder` if the lock is free.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -2272,7 +2272,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "The holds with these fences are told.",
+            "description": "The holders with these fencing tokens will be notified.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -2348,12 +2348,12 @@ export const document: Record<string, unknown> = {
       "post": {
         "operationId": "runBatch",
         "x-permission": "authenticated",
-        "x-repeat": "Each of its operations has an `idempotencyKey` and a `requestSince` of its own.",
+        "x-repeat": "Each operation in the batch has its own `idempotencyKey` and `requestSince`.",
         "tags": [
           "batch"
         ],
-        "summary": "Many operations in one request",
-        "description": "Up to 512 operations in at most 1 MiB, each with its own answer, in the same order. Each is what a request of its own would be, for much\nless work: an operation that fails does not affect the others, and **nothing is atomic**. An operation that does not fit its schema is\nanswered with `invalid_request` in its place; only a body that is no batch at all, or is beyond the bounds of any JSON body, is refused as a whole.\n\nOperations on the same key, lock name or lease are carried out one after the other, in the order of the batch; one that names a lease for\nits key or lock also keeps its place among the renewals and revocations of that lease. With `inOrder: false` all\nbegin together, like requests that are sent at the same moment, which takes less time when keys repeat.\n\nThe answer comes when the last operation has ended; `Keyhold-Timeout-Ms` is the time for all of them. One whose turn comes later is not\nbegun, and answers 503 `overloaded` with the limit `batchTimeoutMs`. Answers to reads have 1 MiB together: a read beyond that answers 503\n`overloaded` with the limit `batchAnswerBytes`. Send these again.\n",
+        "summary": "Run a batch of operations",
+        "description": "Runs up to 512 operations, in a body of at most 1 MiB, and returns their results in the same order. Each operation behaves\nlike a separate request, at a much lower cost. **A batch is not atomic**: a failed operation does not affect the others. A\nmalformed operation gets `invalid_request` as its result. The whole request fails only if the body is not a batch or\nexceeds the limits for JSON bodies.\n\nOperations on the same key, lock or lease run in batch order. An operation that attaches a key or lock to a lease is also\nordered with the renewals and revocations of that lease. With `inOrder: false`, all operations start together, like\nconcurrent requests, which is faster when keys recur.\n\nThe response is sent when the last operation finishes. `Keyhold-Timeout-Ms` covers the whole batch. An operation that has\nnot started by then gets 503 `overloaded` with the limit `batchTimeoutMs`. Read results may total 1 MiB; further reads get\n503 `overloaded` with the limit `batchAnswerBytes`. Retry those operations.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Store"
@@ -2407,7 +2407,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "The answers, in the order of the operations.",
+            "description": "The results, in the order of the operations.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -2449,10 +2449,10 @@ export const document: Record<string, unknown> = {
                       "status": 404,
                       "body": {
                         "type": "urn:keyhold:problem:key_not_found",
-                        "title": "The key does not exist",
+                        "title": "Key not found",
                         "status": 404,
                         "code": "key_not_found",
-                        "detail": "There is no such key at the revision that was read."
+                        "detail": "The key does not exist."
                       }
                     },
                     {
@@ -2512,8 +2512,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Count",
-        "description": "Adds `by` to the whole number that a key has, and answers the sum. A key that does not exist counts as 0, and is created. However many add at once, each\nhas a sum of its own, and none is lost. With `min` or `max` a sum beyond it is refused (`out_of_range`) and nothing is written: so `{\"by\":-1,\"min\":0}` takes one of what is left.\n\nThe content type of the key stays, and so does its lease unless `leaseId` names another one. Schemas and policies count as for a `PUT`; an addition meets what a policy asks for with\n`preconditionRequired` by itself, since it overwrites nothing.\n",
+        "summary": "Add to a counter",
+        "description": "Atomically adds `by` to the key's integer value and returns the sum. A missing key is treated as 0 and created. Concurrent\nadditions are never lost, and each gets its own sum. If the sum would be below `min` or above `max`, the request fails\nwith `out_of_range` and writes nothing. For example, `{\"by\":-1,\"min\":0}` takes one unit if any is left.\n\nThe key keeps its content type. It also keeps its lease, unless `leaseId` names another. Schemas and policies apply as for\n`PUT`, except that an addition always satisfies `preconditionRequired`, because it cannot overwrite another client's\nchange.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IfMatch"
@@ -2556,7 +2556,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "The sum, which is the value of the key now.",
+            "description": "The sum, which is now the key's value.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -2597,7 +2597,7 @@ export const document: Record<string, unknown> = {
             }
           },
           "201": {
-            "description": "The key was created, with `by` as its value.",
+            "description": "The key was created with the value `by`.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -2694,12 +2694,12 @@ export const document: Record<string, unknown> = {
       "post": {
         "operationId": "checkConfig",
         "x-permission": "config:write",
-        "x-repeat": "It changes nothing.",
+        "x-repeat": "The operation is read-only.",
         "tags": [
           "config"
         ],
-        "summary": "Ask whether a value could be written",
-        "description": "Holds the body against the schemas of the key as a `PUT` would, and writes nothing. With a schema as the value, for a key that begins with\n`_schemas/`, it tells which values that are there would break it. Whether the version is as expected, and whether there is room, is decided when something is written.\n",
+        "summary": "Validate a value without writing it",
+        "description": "Validates the body against the key's schemas, as `PUT` would. For a key under `_schemas/`, reports the existing values\nthat would violate the schema in the body. Preconditions and quotas are not checked until the value is written.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Timeout"
@@ -2731,7 +2731,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "No schema speaks against it.",
+            "description": "The value satisfies every schema.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -2798,8 +2798,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "The policies that count, and how much room they leave",
-        "description": "Those for prefixes of which the caller may read everything. A policy is set as the value of a key: `PUT /v1/config/_policies/payments/`.\n",
+        "summary": "List policies and their usage",
+        "description": "Returns the policies of the prefixes that the caller may read in full. To set a policy, write its key: `PUT\n/v1/config/_policies/payments/`.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Consistency"
@@ -2819,7 +2819,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "All of them.",
+            "description": "The policies.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -2903,13 +2903,13 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Read a key with the values that it refers to",
-        "description": "An object such as `{\"$ref\":\"keyhold:payments/db/host\"}` in a JSON value refers to another key. The answer has the value of that key in its place, and all of them are\nas they were at `revision`. References may be in values that were referred to. At most 256 are followed, 8 one after the other, and all values have together as many bytes as one may have.\nIt takes the right to read every key on the way.\n",
+        "summary": "Read a key and resolve its references",
+        "description": "An object such as `{\"$ref\":\"keyhold:payments/db/host\"}` in a JSON value refers to another key. The response replaces each\nreference with that key's value, all read at `revision`. Referenced values may contain references too. The limits are 256\nreferences, a depth of 8, and a total size equal to the limit for one value. The caller needs read permission on every key\ninvolved.\n",
         "parameters": [
           {
             "name": "revision",
             "in": "query",
-            "description": "Read everything as it was at this revision.",
+            "description": "Read all keys as of this revision.",
             "schema": {
               "$ref": "#/components/schemas/Revision"
             }
@@ -2932,7 +2932,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The value without references.",
+            "description": "The value, with its references resolved.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -3023,8 +3023,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "The versions that a key had",
-        "description": "The newest first, as far back as they are kept; who wrote each, when and why, and the revision that replaced or deleted it. A key that does not\nexist any more has a history; one that never existed has an empty one.\n",
+        "summary": "List the versions of a key",
+        "description": "Returns the retained versions, newest first. Each has its author, time and comment, and the revision that replaced or\ndeleted it. A deleted key keeps its history. A key that never existed has an empty history.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Limit"
@@ -3050,7 +3050,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "One page.",
+            "description": "One page of results.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -3149,8 +3149,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Changes as they are committed, as server-sent events",
-        "description": "One event for each revision that changes something under `prefix`, in order, none left out and none twice: `id` is the revision, `event` is\n`change`, and `data` a `WatchBatch`. Now and then a `progress` event says up to which revision there was nothing more. An `EventSource` goes on by itself\nat any node where it was, since it sends the last `id` as `Last-Event-ID`. The last event may be `end`, with a `WatchError` that says why.\nWhere nodes ask for tokens, use `fetch` or the SDK: an `EventSource` cannot send one.\n\nWith `kind=audit` each `event` is `audit`, with an `AuditRecord` as `data`; `id` and `from` are numbers of records then, not revisions.\n\nOther kinds than config take the right to read those. Whoever watches a lot, or wants the present first, uses the Socket.IO protocol (`x-socket-io`), as the SDK does.\n",
+        "summary": "Watch changes as server-sent events",
+        "description": "Sends one `change` event for each revision that changes a key under `prefix`, in order, without gaps or duplicates. The\nevent's `id` is the revision, and its `data` is a `WatchBatch`.\n\nA `progress` event reports the revision up to which all changes have been sent. A stream starts with one, so that the\nclient can resume even before the first change, and sends more while it is idle. (A poll with `from` and `waitMs` and no\n`Last-Event-ID` has its position in the URL, and omits the first one.) `EventSource` reconnects with `Last-Event-ID` and\nresumes on any node. The last event may be `end`, with a `WatchError` that gives the reason. `EventSource` cannot send a\ntoken, so use `fetch` or the SDK when authentication is on.\n\nWith `kind=audit`, the events are `audit`, with an `AuditRecord` as `data`. Then `id` and `from` are record numbers, and\nthe initial `progress` event has `number` instead of `revision`.\n\nEach kind requires its own read permission. For many watches, or to start from a snapshot, use the Socket.IO protocol\n(`x-socket-io`), as the SDK does.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Prefix"
@@ -3158,7 +3158,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "kind",
             "in": "query",
-            "description": "What is watched. Members and the audit trail have no names, so `prefix` says nothing there.",
+            "description": "What to watch. Members and the audit log have no names, so `prefix` does not apply to them.",
             "schema": {
               "type": "string",
               "enum": [
@@ -3176,7 +3176,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "key",
             "in": "query",
-            "description": "One name instead of a prefix. An election and a group need it.",
+            "description": "Watch one name instead of a prefix. Required for an election or a group.",
             "schema": {
               "$ref": "#/components/schemas/Key"
             }
@@ -3184,7 +3184,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "events",
             "in": "query",
-            "description": "Only these kinds of events, with commas between them.",
+            "description": "A comma-separated list of the event kinds to send.",
             "schema": {
               "type": "string",
               "maxLength": 256,
@@ -3194,7 +3194,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "previous",
             "in": "query",
-            "description": "Changes of config come with the version that they ended.",
+            "description": "Include the previous version in each config change.",
             "schema": {
               "type": "boolean",
               "default": false
@@ -3203,7 +3203,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "from",
             "in": "query",
-            "description": "The first revision of interest; by default the next one. `Last-Event-ID` comes before it.",
+            "description": "The first revision to send. Defaults to the next revision. `Last-Event-ID` takes precedence.",
             "schema": {
               "$ref": "#/components/schemas/Revision"
             }
@@ -3211,7 +3211,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "waitMs",
             "in": "query",
-            "description": "End when nothing came for so long. 0 gives what is there already. By default the stream has no end.",
+            "description": "Close the stream after this many milliseconds without a change. 0 returns only the changes that are already committed.\nBy default, the stream stays open.\n",
             "schema": {
               "type": "integer",
               "minimum": 0,
@@ -3221,7 +3221,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "Last-Event-ID",
             "in": "header",
-            "description": "The revision of the last event that was received.",
+            "description": "The `id` of the last event that the client received.",
             "schema": {
               "$ref": "#/components/schemas/Revision"
             }
@@ -3245,7 +3245,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The events, until the client has heard enough.",
+            "description": "The event stream.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -3306,8 +3306,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Write several keys together, if conditions hold",
-        "description": "Makes all of `writes` at one revision when every condition holds, and all of `otherwise` when one does not; which is decided at the moment\nwhen they are written. Watchers get them as one batch. With a `lock` and its `fence` among the conditions, a write counts only while its\nauthor still holds that lock: whoever was paused, and lost it, changes nothing.\n\n`reads` are answered as the keys are at the `revision` of the transaction, after its writes, each as `getConfig` would be: one that fails undoes nothing.\n\nA schema and the values that it asks for can be written together: they are checked against the schemas as they will be.\n\nUp to 64 conditions and 64 writes in at most 1 MiB; a list writes each key once. A write that is refused (an unknown lease, no room)\nrefuses all of them. It takes the rights for everything that is named: `config:read` and `lock:read` for conditions, `config:write` and\n`config:delete` for writes.\n",
+        "summary": "Run a transaction",
+        "description": "If every condition holds, applies `writes`. Otherwise, applies `otherwise`. The conditions and the writes are atomic, at\none revision, and watchers receive the writes as one batch. A condition with `lock` and `fence` holds only while that hold\nhas the lock, so a client that was paused and lost the lock changes nothing.\n\n`reads` returns keys as of the transaction's `revision`, after its writes, each as `getConfig` would. A failed read does\nnot undo the writes.\n\nA transaction can write a schema together with its values. Values are validated against the schemas as they will be\nafterwards.\n\nThe limits are 64 conditions, 64 writes and 1 MiB. Each list may write a key only once. If one write is rejected, for\nexample for an unknown lease or a quota, all are. The caller needs permissions on every name: `config:read` or `lock:read`\nfor conditions, and `config:write` or `config:delete` for writes.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -3362,7 +3362,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "Which of the two lists was carried out. `unmet` is the first condition that did not hold.",
+            "description": "Which list of writes was applied. `unmet` is the first condition that did not hold.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -3448,8 +3448,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "locks"
         ],
-        "summary": "Acquire several locks, all or none",
-        "description": "Tries once, in one log entry: either all locks are granted, each with a fence of its own, or none is, and `lock_held` names the first that is taken.\nIt never holds one lock while it waits for another, so it cannot deadlock; to wait, queue for the lock that was named, and ask for the others with its lease.\nWhile hundreds of expired holds of these locks are still being ended, it can answer `lock_held` with `remainingMs` 0: ask again.\n\nWith `ttlMs`, or with the lease that a hold owns, the locks also end together: releasing or breaking any of them ends all, and the lease.\n",
+        "summary": "Acquire several locks atomically",
+        "description": "Tries once, in one log entry. Either every lock is granted, each with its own fencing token, or none is, and `lock_held`\nnames the first lock that is taken. The request never holds one lock while waiting for another, so it cannot deadlock. To\nwait, queue for the lock that the error names, then acquire the others with its lease. While the cluster is still clearing\nhundreds of expired holds on these locks, the error can have `remainingMs` 0; retry in that case.\n\nWith `ttlMs`, or with a lease that a hold owns, the locks are also released together: releasing or breaking one releases\nthem all and revokes the lease.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -3489,7 +3489,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "All are held.",
+            "description": "All locks are held.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -3580,12 +3580,12 @@ export const document: Record<string, unknown> = {
       "post": {
         "operationId": "keepAliveLeases",
         "x-permission": "authenticated",
-        "x-repeat": "Renewing twice does the same as renewing once.",
+        "x-repeat": "Renewing twice has the same effect as renewing once.",
         "tags": [
           "leases"
         ],
         "summary": "Renew many leases",
-        "description": "Up to 1,000 leases in one log entry. One that has ended does not affect the others.\n",
+        "description": "Renews up to 1,000 leases in one log entry. A lease that no longer exists does not affect the others.",
         "parameters": [
           {
             "$ref": "#/components/parameters/Store"
@@ -3618,7 +3618,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "In the order of the request.",
+            "description": "The results, in request order.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -3698,8 +3698,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "coordination"
         ],
-        "summary": "Who leads",
-        "description": "An election is the lock of the same name: its holder leads, its waiters are the other candidates. To observe it, watch the target `election`, over Socket.IO or\nwith `GET /v1/watch?kind=election&key=`.\n",
+        "summary": "Get an election's leader",
+        "description": "An election is the lock of the same name. Its holder is the leader, and its waiters are the other candidates. To observe\nan election, watch the target `election` over Socket.IO or with `GET /v1/watch?kind=election&key=`.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Consistency"
@@ -3719,7 +3719,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The leader; null while there is none.",
+            "description": "The leader, or null if there is none.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -3800,8 +3800,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "coordination"
         ],
-        "summary": "Stand for election",
-        "description": "Waits in the queue as `acquireLock` does, by default for a day, and is repeated in the same way after a 202. The leader keeps its lease alive.\n",
+        "summary": "Campaign in an election",
+        "description": "Waits in the queue like `acquireLock`, for one day by default. After a 202, retry in the same way. The leader must keep\nrenewing its lease.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/HoldMs"
@@ -3841,7 +3841,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "This candidate leads.",
+            "description": "This candidate is the leader.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -3880,7 +3880,7 @@ export const document: Record<string, unknown> = {
             }
           },
           "202": {
-            "description": "Another one still does.",
+            "description": "Another candidate is still the leader.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -3979,7 +3979,7 @@ export const document: Record<string, unknown> = {
           "coordination"
         ],
         "summary": "Change the leader's value",
-        "description": "The leader and its fence stay; observers get `lockUpdated`. It gives any hold of a lock another `owner` in the same way.\n",
+        "description": "Updates the value without changing the leader or its fencing token. Observers receive `lockUpdated`. This also works on\nany lock hold, where it changes `owner`.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -4017,7 +4017,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "Proclaimed.",
+            "description": "The value was updated.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -4102,8 +4102,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "coordination"
         ],
-        "summary": "Stop leading",
-        "description": "The next candidate leads from the same log entry on.\n",
+        "summary": "Resign as leader",
+        "description": "The next candidate becomes the leader in the same log entry.",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -4140,7 +4140,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "Resigned.",
+            "description": "The leader has resigned.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -4222,8 +4222,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "coordination"
         ],
-        "summary": "Who is in a group",
-        "description": "A member is whoever holds the lock `{name}/{member}`, so it is gone with its lease. To follow a group, watch the target `group`, over Socket.IO or with\n`GET /v1/watch?kind=group&key=`.\n",
+        "summary": "List a group's members",
+        "description": "A member is the holder of the lock `{name}/{member}`, so it leaves the group when its lease expires. To follow a group,\nwatch the target `group` over Socket.IO or with `GET /v1/watch?kind=group&key=`.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Limit"
@@ -4249,7 +4249,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "One page of members in the order of names.",
+            "description": "One page of members, ordered by name.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -4334,7 +4334,7 @@ export const document: Record<string, unknown> = {
           "coordination"
         ],
         "summary": "Join a group",
-        "description": "A name that another member has answers 409 `lock_held`. The member keeps its lease alive.\n",
+        "description": "Returns 409 `lock_held` if another member has this name. The member must keep renewing its lease.",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -4372,7 +4372,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "The hold that is the membership.",
+            "description": "The hold that represents the membership.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -4468,7 +4468,7 @@ export const document: Record<string, unknown> = {
           "coordination"
         ],
         "summary": "Leave a group",
-        "description": "Takes what the join answered.\n",
+        "description": "Send the lease id and fencing token that `joinGroup` returned.",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -4506,7 +4506,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "The member is gone.",
+            "description": "The member has left.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -4588,8 +4588,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "coordination"
         ],
-        "summary": "Wait until all parties have arrived",
-        "description": "A barrier is a counter of arrivals under `key`: each `parties` of them are a round, and pass together. It can be used again at once, so arriving a second time\nwaits until all are done. All parties name the same number. A party that has arrived counts for good, even if it dies; deleting the key resets the barrier, and\nanswers those who still wait with 404.\n\nThe answer is held back for up to `holdMs`. After a 202, ask again with its `ticket`, which only waits; a request without one is another arrival.\n",
+        "summary": "Wait at a barrier",
+        "description": "A barrier counts arrivals in the key `key`. Every `parties` arrivals form a round and pass together. All parties must send\nthe same number. The barrier is reusable immediately: a second arrival waits for the next round. An arrival is permanent,\neven if the party crashes. Deleting the key resets the barrier, and the waiting parties get 404.\n\nThe request long polls for up to `holdMs`. After a 202, retry with its `ticket` to keep waiting. A request without a\nticket is a new arrival.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/HoldMs"
@@ -4628,7 +4628,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "All have arrived.",
+            "description": "All parties have arrived.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -4665,7 +4665,7 @@ export const document: Record<string, unknown> = {
             }
           },
           "202": {
-            "description": "Some are missing.",
+            "description": "Some parties have not arrived yet.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -4755,8 +4755,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "What changed between two revisions",
-        "description": "The difference as a JSON Patch (RFC 6902), in which each operation also says what was there `before`. Objects are compared member by member; lists, text and bytes\n(in base64) as a whole, and so are values with more than 1,000 differences, or 256 KiB together. A key that existed at neither revision is not found.\n",
+        "summary": "Compare two versions of a key",
+        "description": "Returns the difference as a JSON Patch (RFC 6902). Each operation also has the previous value in `before`. Objects are\ncompared member by member. Arrays, text and bytes (in base64) are compared as a whole, as are values with more than 1,000\ndifferences or more than 256 KiB in total. Returns 404 if the key existed at neither revision.\n",
         "parameters": [
           {
             "name": "from",
@@ -4770,7 +4770,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "to",
             "in": "query",
-            "description": "The later one; by default the newest.",
+            "description": "The later revision. Defaults to the latest.",
             "schema": {
               "$ref": "#/components/schemas/Revision"
             }
@@ -4793,7 +4793,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "`from` and `to` are the modRevisions of the two versions; null where the key did not exist.",
+            "description": "The difference. `from` and `to` are the modRevisions of the two versions, or null where the key did not exist.\n",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -4883,8 +4883,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Bring an old version back",
-        "description": "Writes a new version with the value and the content type that the key had at `toRevision`; history loses nothing. It is a `PUT` in all other respects: the key is on no\nlease afterwards, and schemas and policies count. 404 when the key did not exist then.\n",
+        "summary": "Roll back a key",
+        "description": "Writes a new version with the value and content type that the key had at `toRevision`. The history is preserved. In other\nrespects this is a `PUT`: the key is detached from any lease, and schemas and policies apply. Returns 404 if the key did\nnot exist at that revision.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IfMatch"
@@ -4926,7 +4926,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "The key has the old value.",
+            "description": "The old value was restored.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -4966,7 +4966,7 @@ export const document: Record<string, unknown> = {
             }
           },
           "201": {
-            "description": "It had been deleted.",
+            "description": "The key had been deleted, and was recreated.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -5060,8 +5060,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Bring all keys under a prefix back to a revision",
-        "description": "Undoes what happened to them between `toRevision` and `fromRevision` (by default the newest), in one transaction: keys that were changed or deleted get their old values, and those\nthat were created are deleted, which takes `config:write` and `config:delete` for each of them. If one of these has changed since `fromRevision`, nothing is written (412). Keys on leases, staged changes, and\nkeys that the caller may not read are left alone. As in any transaction, at most 64 keys and 1 MiB may differ (413).\n\n`dryRun` only says what would be done. An `Idempotency-Key` needs `fromRevision`, such as that of a dry run, so that a repeat is the same transaction.\n",
+        "summary": "Roll back all keys under a prefix",
+        "description": "Undoes the changes between `toRevision` and `fromRevision` (the latest by default) in one transaction. Changed and deleted\nkeys get their old values back, and created keys are deleted. This requires `config:write` and `config:delete` on each of\nthem. If one of them has changed since `fromRevision`, nothing is written (412). The rollback skips keys with a lease,\nstaged changes, and keys that the caller may not read. As in any transaction, it can change at most 64 keys and 1 MiB\n(413).\n\n`dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so\nthat a retry is the same transaction.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -5099,7 +5099,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "What was done; `revision` is null in a dry run.",
+            "description": "The keys that were restored and deleted. `revision` is null in a dry run.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -5198,8 +5198,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Give a new value to some clients first",
-        "description": "The key keeps its value and gets a `rollout` beside it, which every read and every watch shows; each client decides by `Rollout` which of the two is its own, as `config.live` does. The start, each step and\nthe end are versions of the key. When the last step is over the value is promoted. Starting again replaces a rollout that is under way, and any other write to the key ends it.\n\nThe value is JSON, and is checked against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.\n",
+        "summary": "Start a gradual rollout",
+        "description": "The key keeps its value and gains a `rollout`, which every read and watch includes. Each client chooses between the two\nvalues as `Rollout` describes; the SDK's `config.live` does this for you. The start, each step and the end are versions of\nthe key. After the last step, the new value is promoted. Starting again replaces the active rollout, and any other write\nto the key cancels it.\n\nThe value must be JSON, and is checked against schemas and policies at the start. `healthKey` requires read permission,\nand its value must be `true` (otherwise 409 `rollout_unhealthy`). If it changes to anything else or is deleted, the\nrollout is aborted.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IfMatch"
@@ -5252,7 +5252,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "The first step has begun.",
+            "description": "The first step has started.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -5354,8 +5354,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Give the value of a rollout to all clients",
-        "description": "It becomes the value of the key, whatever step the rollout is at.\n",
+        "summary": "Promote a rollout",
+        "description": "Makes the rollout's value the key's value for all clients, whatever the current step.",
         "parameters": [
           {
             "$ref": "#/components/parameters/IfMatch"
@@ -5395,7 +5395,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "Promoted.",
+            "description": "The rollout was promoted.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -5491,8 +5491,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Take a rollout back",
-        "description": "All clients use the value of the key again. No policy and no quota refuses this.\n",
+        "summary": "Abort a rollout",
+        "description": "Returns all clients to the key's own value. Policies and quotas never block an abort.",
         "parameters": [
           {
             "$ref": "#/components/parameters/IfMatch"
@@ -5532,7 +5532,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "Aborted.",
+            "description": "The rollout was aborted.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -5622,8 +5622,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "Make a change that somebody else has staged",
-        "description": "Under a policy with `approvalRequired` one principal writes the new value to `_staged/{key}`, or `null` with the content type `application/vnd.keyhold.deletion+json` for a deletion. Another one\napproves it, and names the modRevision of what it has reviewed: the key is changed and the staged change deleted, in one transaction. To reject a change, delete it.\n\nIt takes the rights to read and delete the staged change, and to read and write (or delete) the key.\n",
+        "summary": "Approve a staged change",
+        "description": "Under a policy with `approvalRequired`, one principal writes the new value to `_staged/{key}`. To stage a deletion, it\nwrites `null` with the content type `application/vnd.keyhold.deletion+json`. A second principal approves by sending the\nmodRevision that it reviewed. One transaction then changes the key and deletes the staged change. To reject a change,\ndelete its staged key.\n\nThe approver needs permission to read and delete the staged change, and to read and write (or delete) the key.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -5659,7 +5659,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "The change is made.",
+            "description": "The change was applied.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -5742,8 +5742,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "config"
         ],
-        "summary": "All keys under a prefix in one answer",
-        "description": "One entry on each line, all at one revision, made while they are sent. The last line has no key: it says `revision` and `count`, and an answer without it is not complete.\n",
+        "summary": "Stream all keys under a prefix",
+        "description": "Streams one entry per line, all at one revision. The last line has `revision` and `count` instead of a key. A response\nwithout that line is incomplete.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Prefix"
@@ -5766,7 +5766,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The lines.",
+            "description": "The entries, one per line.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -5830,12 +5830,12 @@ export const document: Record<string, unknown> = {
       "post": {
         "operationId": "compactHistory",
         "x-permission": "cluster:manage",
-        "x-repeat": "Compacting to a revision twice does the same as once.",
+        "x-repeat": "Compacting to the same revision twice has the same effect as once.",
         "tags": [
           "cluster"
         ],
-        "summary": "Drop old revisions now",
-        "description": "History is compacted by itself; this is for what must not stay readable, such as a secret that was overwritten. `revision` becomes the oldest that can be read, whatever watchers still need; versions that a policy\nkeeps stay. It takes a log entry for each 128 revisions: `compactRevision` of `GET /v1/cluster` shows how far it is.\n",
+        "summary": "Compact the history now",
+        "description": "Compaction is automatic. Use this operation for data that must stop being readable, such as an overwritten secret.\n`revision` becomes the oldest readable revision, even if watchers still need older ones. Versions that a policy retains\nare kept. Compaction takes one log entry per 128 revisions; `compactRevision` in `GET /v1/cluster` shows its progress.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Store"
@@ -5865,7 +5865,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "Compaction has begun.",
+            "description": "Compaction has started.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -5931,8 +5931,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "cluster"
         ],
-        "summary": "The state of the answering node and of its cluster",
-        "description": "The node that was asked answers from what it knows. No leader is needed.",
+        "summary": "Get the status of this node and its cluster",
+        "description": "The node responds from its own state, so this works without a leader.",
         "x-codeSamples": [
           {
             "lang": "curl",
@@ -5941,7 +5941,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The node's view.",
+            "description": "This node's view of the cluster.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -5992,8 +5992,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "cluster"
         ],
-        "summary": "How every node sees itself",
-        "description": "The node that was asked asks the other members, and waits for a second at most. A learner that has not joined yet is not asked. Answers may be half a second old.",
+        "summary": "Get the status of every node",
+        "description": "The node queries the other members and waits up to one second. It skips learners that have not joined yet. Results may be\nup to half a second old.\n",
         "x-codeSamples": [
           {
             "lang": "curl",
@@ -6002,7 +6002,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "All members, in the order of their ids.",
+            "description": "All members, ordered by id.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6060,12 +6060,12 @@ export const document: Record<string, unknown> = {
       "post": {
         "operationId": "addMember",
         "x-permission": "cluster:manage",
-        "x-repeat": "A learner with these addresses is there already, and the answer says so.",
+        "x-repeat": "A retry finds that the learner already exists with these addresses, and reports that.",
         "tags": [
           "cluster"
         ],
         "summary": "Add a node as a learner",
-        "description": "A learner receives all entries and has no vote. The node may be started before or after this request (`keyhold server --join`).\nAdding a learner again under the same addresses changes nothing, and is answered once a majority has agreed. The id of a\nremoved member is refused for ever; a cluster has at most 8,192 ids, those of removed members included.\n",
+        "description": "A learner replicates the log but does not vote. Start the node with `keyhold server --join`, before or after this request.\nAdding a learner again with the same addresses changes nothing, and returns once a quorum has confirmed it. The id of a\nremoved member can never be reused. A cluster can have 8,192 ids in its lifetime.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Timeout"
@@ -6094,7 +6094,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "It is a learner already.",
+            "description": "The node was already a learner.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6124,7 +6124,7 @@ export const document: Record<string, unknown> = {
             }
           },
           "201": {
-            "description": "It is a learner now.",
+            "description": "The node was added as a learner.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6195,12 +6195,12 @@ export const document: Record<string, unknown> = {
       "delete": {
         "operationId": "removeMember",
         "x-permission": "cluster:manage",
-        "x-repeat": "What is no member stays so.",
+        "x-repeat": "Removing a node that was already removed changes nothing.",
         "tags": [
           "cluster"
         ],
         "summary": "Remove a member",
-        "description": "A voter leaves through a joint phase, and the answer comes when that is over. A leader that removes itself steps down\nafterwards. The removed node stops by itself. Removing it again changes nothing.\n",
+        "description": "Removing a voter uses joint consensus, and the response is sent when that completes. A leader that removes itself then\nsteps down. The removed node exits by itself. Removing it again changes nothing.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Timeout"
@@ -6214,7 +6214,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "It is not a member.",
+            "description": "The node is no longer a member.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6282,12 +6282,12 @@ export const document: Record<string, unknown> = {
       "post": {
         "operationId": "promoteMember",
         "x-permission": "cluster:manage",
-        "x-repeat": "A voter stays one.",
+        "x-repeat": "Promoting a voter changes nothing.",
         "tags": [
           "cluster"
         ],
-        "summary": "Make a learner a voter",
-        "description": "Refused while the learner lags, with the number of entries that it lacks. Promoting a voter changes nothing.\n",
+        "summary": "Promote a learner to voter",
+        "description": "Fails while the learner lags, and reports how many entries it is behind. Promoting a voter changes nothing.",
         "parameters": [
           {
             "$ref": "#/components/parameters/Timeout"
@@ -6301,7 +6301,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "It is a voter.",
+            "description": "The node is a voter.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6369,12 +6369,12 @@ export const document: Record<string, unknown> = {
       "post": {
         "operationId": "replaceMember",
         "x-permission": "cluster:manage",
-        "x-repeat": "What was replaced stays so.",
+        "x-repeat": "Retrying a completed replacement changes nothing.",
         "tags": [
           "cluster"
         ],
-        "summary": "Put a learner in the place of a voter",
-        "description": "Removes the voter and promotes the learner `by` in one joint change, so that the number of voters stays the same; the\nvoter may be dead. Repeating a replacement that was made changes nothing.\n",
+        "summary": "Replace a voter with a learner",
+        "description": "Removes the voter and promotes the learner `by` in one joint consensus change, so the number of voters stays the same. The\nold voter may be down. Retrying a completed replacement changes nothing.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Timeout"
@@ -6401,7 +6401,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "It was replaced.",
+            "description": "The voter was replaced.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6470,12 +6470,12 @@ export const document: Record<string, unknown> = {
       "post": {
         "operationId": "transferLeadership",
         "x-permission": "cluster:manage",
-        "x-repeat": "The node `to` leads already. Without `to` leadership moves on once more, which costs some milliseconds.",
+        "x-repeat": "A retry finds that `to` is already the leader. Without `to`, leadership moves again, which costs a few milliseconds.\n",
         "tags": [
           "cluster"
         ],
-        "summary": "Hand leadership over",
-        "description": "To the voter `to`, or to the one with the longest log. Writes wait for some milliseconds meanwhile. Handing over to the node\nthat leads already changes nothing.\n",
+        "summary": "Transfer leadership",
+        "description": "Transfers leadership to the voter `to`, or to the voter with the longest log. Writes pause for a few milliseconds.\nTransferring to the current leader changes nothing.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Timeout"
@@ -6502,7 +6502,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "Another node leads.",
+            "description": "The target is the leader.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6571,8 +6571,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "cluster"
         ],
-        "summary": "Save the whole store",
-        "description": "Everything that the store holds at one revision, while writes go on: one JSON object a line, as the schema `SnapshotLine` says. First comes\nthe head, last the end, with a checksum of all that precedes it. **Without its end a snapshot is incomplete**: the node breaks the\nconnection off when it cannot go on, among others when history was compacted before the client had read it all.\n\nLocks and leases are there to be looked at. `keyhold snapshot restore` makes a new cluster of the keys that belong to no lease.\nA node without a leader answers with `consistency=stale`.\n",
+        "summary": "Download a snapshot of the store",
+        "description": "Streams the whole store at one revision, without blocking writes. Each line is one JSON object (`SnapshotLine`). The first\nline is a header, and the last has a checksum of everything before it. **A snapshot without its last line is incomplete.**\nThe node closes the connection if it cannot continue, for example if the revision is compacted before the client has read\nit all.\n\nLocks and leases are included for inspection only. `keyhold snapshot restore` creates a new cluster from the keys that\nhave no lease. To take a snapshot from a node without a leader, use `consistency=stale`.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Consistency"
@@ -6589,7 +6589,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The store.",
+            "description": "The snapshot.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6653,8 +6653,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "identity"
         ],
-        "summary": "Who the caller is, and what it may do",
-        "description": "With identity off there is no principal, and everything is allowed.",
+        "summary": "Get the caller's identity and permissions",
+        "description": "With authentication off, there is no principal and everything is allowed.",
         "parameters": [
           {
             "$ref": "#/components/parameters/Timeout"
@@ -6668,7 +6668,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The caller.",
+            "description": "The caller's identity.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6747,14 +6747,14 @@ export const document: Record<string, unknown> = {
         "tags": [
           "identity"
         ],
-        "summary": "Whether the caller may do something",
-        "description": "Asks without doing it. Without `name` and `prefix` it is asked for everything of the kind.",
+        "summary": "Check a permission",
+        "description": "Reports whether the caller may perform an action, without performing it. Without `name` or `prefix`, the check covers\nevery resource of the kind.\n",
         "parameters": [
           {
             "name": "verb",
             "in": "query",
             "required": true,
-            "description": "What is to be done.",
+            "description": "The action.",
             "schema": {
               "$ref": "#/components/schemas/Verb"
             }
@@ -6763,7 +6763,7 @@ export const document: Record<string, unknown> = {
             "name": "kind",
             "in": "query",
             "required": true,
-            "description": "To what.",
+            "description": "The kind of resource.",
             "schema": {
               "$ref": "#/components/schemas/ResourceKind"
             }
@@ -6779,7 +6779,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "prefix",
             "in": "query",
-            "description": "All keys or locks that begin with it.",
+            "description": "All keys or locks with this prefix.",
             "schema": {
               "type": "string",
               "maxLength": 480
@@ -6797,7 +6797,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The answer.",
+            "description": "Whether the action is allowed.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6858,7 +6858,7 @@ export const document: Record<string, unknown> = {
           "identity"
         ],
         "summary": "List roles",
-        "description": "In byte order of their names. `admin` is built in and grants everything.",
+        "description": "Lists roles in byte order. The built-in role `admin` grants every permission.",
         "parameters": [
           {
             "$ref": "#/components/parameters/Limit"
@@ -6878,7 +6878,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "One page.",
+            "description": "One page of results.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -6956,7 +6956,7 @@ export const document: Record<string, unknown> = {
           "name": "role",
           "in": "path",
           "required": true,
-          "description": "The role.",
+          "description": "The role's name.",
           "schema": {
             "$ref": "#/components/schemas/IdentityName"
           }
@@ -6968,8 +6968,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "identity"
         ],
-        "summary": "Make a role, or replace what it grants",
-        "description": "It counts at once, for every principal that has the role. There are no grants that forbid; what is not granted is refused.",
+        "summary": "Create or replace a role",
+        "description": "The change applies immediately to every principal with the role. There are no deny rules: anything that is not granted is\ndenied.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -7018,7 +7018,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "It is in force.",
+            "description": "The change is in effect.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -7091,7 +7091,7 @@ export const document: Record<string, unknown> = {
         "tags": [
           "identity"
         ],
-        "summary": "Delete a role that nobody has",
+        "summary": "Delete an unused role",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -7111,7 +7111,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "It is gone.",
+            "description": "The deletion is in effect.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -7181,7 +7181,7 @@ export const document: Record<string, unknown> = {
           "identity"
         ],
         "summary": "List principals",
-        "description": "People and programs with their roles, in byte order of their names.",
+        "description": "Lists users and services with their roles, in byte order of their names.",
         "parameters": [
           {
             "$ref": "#/components/parameters/Limit"
@@ -7201,7 +7201,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "One page.",
+            "description": "One page of results.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -7272,7 +7272,7 @@ export const document: Record<string, unknown> = {
           "name": "principal",
           "in": "path",
           "required": true,
-          "description": "The principal.",
+          "description": "The principal's name.",
           "schema": {
             "$ref": "#/components/schemas/IdentityName"
           }
@@ -7284,7 +7284,7 @@ export const document: Record<string, unknown> = {
         "tags": [
           "identity"
         ],
-        "summary": "Make a principal, or replace its roles",
+        "summary": "Create a principal or replace its roles",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -7319,7 +7319,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "It is in force.",
+            "description": "The change is in effect.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -7395,8 +7395,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "identity"
         ],
-        "summary": "Delete a principal with all its tokens",
-        "description": "What it holds stays until its leases end. Nobody renews them any more.",
+        "summary": "Delete a principal and its tokens",
+        "description": "The principal's locks and leased keys remain until their leases expire. Its leases can no longer be renewed.",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -7416,7 +7416,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "It is gone.",
+            "description": "The deletion is in effect.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -7484,7 +7484,7 @@ export const document: Record<string, unknown> = {
           "name": "principal",
           "in": "path",
           "required": true,
-          "description": "The principal.",
+          "description": "The principal's name.",
           "schema": {
             "$ref": "#/components/schemas/IdentityName"
           }
@@ -7496,8 +7496,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "identity"
         ],
-        "summary": "Say how many leases a principal may have",
-        "description": "Each hold and each wait has a lease, unless it names one. One more is answered 429 `limit_reached`; renewals and releases never are. Leases from before there was a limit\ncount from their next renewal on.\n",
+        "summary": "Set a principal's lease quota",
+        "description": "Every hold and every wait uses one lease, unless it names an existing one. A request beyond the quota gets 429\n`limit_reached`; renewals and releases never do. Leases granted before the quota was set count toward it from their next\nrenewal.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -7530,7 +7530,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "200": {
-            "description": "It is in force.",
+            "description": "The change is in effect.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -7603,7 +7603,7 @@ export const document: Record<string, unknown> = {
           "identity"
         ],
         "summary": "List tokens",
-        "description": "In byte order of their ids. The secret in a token is shown once, when it is created.",
+        "description": "Lists tokens in byte order of their ids. A token's secret is shown only once, when it is created.",
         "parameters": [
           {
             "$ref": "#/components/parameters/Limit"
@@ -7623,7 +7623,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "One page.",
+            "description": "One page of results.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -7695,7 +7695,7 @@ export const document: Record<string, unknown> = {
           "identity"
         ],
         "summary": "Create a token for a principal",
-        "description": "Its older tokens go on to count, so that a new one can take their place without a gap: create, distribute, revoke. The answer is the\nonly one with the whole token. With an `Idempotency-Key` a repeat creates no second one: it is answered 422 `request_mismatch` with the id of\nthe first. Revoke that, and create another one under a new key.\n",
+        "description": "Existing tokens stay valid, so you can rotate without downtime: create, distribute, then revoke. Only this response\ncontains the secret. A retry with the same `Idempotency-Key` does not create a second token. It returns 422\n`request_mismatch` with the id of the first; revoke that token and create another with a new key.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -7730,7 +7730,7 @@ export const document: Record<string, unknown> = {
         },
         "responses": {
           "201": {
-            "description": "The token.",
+            "description": "The new token.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -7807,7 +7807,7 @@ export const document: Record<string, unknown> = {
           "name": "token",
           "in": "path",
           "required": true,
-          "description": "The id of the token; never the token itself.",
+          "description": "The token's id, never its secret.",
           "schema": {
             "$ref": "#/components/schemas/TokenId"
           }
@@ -7820,7 +7820,7 @@ export const document: Record<string, unknown> = {
           "identity"
         ],
         "summary": "Revoke a token",
-        "description": "From the moment of the answer no node takes a write with it, nor answers a linearizable read. Its watches end.",
+        "description": "Once this returns, no node accepts the token for a write or a linearizable read, and its watches are closed.",
         "parameters": [
           {
             "$ref": "#/components/parameters/IdempotencyKey"
@@ -7840,7 +7840,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "It is gone.",
+            "description": "The deletion is in effect.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -7909,13 +7909,13 @@ export const document: Record<string, unknown> = {
         "tags": [
           "identity"
         ],
-        "summary": "List who did what",
-        "description": "One record for each thing that was done to identity, to members, or to the lock of somebody else, the newest first. There are no values in\nit. The last 10,000 of broken locks are kept, and the last 10,000 of everything else, so that neither displaces the other. Numbers rise\nby one over both, so that whoever collects them (`after`) sees whether one is missing. What was refused changed nothing, and is in the log of\nthe node that refused it.\n",
+        "summary": "Read the audit log",
+        "description": "Returns one record for each change to identity, to membership or to another principal's lock, newest first. Records\ncontain no config values. The cluster keeps the last 10,000 records of broken locks and, separately, the last 10,000 other\nrecords, so neither kind displaces the other. Record numbers are consecutive across both kinds, so a collector that uses\n`after` can detect gaps. Denied requests change nothing and are not recorded here; the node that denied them logs them.\n",
         "parameters": [
           {
             "name": "principal",
             "in": "query",
-            "description": "Only what this one did.",
+            "description": "Only records of this principal's actions.",
             "schema": {
               "$ref": "#/components/schemas/IdentityName"
             }
@@ -7923,7 +7923,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "action",
             "in": "query",
-            "description": "Only this.",
+            "description": "Only records of this action.",
             "schema": {
               "$ref": "#/components/schemas/AuditAction"
             }
@@ -7931,7 +7931,7 @@ export const document: Record<string, unknown> = {
           {
             "name": "after",
             "in": "query",
-            "description": "Only records with higher numbers.",
+            "description": "Only records with a higher number.",
             "schema": {
               "type": "integer",
               "minimum": 0,
@@ -7956,7 +7956,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "One page.",
+            "description": "One page of results.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -8035,7 +8035,7 @@ export const document: Record<string, unknown> = {
         "tags": [
           "ops"
         ],
-        "summary": "Whether the process serves requests",
+        "summary": "Liveness probe",
         "parameters": [
           {
             "$ref": "#/components/parameters/Verbose"
@@ -8043,7 +8043,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "The process serves requests.",
+            "description": "The process is serving requests.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -8085,8 +8085,8 @@ export const document: Record<string, unknown> = {
         "tags": [
           "ops"
         ],
-        "summary": "Whether the node should get traffic",
-        "description": "A node is ready when it knows a leader, lags at most 1,000 entries in applying what is committed, does not lack a part of its log that was lost, and is not shutting down.",
+        "summary": "Readiness probe",
+        "description": "A node is ready when it knows a leader, is at most 1,000 committed entries behind in applying, is not recovering lost log\nentries, and is not shutting down.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/Verbose"
@@ -8094,7 +8094,7 @@ export const document: Record<string, unknown> = {
         ],
         "responses": {
           "200": {
-            "description": "Ready.",
+            "description": "The node is ready.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -8149,7 +8149,7 @@ export const document: Record<string, unknown> = {
         "summary": "Prometheus metrics",
         "responses": {
           "200": {
-            "description": "The text exposition format.",
+            "description": "The metrics, in the Prometheus text format.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -8194,10 +8194,10 @@ export const document: Record<string, unknown> = {
         "tags": [
           "ops"
         ],
-        "summary": "This document as JSON",
+        "summary": "Get this OpenAPI spec as JSON",
         "responses": {
           "200": {
-            "description": "OpenAPI 3.1.",
+            "description": "An OpenAPI 3.1 document.",
             "headers": {
               "Keyhold-Revision": {
                 "$ref": "#/components/headers/Keyhold-Revision"
@@ -8236,7 +8236,7 @@ export const document: Record<string, unknown> = {
       "token": {
         "type": "http",
         "scheme": "bearer",
-        "description": "`keyhold token create` makes one; a JWT of the configured identity provider counts as well. It is never part of a URL."
+        "description": "A token from `keyhold token create`, or a JWT from the configured identity provider. Tokens are never sent in a URL."
       }
     },
     "parameters": {
@@ -8244,7 +8244,7 @@ export const document: Record<string, unknown> = {
         "name": "key",
         "in": "path",
         "required": true,
-        "description": "The key. Slashes raw or as `%2F`.",
+        "description": "The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string.",
         "schema": {
           "$ref": "#/components/schemas/Key"
         }
@@ -8253,7 +8253,7 @@ export const document: Record<string, unknown> = {
         "name": "name",
         "in": "path",
         "required": true,
-        "description": "The lock's name. Slashes raw or as `%2F`.",
+        "description": "The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string.",
         "schema": {
           "$ref": "#/components/schemas/Key"
         }
@@ -8278,7 +8278,7 @@ export const document: Record<string, unknown> = {
         "name": "id",
         "in": "path",
         "required": true,
-        "description": "The member.",
+        "description": "The member's id.",
         "schema": {
           "$ref": "#/components/schemas/NodeId"
         }
@@ -8287,7 +8287,7 @@ export const document: Record<string, unknown> = {
         "name": "id",
         "in": "path",
         "required": true,
-        "description": "The lease.",
+        "description": "The lease's id.",
         "schema": {
           "$ref": "#/components/schemas/LeaseId"
         }
@@ -8295,7 +8295,7 @@ export const document: Record<string, unknown> = {
       "HoldMs": {
         "name": "holdMs",
         "in": "query",
-        "description": "How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`.",
+        "description": "How long to long poll, in milliseconds. It may differ between retries with the same `Idempotency-Key`.",
         "schema": {
           "type": "integer",
           "minimum": 0,
@@ -8306,7 +8306,7 @@ export const document: Record<string, unknown> = {
       "GuardLock": {
         "name": "lock",
         "in": "query",
-        "description": "With `fence`, the write counts only while that hold has this lock; else 409 `not_holder`. It takes the right to read the lock.",
+        "description": "Together with `fence`, makes the write conditional on that hold still having this lock. Otherwise the response is 409\n`not_holder`. Requires read permission on the lock.\n",
         "schema": {
           "$ref": "#/components/schemas/Key"
         }
@@ -8314,7 +8314,7 @@ export const document: Record<string, unknown> = {
       "GuardFence": {
         "name": "fence",
         "in": "query",
-        "description": "See `lock`.",
+        "description": "The fencing token of the hold on `lock`.",
         "schema": {
           "$ref": "#/components/schemas/Fence"
         }
@@ -8322,7 +8322,7 @@ export const document: Record<string, unknown> = {
       "Prefix": {
         "name": "prefix",
         "in": "query",
-        "description": "Only names that start with it; an empty prefix selects all.",
+        "description": "Only names with this prefix. An empty prefix selects all names.",
         "schema": {
           "type": "string",
           "maxLength": 480,
@@ -8332,7 +8332,7 @@ export const document: Record<string, unknown> = {
       "Limit": {
         "name": "limit",
         "in": "query",
-        "description": "The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a\npage may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.\n",
+        "description": "The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited\ntoo, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.\n",
         "schema": {
           "type": "integer",
           "minimum": 1,
@@ -8343,7 +8343,7 @@ export const document: Record<string, unknown> = {
       "Cursor": {
         "name": "cursor",
         "in": "query",
-        "description": "The cursor that the previous page returned; opaque.",
+        "description": "The opaque pagination cursor from the previous page.",
         "schema": {
           "type": "string",
           "minLength": 1,
@@ -8353,7 +8353,7 @@ export const document: Record<string, unknown> = {
       "Consistency": {
         "name": "consistency",
         "in": "query",
-        "description": "A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied.",
+        "description": "A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this\nnode has applied.\n",
         "schema": {
           "$ref": "#/components/schemas/Consistency"
         }
@@ -8387,7 +8387,7 @@ export const document: Record<string, unknown> = {
       "IdempotencyKey": {
         "name": "Idempotency-Key",
         "in": "header",
-        "description": "Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a\ndifferent request under it answers 422. Each principal has names of its own.\n",
+        "description": "Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first\nattempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.\n",
         "schema": {
           "$ref": "#/components/schemas/IdempotencyKey"
         }
@@ -8395,7 +8395,7 @@ export const document: Record<string, unknown> = {
       "RequestSince": {
         "name": "Keyhold-Request-Since",
         "in": "header",
-        "description": "A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request\nthat may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.\n",
+        "description": "A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with\nevery retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`\nwith `forgotten`.\n",
         "schema": {
           "$ref": "#/components/schemas/Position"
         }
@@ -8403,7 +8403,7 @@ export const document: Record<string, unknown> = {
       "Store": {
         "name": "Keyhold-Store",
         "in": "header",
-        "description": "The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers\n412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.\n",
+        "description": "The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store\ndoes nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision\nfor its own.\n",
         "schema": {
           "$ref": "#/components/schemas/StoreId"
         }
@@ -8411,7 +8411,7 @@ export const document: Record<string, unknown> = {
       "Timeout": {
         "name": "Keyhold-Timeout-Ms",
         "in": "header",
-        "description": "For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is\nknown then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its\nown settings say (5 s by default).\n",
+        "description": "The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier\nwith what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both\nthe default and the maximum.\n",
         "schema": {
           "type": "integer",
           "minimum": 1,
@@ -8421,7 +8421,7 @@ export const document: Record<string, unknown> = {
       "Verbose": {
         "name": "verbose",
         "in": "query",
-        "description": "Also list the single checks. The value does not matter, and may be left out.",
+        "description": "Include the individual checks. The parameter's value is ignored and may be omitted.",
         "allowEmptyValue": true,
         "schema": {
           "type": "string"
@@ -8430,14 +8430,14 @@ export const document: Record<string, unknown> = {
     },
     "headers": {
       "Keyhold-Revision": {
-        "description": "The revision that the answering node had reached. For a GET of one key, lock or lease it is the one at which that was read, so a watch from the next revision misses nothing. After a write it can be later than the revision of the write, which the body has.",
+        "description": "The revision that the responding node had reached. For a GET of one key, lock or lease, it is the revision of the read, so\na watch from the next revision misses nothing. After a write, it may be later than the write's own revision, which is in\nthe body.\n",
         "required": true,
         "schema": {
           "$ref": "#/components/schemas/Revision"
         }
       },
       "Keyhold-Term": {
-        "description": "The Raft term of the answering node.",
+        "description": "The responding node's Raft term.",
         "required": true,
         "schema": {
           "type": "integer",
@@ -8446,14 +8446,14 @@ export const document: Record<string, unknown> = {
         }
       },
       "Keyhold-Served-By": {
-        "description": "The node that answered.",
+        "description": "The responding node's id.",
         "required": true,
         "schema": {
           "type": "string"
         }
       },
       "Keyhold-Leader": {
-        "description": "Where clients reach the leader, when that is another node than the one that answered. A write sent there is not passed on from node to node, and so takes less time.",
+        "description": "The leader's API URL, if the responding node is not the leader. Writes sent there are faster, because they need no\nforwarding.\n",
         "required": false,
         "schema": {
           "type": "string",
@@ -8461,28 +8461,28 @@ export const document: Record<string, unknown> = {
         }
       },
       "Keyhold-Store": {
-        "description": "A random name of this store, which another store never has. Revisions and fences of two stores are not comparable.",
+        "description": "The store's random, unique id. Revisions and fencing tokens from different stores are not comparable.",
         "required": true,
         "schema": {
           "$ref": "#/components/schemas/StoreId"
         }
       },
       "Keyhold-Position": {
-        "description": "The store and the last applied index of the answering node, for `Keyhold-Request-Since`.",
+        "description": "The store id and the responding node's last applied index, for use in `Keyhold-Request-Since`.",
         "required": true,
         "schema": {
           "$ref": "#/components/schemas/Position"
         }
       },
       "Keyhold-Consistency": {
-        "description": "How the read was done.",
+        "description": "The consistency level of the read.",
         "required": true,
         "schema": {
           "$ref": "#/components/schemas/Consistency"
         }
       },
       "Keyhold-Staleness-Ms": {
-        "description": "On stale reads: how long ago the node last heard a leader; 0 on the leader. What it shows may be that old, and older while it catches up. Absent when it has heard no leader since it started.",
+        "description": "For stale reads, the time since the node last heard from a leader (0 on the leader). The data may be that old, or older\nwhile the node catches up. Absent if the node has had no contact with a leader since it started.\n",
         "required": false,
         "schema": {
           "type": "integer",
@@ -8490,14 +8490,14 @@ export const document: Record<string, unknown> = {
         }
       },
       "ETag": {
-        "description": "The key's modRevision in quotes.",
+        "description": "The key's modRevision, in quotes.",
         "required": true,
         "schema": {
           "$ref": "#/components/schemas/EntityTag"
         }
       },
       "Retry-After": {
-        "description": "Seconds, at least 1.",
+        "description": "The delay in seconds, at least 1.",
         "required": true,
         "schema": {
           "type": "integer",
@@ -8507,7 +8507,7 @@ export const document: Record<string, unknown> = {
     },
     "responses": {
       "Unauthenticated": {
-        "description": "`unauthenticated`: the node asks for an identity, and there is no token, or none that counts.",
+        "description": "`unauthenticated`: the node requires authentication, and the token is missing or invalid.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -8948,7 +8948,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "MethodNotAllowed": {
-        "description": "`method_not_allowed`: the path exists, but not with this method.",
+        "description": "`method_not_allowed`: the path does not support this method.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -8969,7 +8969,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/headers/Keyhold-Position"
           },
           "Allow": {
-            "description": "The methods of the path.",
+            "description": "The methods that the path supports.",
             "required": true,
             "schema": {
               "type": "string"
@@ -9006,7 +9006,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/headers/Keyhold-Position"
           },
           "Retry-After": {
-            "description": "With `lock_held`: whole seconds until the hold ends, unless it is renewed or released.",
+            "description": "With `lock_held`: the seconds until the hold expires, unless it is renewed or released.",
             "schema": {
               "type": "integer",
               "minimum": 1
@@ -9125,7 +9125,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "RevisionMismatch": {
-        "description": "`revision_mismatch`; the answer has an ETag when the key exists.",
+        "description": "`revision_mismatch`: the precondition failed. The response has an ETag if the key exists.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9146,7 +9146,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/headers/Keyhold-Position"
           },
           "ETag": {
-            "description": "The ETag that the key has.",
+            "description": "The key's current ETag.",
             "schema": {
               "$ref": "#/components/schemas/EntityTag"
             }
@@ -9519,7 +9519,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "NoRoom": {
-        "description": "`quota_exceeded`, `prefix_full`: nothing was written. Deletes, releases, renewals and puts that make their key no larger are never refused for lack of room.",
+        "description": "`quota_exceeded`, `prefix_full`: nothing was written. Quotas never block deletes, releases, renewals, or puts that do not\ngrow their key.\n",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9656,7 +9656,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "QuotaExceeded": {
-        "description": "`quota_exceeded`: nothing was written. Deletes, releases, renewals and puts that make their key no larger are never refused for lack of room.",
+        "description": "`quota_exceeded`: nothing was written. Quotas never block deletes, releases, renewals, or puts that do not grow their key.\n",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9686,7 +9686,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "Malformed": {
-        "description": "`invalid_request`: not HTTP/1.1 as this server reads it, or without one Host header.",
+        "description": "`invalid_request`: the request is not valid HTTP/1.1, or does not have exactly one Host header.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9716,7 +9716,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "OriginNotAllowed": {
-        "description": "`origin_not_allowed`: sent by a page of another origin.",
+        "description": "`origin_not_allowed`: the request came from a web page whose origin is not allowed.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9746,7 +9746,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "StoreChanged": {
-        "description": "`store_changed`: `Keyhold-Store` names another store than that of this node. Nothing was done.",
+        "description": "`store_changed`: `Keyhold-Store` names a different store. Nothing was done.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9776,7 +9776,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "RequestTimeout": {
-        "description": "`request_timeout`: the head or the body did not arrive in time; the connection is closed.",
+        "description": "`request_timeout`: the headers or the body did not arrive in time. The connection is closed.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9806,7 +9806,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "ExpectationFailed": {
-        "description": "`expectation_failed`: `Expect` asks for something else than `100-continue`.",
+        "description": "`expectation_failed`: `Expect` has a value other than `100-continue`.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9836,7 +9836,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "MisdirectedRequest": {
-        "description": "`misdirected_request`: `Host` is not a name of this node.",
+        "description": "`misdirected_request`: `Host` is not an allowed name for this node.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9866,7 +9866,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "HeaderTooLarge": {
-        "description": "`header_too_large`: more than 16 KiB or 100 headers; the connection is closed.",
+        "description": "`header_too_large`: the request has more than 100 headers or 16 KiB of them. The connection is closed.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9896,7 +9896,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "RateLimited": {
-        "description": "`rate_limited`: the principal has used up what it may use each second on this node. Nothing was done. Renewals and releases are refused for it only when they name no lease, hold or wait that the caller has.",
+        "description": "`rate_limited`: the principal has exceeded its rate limit on this node. Nothing was done. Renewals and releases are\nexempt, unless they name no lease, hold or wait of the caller.\n",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -9929,7 +9929,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "TooManyConnections": {
-        "description": "`overloaded`: the node has as many connections as it takes.",
+        "description": "`overloaded`: the node has reached its connection limit.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -10025,7 +10025,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "Unavailable": {
-        "description": "`no_leader`, `overloaded`, `shutting_down`; `recovering`: this node lost data and does not have it back yet; another one can answer.",
+        "description": "`no_leader`, `overloaded`, `shutting_down`, or `recovering` (this node lost data and has not recovered it yet; try another\nnode).\n",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -10443,7 +10443,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "ForwardLoop": {
-        "description": "`forward_loop`: another node forwarded the request to this one as the leader, which it is not (any more).",
+        "description": "`forward_loop`: another node forwarded the request here, but this node is not the leader.",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -10574,27 +10574,27 @@ export const document: Record<string, unknown> = {
         "type": "integer",
         "minimum": 0,
         "maximum": 9007199254740991,
-        "description": "The store's counter; 0 is the empty store.",
+        "description": "The store's change counter. An empty store has revision 0.",
         "example": 42
       },
       "Fence": {
         "type": "integer",
         "minimum": 1,
         "maximum": 9007199254740991,
-        "description": "The revision at which a hold was granted.",
+        "description": "A fencing token: the revision at which the hold was granted.",
         "example": 44
       },
       "Ticket": {
         "type": "integer",
         "minimum": 1,
         "maximum": 9007199254740991,
-        "description": "The revision at which a waiter joined a queue.",
+        "description": "Identifies a waiter: the revision at which it joined the queue.",
         "example": 46
       },
       "LeaseId": {
         "type": "string",
         "pattern": "^l[1-9][0-9]{0,15}$",
-        "description": "Never reused.",
+        "description": "A lease id. Ids are never reused.",
         "example": "l44"
       },
       "Key": {
@@ -10602,7 +10602,7 @@ export const document: Record<string, unknown> = {
         "minLength": 1,
         "maxLength": 480,
         "pattern": "^(?!(?:.*/)?\\.{1,2}(?:/|$))[^\\u0000-\\u001f\\u007f-\\u009f]+$",
-        "description": "1 to 480 bytes of UTF-8, no control characters, no `.` or `..` between slashes.",
+        "description": "1 to 480 bytes of UTF-8, without control characters and without `.` or `..` segments.",
         "example": "payments/db/pool"
       },
       "IdempotencyKey": {
@@ -10613,13 +10613,13 @@ export const document: Record<string, unknown> = {
       "Position": {
         "type": "string",
         "pattern": "^[!-~]{1,128}\\.[0-9]{1,15}$",
-        "description": "A `StoreId`, a dot, and an index of its log.",
+        "description": "A `StoreId`, a dot, and a log index.",
         "example": "0b8b3a52-6c0e-4f5e-9f57-6a3c1d2e4f50.1042"
       },
       "EntityTag": {
         "type": "string",
         "pattern": "^([0-9]{1,16}|\"[0-9]{1,16}\")$",
-        "description": "A modRevision in quotes; in requests the quotes may be left out.",
+        "description": "A modRevision in quotes. Requests may omit the quotes.",
         "example": "\"41\""
       },
       "Consistency": {
@@ -10631,7 +10631,7 @@ export const document: Record<string, unknown> = {
         "default": "linearizable"
       },
       "GrantRemainingMs": {
-        "description": "What the lease has left as this answer is made; count it from when the request was sent, never from when the answer came: the node may have been paused.\nWhen a long wait leaves nothing that way, renew the lease before using the lock. Less than `ttlMs` on a lease that was there before,\nand in the answer to a repeat, of which it is the one field that is not remembered. 0 when the lease or the hold has ended since. Nodes of older versions leave it out.\n",
+        "description": "The lease's remaining time when the response was created. Count it from when you sent the request, never from when the\nresponse arrived, because the node may have paused. If that leaves no time after a long wait, renew the lease before using\nthe lock. It is less than `ttlMs` for an existing lease and in the response to a retry, where it is the only field that is\nrecomputed. It is 0 if the lease or hold has since ended. Older nodes omit it.\n",
         "type": "integer",
         "minimum": 0
       },
@@ -10639,7 +10639,7 @@ export const document: Record<string, unknown> = {
         "type": "integer",
         "minimum": 500,
         "maximum": 86400000,
-        "description": "500 ms to 24 h.",
+        "description": "A time to live in milliseconds, from 500 ms to 24 hours.",
         "example": 15000
       },
       "WaitMs": {
@@ -10647,19 +10647,19 @@ export const document: Record<string, unknown> = {
         "minimum": 0,
         "maximum": 86400000,
         "default": 0,
-        "description": "The longest time in the queue; 0 tries once."
+        "description": "The maximum time to wait in the queue, in milliseconds. 0 tries once."
       },
       "Owner": {
         "type": "string",
         "minLength": 1,
         "maxLength": 256,
-        "description": "Who holds, waits or renews, for people; it decides nothing. At most 256 bytes of UTF-8.",
+        "description": "A descriptive label for the holder, waiter or lease owner. It has no effect on behaviour. At most 256 bytes of UTF-8.\n",
         "example": "worker-1"
       },
       "RemainingMs": {
         "type": "integer",
         "minimum": 0,
-        "description": "Cluster time that was left at the moment of the answer."
+        "description": "The remaining time when the response was created, in milliseconds of cluster time."
       },
       "ConfigItem": {
         "type": "object",
@@ -10679,12 +10679,12 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/schemas/Key"
           },
           "value": {
-            "description": "Of a JSON content type: the JSON. Of `text/*`: a string. Of anything else: the bytes in base64, and `encoding` says so.\nAbsent from lists of keys only.\n"
+            "description": "The JSON itself for a JSON content type, a string for `text/*`, and base64 for any other type (see `encoding`). Absent\nwhen only keys are listed.\n"
           },
           "encoding": {
             "type": "string",
             "const": "base64",
-            "description": "Present when `value` is base64."
+            "description": "Present if `value` is base64."
           },
           "contentType": {
             "type": "string",
@@ -10693,7 +10693,7 @@ export const document: Record<string, unknown> = {
           "version": {
             "type": "integer",
             "minimum": 1,
-            "description": "1, 2, ... since the key was created."
+            "description": "The number of writes since the key was created, starting at 1."
           },
           "createRevision": {
             "$ref": "#/components/schemas/Revision"
@@ -10702,7 +10702,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/schemas/Revision"
           },
           "leaseId": {
-            "description": "The key is deleted when this lease ends; null when it has none.",
+            "description": "The lease that the key is attached to, or null. The key is deleted when that lease expires or is revoked.",
             "oneOf": [
               {
                 "$ref": "#/components/schemas/LeaseId"
@@ -10730,7 +10730,7 @@ export const document: Record<string, unknown> = {
           "updatedAt": {
             "type": "string",
             "format": "date-time",
-            "description": "By the wall clock of the leader, for people."
+            "description": "The time of the write on the leader's wall clock. Informational only."
           }
         }
       },
@@ -10770,7 +10770,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "For the next page, also after one with few items or none; null after the last."
+            "description": "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor."
           },
           "revision": {
             "$ref": "#/components/schemas/Revision"
@@ -10789,7 +10789,7 @@ export const document: Record<string, unknown> = {
             ],
             "properties": {
               "endRevision": {
-                "description": "The revision that replaced or deleted this version; null while it is the newest.",
+                "description": "The revision that replaced or deleted this version, or null for the current version.",
                 "oneOf": [
                   {
                     "$ref": "#/components/schemas/Revision"
@@ -10823,7 +10823,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "For the next page, also after one with few items or none; null after the last."
+            "description": "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor."
           },
           "revision": {
             "$ref": "#/components/schemas/Revision"
@@ -10866,22 +10866,22 @@ export const document: Record<string, unknown> = {
             "type": "integer",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
-            "description": "What is added; 1 by default."
+            "description": "The amount to add. Defaults to 1."
           },
           "min": {
             "type": "integer",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
-            "description": "The least that the sum may be."
+            "description": "The minimum allowed sum."
           },
           "max": {
             "type": "integer",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
-            "description": "The most that the sum may be."
+            "description": "The maximum allowed sum."
           },
           "expect": {
-            "description": "`absent` only creates, `exists` only adds to what is there, a number is the modRevision that the key must have.",
+            "description": "The precondition: `absent` to create only, `exists` to update only, or the modRevision that the key must have.\n",
             "oneOf": [
               {
                 "type": "string",
@@ -10922,7 +10922,7 @@ export const document: Record<string, unknown> = {
             "type": "integer",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
-            "description": "The sum."
+            "description": "The value after the addition."
           },
           "created": {
             "type": "boolean"
@@ -10956,38 +10956,38 @@ export const document: Record<string, unknown> = {
       },
       "Policy": {
         "type": "object",
-        "description": "What the keys under a prefix ask of their writers. What is left out is not asked for.",
+        "description": "Rules for writes to the keys under a prefix. An omitted field imposes no rule.",
         "additionalProperties": false,
         "properties": {
           "preconditionRequired": {
-            "description": "A write says which version it expects, or, in a transaction, which lock its author holds.",
+            "description": "Every write must state the version that it expects or, in a transaction, a lock that the writer holds.",
             "type": "boolean"
           },
           "commentRequired": {
-            "description": "A put has a comment, for the history.",
+            "description": "Every put must have a comment for the history.",
             "type": "boolean"
           },
           "approvalRequired": {
-            "description": "A change is staged by one principal and made by another: `approveChange`.",
+            "description": "One principal must stage each change, and another must approve it with `approveChange`.",
             "type": "boolean"
           },
           "keysMax": {
-            "description": "Keys that there may be. Deleting always passes.",
+            "description": "The maximum number of keys. Deletes are always allowed.",
             "type": "integer",
             "minimum": 0
           },
           "bytesMax": {
-            "description": "Bytes of all values together. Deleting passes, and a value that becomes no larger.",
+            "description": "The maximum total size of the values, in bytes. Deletes, and writes that do not grow a value, are always allowed.",
             "type": "integer",
             "minimum": 0
           },
           "keptVersionsMax": {
-            "description": "So many versions stay in the history of a key when they leave the window of old revisions, which all keys have. With `keptMsMax`, versions stay as long as both allow it.",
+            "description": "How many versions of each key to retain after they leave the store-wide history window. If `keptMsMax` is also set, a\nversion is retained only while both allow it.\n",
             "type": "integer",
             "minimum": 0
           },
           "keptMsMax": {
-            "description": "For so many ms they stay after they left the window.",
+            "description": "How long to retain versions after they leave the history window, in milliseconds.",
             "type": "integer",
             "minimum": 0
           }
@@ -11016,7 +11016,7 @@ export const document: Record<string, unknown> = {
               ],
               "properties": {
                 "prefix": {
-                  "description": "What the keys begin with that it is for.",
+                  "description": "The prefix that the policy applies to.",
                   "type": "string"
                 },
                 "policy": {
@@ -11027,12 +11027,12 @@ export const document: Record<string, unknown> = {
                   "minimum": 0
                 },
                 "bytes": {
-                  "description": "Of all their values.",
+                  "description": "The total size of the values under the prefix.",
                   "type": "integer",
                   "minimum": 0
                 },
                 "counting": {
-                  "description": "Keys that were there before the policy are still being counted.",
+                  "description": "True while the cluster is still counting the keys that existed before the policy.",
                   "type": "boolean"
                 }
               }
@@ -11059,7 +11059,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/schemas/Revision"
           },
           "references": {
-            "description": "The modRevision of each key that was referred to.",
+            "description": "The modRevision of each referenced key.",
             "type": "object",
             "additionalProperties": {
               "$ref": "#/components/schemas/Revision"
@@ -11092,19 +11092,19 @@ export const document: Record<string, unknown> = {
         ],
         "properties": {
           "key": {
-            "description": "Whose value it is.",
+            "description": "The key whose value is invalid.",
             "type": "string"
           },
           "prefix": {
-            "description": "What the keys begin with that the schema is for; `_schemas/` when the value is no schema itself.",
+            "description": "The prefix of the violated schema, or `_schemas/` if the value is itself an invalid schema.",
             "type": "string"
           },
           "path": {
-            "description": "The place in the value as a JSON pointer; empty for all of it.",
+            "description": "A JSON pointer to the invalid part. Empty for the whole value.",
             "type": "string"
           },
           "message": {
-            "description": "What is wrong there.",
+            "description": "The validation error.",
             "type": "string"
           }
         }
@@ -11166,7 +11166,7 @@ export const document: Record<string, unknown> = {
       },
       "ReleaseAsked": {
         "type": "object",
-        "description": "The last time that somebody asked for a lock of this lease; absent while nobody has. It names the fence of the hold, which may have ended since.\n",
+        "description": "The latest request to release a lock held under this lease. Absent if there was none. The hold that `fence` names may have\nended since.\n",
         "required": [
           "name",
           "fence",
@@ -11189,7 +11189,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "Who asks: the principal, where nodes ask for tokens."
+            "description": "The requester. With authentication on, this is the principal."
           },
           "reason": {
             "type": [
@@ -11249,7 +11249,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "The lock whose wait or hold owns this lease; it ends with that."
+            "description": "The lock whose hold or wait owns this lease. The lease is revoked when that hold or wait ends."
           },
           "holdings": {
             "type": "array",
@@ -11346,7 +11346,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "For the next page, also after one with few items or none; null after the last."
+            "description": "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor."
           },
           "revision": {
             "$ref": "#/components/schemas/Revision"
@@ -11361,7 +11361,7 @@ export const document: Record<string, unknown> = {
       "TokenId": {
         "type": "string",
         "pattern": "^[0-9a-z]{1,64}$",
-        "description": "Names a token; it is no secret."
+        "description": "A token's id. It is not secret."
       },
       "Verb": {
         "type": "string",
@@ -11387,7 +11387,7 @@ export const document: Record<string, unknown> = {
       },
       "Grant": {
         "type": "object",
-        "description": "What may be done to what. Only `config` and `lock` take a name or a prefix; without one the grant is for everything of its kind. Leases and\nholds belong to the principal that began them; `read` and `manage` on leases are for those of others.\n",
+        "description": "A permission: some actions on one kind of resource. Only `config` and `lock` accept a name or a prefix; without one, the\ngrant covers the whole kind. Leases and holds belong to the principal that created them. `read` and `manage` on leases\ngive access to other principals' leases.\n",
         "additionalProperties": false,
         "required": [
           "kind",
@@ -11469,7 +11469,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "For the next page, also after one with few items or none; null after the last."
+            "description": "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor."
           },
           "revision": {
             "$ref": "#/components/schemas/Revision"
@@ -11494,7 +11494,7 @@ export const document: Record<string, unknown> = {
           },
           "leases": {
             "type": "object",
-            "description": "How many leases it may have, and has. Absent while nobody limits them.",
+            "description": "The principal's lease quota and current usage. Absent if there is no quota.",
             "required": [
               "max",
               "count"
@@ -11526,7 +11526,7 @@ export const document: Record<string, unknown> = {
             ],
             "minimum": 0,
             "maximum": 100000,
-            "description": "Null: as many as there can be."
+            "description": "The maximum number of leases, or null for no quota."
           }
         }
       },
@@ -11567,7 +11567,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "For the next page, also after one with few items or none; null after the last."
+            "description": "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor."
           },
           "revision": {
             "$ref": "#/components/schemas/Revision"
@@ -11602,7 +11602,7 @@ export const document: Record<string, unknown> = {
               "null"
             ],
             "format": "date-time",
-            "description": "Null when it does not expire."
+            "description": "The expiry time, or null if the token never expires."
           },
           "createdAt": {
             "type": "string",
@@ -11624,12 +11624,12 @@ export const document: Record<string, unknown> = {
             "type": "integer",
             "minimum": 1000,
             "maximum": 315360000000,
-            "description": "How long it counts from now on. Without it the token does not expire."
+            "description": "How long the token is valid, in milliseconds from now. By default it never expires."
           },
           "label": {
             "type": "string",
             "maxLength": 256,
-            "description": "For people: where it is used."
+            "description": "A description, such as where the token is used."
           }
         }
       },
@@ -11647,7 +11647,7 @@ export const document: Record<string, unknown> = {
           },
           "token": {
             "type": "string",
-            "description": "For `Authorization: Bearer`. It is not shown again."
+            "description": "The secret to send as `Authorization: Bearer`. It is never shown again."
           },
           "principal": {
             "$ref": "#/components/schemas/IdentityName"
@@ -11681,7 +11681,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "For the next page, also after one with few items or none; null after the last."
+            "description": "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor."
           },
           "revision": {
             "$ref": "#/components/schemas/Revision"
@@ -11741,7 +11741,7 @@ export const document: Record<string, unknown> = {
           },
           "about": {
             "type": "array",
-            "description": "Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken, whose lease, hold or wait was ended, the lock that owned a revoked lease.",
+            "description": "Related details, depending on the action: the roles given to a principal, a token's principal, the store that was\nsaved, the members that approved a recovery, the reason for breaking a lock, the owner of a lease, hold or wait that\nwas ended, or the lock that owned a revoked lease.\n",
             "items": {
               "type": "string"
             }
@@ -11751,28 +11751,28 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "Who did it. Null when identity was off, or when a node did it by itself."
+            "description": "The principal that acted. Null if authentication was off, or if a node acted by itself."
           },
           "tokenId": {
             "type": [
               "string",
               "null"
             ],
-            "description": "The id of the token that proved it; never the token itself."
+            "description": "The id of the token that authenticated the request, never its secret."
           },
           "address": {
             "type": [
               "string",
               "null"
             ],
-            "description": "From where it was asked for. When a node forwarded the request to the leader: what that node says, and then its own address. Only the last one is\nwhat the leader has seen itself. Null for `holdReleased` and `waitCancelled`.\n"
+            "description": "The client's address. For a forwarded request, this is the address that the forwarding node reported, followed by that\nnode's address; the leader has verified only the last. Null for `holdReleased` and `waitCancelled`.\n"
           },
           "requestId": {
             "type": [
               "string",
               "null"
             ],
-            "description": "`Keyhold-Request-Id` of the request."
+            "description": "The request's `Keyhold-Request-Id`."
           }
         }
       },
@@ -11796,7 +11796,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "For the next page, also after one with few items or none; null after the last."
+            "description": "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor."
           },
           "revision": {
             "$ref": "#/components/schemas/Revision"
@@ -11811,7 +11811,7 @@ export const document: Record<string, unknown> = {
         "properties": {
           "created": {
             "type": "boolean",
-            "description": "There was none of that name before."
+            "description": "True if the name did not exist before."
           }
         }
       },
@@ -11840,7 +11840,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "Null when identity is off."
+            "description": "The caller's principal, or null if authentication is off."
           },
           "roles": {
             "type": "array",
@@ -11892,7 +11892,7 @@ export const document: Record<string, unknown> = {
         "minimum": 1,
         "maximum": 100,
         "default": 1,
-        "description": "How many may hold the lock at once, this one included. A lock is granted when everybody who holds it allows one more. So 1 is alone; readers\nthat say 100 share a lock that a writer has alone; and if all say 3, it is a semaphore.\n"
+        "description": "The maximum number of concurrent holders, including this one. The lock is granted only if every current holder's limit\nalso allows one more. 1 is exclusive. For a read-write lock, readers send 100 and writers send 1. If every client sends 3,\nthe lock is a semaphore with three permits.\n"
       },
       "LockRequestWithTtl": {
         "type": "object",
@@ -11949,7 +11949,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "StoreId": {
-        "description": "Names one store: made at random when a cluster begins, and never again, also not for a new cluster on the same addresses. Fences grow within one store, so a resource that is guarded against stale holders keeps the store's id beside the highest fence.",
+        "description": "A store's random id, generated when the cluster is created. A new cluster at the same addresses gets a different id.\nFencing tokens increase only within one store, so a fenced resource should keep the store id next to the highest token.\n",
         "type": "string",
         "minLength": 1,
         "maxLength": 128
@@ -11987,7 +11987,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/schemas/GrantRemainingMs"
           },
           "ticket": {
-            "description": "The ticket under which it waited; null when the lock was free.",
+            "description": "The ticket that the request waited with, or null if the lock was free.",
             "oneOf": [
               {
                 "$ref": "#/components/schemas/Ticket"
@@ -12019,7 +12019,7 @@ export const document: Record<string, unknown> = {
           "position": {
             "type": "integer",
             "minimum": 1,
-            "description": "The place in the queue, 1 for the next; may count waiters before it whose end is due."
+            "description": "The position in the queue, where 1 is next. It may include waiters that are about to expire."
           },
           "leaseId": {
             "$ref": "#/components/schemas/LeaseId"
@@ -12125,7 +12125,7 @@ export const document: Record<string, unknown> = {
         "properties": {
           "by": {
             "$ref": "#/components/schemas/Owner",
-            "description": "Who asks, for people. Where nodes ask for tokens, the principal counts."
+            "description": "A label for the requester. With authentication on, the principal is used instead."
           },
           "reason": {
             "type": "string",
@@ -12207,7 +12207,7 @@ export const document: Record<string, unknown> = {
           "grantedAt": {
             "type": "string",
             "format": "date-time",
-            "description": "By the wall clock of the leader, for people."
+            "description": "The time of the write on the leader's wall clock. Informational only."
           }
         }
       },
@@ -12260,7 +12260,7 @@ export const document: Record<string, unknown> = {
           },
           "holders": {
             "type": "array",
-            "description": "In grant order; empty when the lock is free.",
+            "description": "The holders, in grant order. Empty if the lock is free.",
             "items": {
               "allOf": [
                 {
@@ -12290,7 +12290,7 @@ export const document: Record<string, unknown> = {
           "delayMs": {
             "type": "integer",
             "minimum": 0,
-            "description": "What is left of a lock-delay, in which nobody is granted the lock; absent without one."
+            "description": "The remaining lock delay, during which the lock is not granted. Absent if there is none."
           },
           "queueLength": {
             "type": "integer",
@@ -12298,7 +12298,7 @@ export const document: Record<string, unknown> = {
           },
           "queue": {
             "type": "array",
-            "description": "The first waiters in order.",
+            "description": "The first waiters, in queue order.",
             "items": {
               "$ref": "#/components/schemas/LockWaiter"
             }
@@ -12325,7 +12325,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "For the next page, also after one with few items or none; null after the last."
+            "description": "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor."
           },
           "revision": {
             "$ref": "#/components/schemas/Revision"
@@ -12335,22 +12335,22 @@ export const document: Record<string, unknown> = {
       "ReentryKey": {
         "type": "string",
         "pattern": "^[!-~]{1,128}$",
-        "description": "Names one line of work, and is best random. While a hold of the same principal with this key has the lock, the acquire enters that hold once more, at once: same fence, same lease\n(which is renewed), and `count` one higher. A request that waits already is not entered.\n"
+        "description": "Makes the lock reentrant for one unit of work. Use a random value. If the same principal already holds the lock with this\nkey, the request re-enters that hold immediately: it gets the same fencing token, renews the same lease, and increments\n`count`. A request that is still waiting cannot be re-entered.\n"
       },
       "LockDelayMs": {
         "type": "integer",
         "minimum": 1,
         "maximum": 60000,
-        "description": "When this hold ends without a release, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences."
+        "description": "If this hold ends without being released, the lock is not granted again for this many milliseconds. This lets late writes\ndrain when a resource cannot check fencing tokens.\n"
       },
       "HoldCount": {
         "type": "integer",
         "minimum": 1,
-        "description": "How often the hold is acquired and not released. Absent unless it was entered again."
+        "description": "The number of acquisitions that are not yet released. Absent unless the hold was re-entered."
       },
       "Expired": {
         "const": true,
-        "description": "Present when it ended with a lease whose time was up, and not with one that somebody ended."
+        "description": "Present if the lease expired, as opposed to being revoked."
       },
       "LocksRequest": {
         "type": "object",
@@ -12447,7 +12447,7 @@ export const document: Record<string, unknown> = {
       },
       "LeaseRenewal": {
         "type": "object",
-        "description": "One of many. A lease that is named more than once has `releaseAsked` only the first time. After the first 32 of an answer, `by` and `reason`\nare null: renew such a lease alone to learn them.\n",
+        "description": "The result for one lease. If a request names a lease more than once, only its first result has `releaseAsked`. After the\nfirst 32 in a response, `by` and `reason` are null; renew that lease alone to get them.\n",
         "required": [
           "leaseId",
           "ttlMs"
@@ -12457,7 +12457,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/schemas/LeaseId"
           },
           "ttlMs": {
-            "description": "The time that the lease has from now on; null when it does not exist (any more).",
+            "description": "The lease's new remaining time, or null if the lease does not exist.",
             "oneOf": [
               {
                 "$ref": "#/components/schemas/TtlMs"
@@ -12536,7 +12536,7 @@ export const document: Record<string, unknown> = {
           "waiting": {
             "type": "integer",
             "minimum": 0,
-            "description": "Other candidates."
+            "description": "The number of other candidates."
           }
         }
       },
@@ -12579,7 +12579,7 @@ export const document: Record<string, unknown> = {
             "type": "integer",
             "minimum": 0,
             "maximum": 86400000,
-            "description": "The longest stay in the queue; by default a day."
+            "description": "The maximum time to wait in the queue, in milliseconds. Defaults to one day."
           },
           "lockDelayMs": {
             "$ref": "#/components/schemas/LockDelayMs"
@@ -12659,7 +12659,7 @@ export const document: Record<string, unknown> = {
               "string",
               "null"
             ],
-            "description": "For the next page, also after one with few items or none; null after the last."
+            "description": "The cursor for the next page, or null on the last page. A short or empty page can still have a cursor."
           },
           "revision": {
             "$ref": "#/components/schemas/Revision"
@@ -12750,7 +12750,7 @@ export const document: Record<string, unknown> = {
         "type": "string",
         "pattern": "^[1-9][0-9]{0,15}([.][1-9][0-9]{0,15}){2}$",
         "maxLength": 50,
-        "description": "Names an arrival, for as long as it waits."
+        "description": "Identifies an arrival while it waits."
       },
       "BarrierArrival": {
         "type": "object",
@@ -12775,7 +12775,7 @@ export const document: Record<string, unknown> = {
           "position": {
             "type": "integer",
             "minimum": 1,
-            "description": "From 1 to `parties`, in the order of arrival."
+            "description": "The order of arrival, from 1 to `parties`."
           },
           "ticket": {
             "$ref": "#/components/schemas/BarrierTicket"
@@ -12799,7 +12799,7 @@ export const document: Record<string, unknown> = {
           },
           "path": {
             "type": "string",
-            "description": "A JSON pointer; empty for the whole value."
+            "description": "A JSON pointer. Empty for the whole value."
           },
           "before": {},
           "value": {}
@@ -12856,7 +12856,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/schemas/Revision"
           },
           "expect": {
-            "description": "`absent`, `exists`, or the modRevision that the key must have.",
+            "description": "The precondition: `absent`, `exists`, or the modRevision that the key must have.",
             "oneOf": [
               {
                 "type": "string",
@@ -12955,13 +12955,13 @@ export const document: Record<string, unknown> = {
             "type": "integer",
             "minimum": 1,
             "maximum": 2592000000,
-            "description": "How long it lasts. Only the last step may leave it out, and then lasts until somebody decides."
+            "description": "The step's duration in milliseconds. Only the last step may omit it, and then lasts until the rollout is promoted or aborted."
           }
         }
       },
       "RolloutLabels": {
         "type": "object",
-        "description": "Clients that have all of these, if there are any, use the new value in every step.",
+        "description": "If not empty, clients with all of these labels get the new value in every step.",
         "maxProperties": 8,
         "additionalProperties": {
           "type": "string",
@@ -13023,7 +13023,7 @@ export const document: Record<string, unknown> = {
       },
       "Rollout": {
         "type": "object",
-        "description": "A value that some clients use instead of that of the key: those with all `labels`, and those whose bucket is below `percent`. A client's bucket is `h * 100 / 2^32`, where `h` is the 32-bit FNV-1a\nhash of the UTF-8 of the key, a line feed and the client's id, mixed by MurmurHash3's `fmix32`. So a client that has the value keeps it while the percentage grows.\n",
+        "description": "A new value that some clients use instead of the key's value: those with all `labels`, and those whose bucket is below\n`percent`. To compute a client's bucket, concatenate the key, a line feed and the client's id. Hash the UTF-8 bytes with\n32-bit FNV-1a, and mix the result with MurmurHash3's `fmix32` to get `h`. The bucket is `h * 100 / 2^32`. A client that\nhas the new value therefore keeps it as the percentage grows.\n",
         "required": [
           "value",
           "percent",
@@ -13038,12 +13038,12 @@ export const document: Record<string, unknown> = {
             "type": "integer",
             "minimum": 0,
             "maximum": 100,
-            "description": "Of the present step."
+            "description": "The current step's percentage."
           },
           "step": {
             "type": "integer",
             "minimum": 0,
-            "description": "Its index."
+            "description": "The current step's index."
           },
           "steps": {
             "type": "array",
@@ -13149,12 +13149,12 @@ export const document: Record<string, unknown> = {
           "inOrder": {
             "type": "boolean",
             "default": true,
-            "description": "Whether operations on the same key, lock name or lease wait for each other."
+            "description": "Whether operations on the same key, lock or lease run in batch order."
           }
         }
       },
       "BatchOperation": {
-        "description": "An operation of this document by its `operationId`, with what it takes. `idempotencyKey` and `requestSince` are the headers of these names.",
+        "description": "An operation from this spec, named by its `operationId`, with its parameters. `idempotencyKey` and `requestSince`\ncorrespond to the `Idempotency-Key` and `Keyhold-Request-Since` headers.\n",
         "oneOf": [
           {
             "$ref": "#/components/schemas/GetConfigOperation"
@@ -13216,7 +13216,7 @@ export const document: Record<string, unknown> = {
       },
       "PutConfigOperation": {
         "type": "object",
-        "description": "Writes a key. The value is sent as `getConfig` shows it.",
+        "description": "Writes a key. Send the value in the form that `getConfig` returns.",
         "additionalProperties": false,
         "required": [
           "operation",
@@ -13231,7 +13231,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/schemas/Key"
           },
           "value": {
-            "description": "Of a JSON content type: the JSON, which is kept by its meaning and not byte for byte; numbers keep all of their digits. Of `text/*`: a string. With\n`encoding: base64`: the bytes, whatever the content type.\n"
+            "description": "For a JSON content type, the JSON itself. It is reserialized, not stored byte for byte, but numbers keep all their\ndigits. For `text/*`, a string. With `encoding: base64`, the bytes, for any content type.\n"
           },
           "encoding": {
             "const": "base64"
@@ -13241,7 +13241,7 @@ export const document: Record<string, unknown> = {
             "default": "application/json"
           },
           "expect": {
-            "description": "`absent` only creates, `exists` only overwrites, a number is the modRevision that the key must have.",
+            "description": "The precondition: `absent` to create only, `exists` to overwrite only, or the modRevision that the key must have.\n",
             "oneOf": [
               {
                 "type": "string",
@@ -13286,7 +13286,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/schemas/Key"
           },
           "expect": {
-            "description": "`exists`, or the modRevision that the key must have; either answers 412 where there is no key.",
+            "description": "The precondition: `exists`, or the modRevision that the key must have. With either, a missing key returns 412.\n",
             "oneOf": [
               {
                 "type": "string",
@@ -13307,7 +13307,7 @@ export const document: Record<string, unknown> = {
       },
       "AddConfigOperation": {
         "type": "object",
-        "description": "Adds to the number that a key has.",
+        "description": "Adds to a counter.",
         "additionalProperties": false,
         "required": [
           "operation",
@@ -13324,22 +13324,22 @@ export const document: Record<string, unknown> = {
             "type": "integer",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
-            "description": "What is added; 1 by default."
+            "description": "The amount to add. Defaults to 1."
           },
           "min": {
             "type": "integer",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
-            "description": "The least that the sum may be."
+            "description": "The minimum allowed sum."
           },
           "max": {
             "type": "integer",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
-            "description": "The most that the sum may be."
+            "description": "The maximum allowed sum."
           },
           "expect": {
-            "description": "`absent` only creates, `exists` only adds to what is there, a number is the modRevision that the key must have.",
+            "description": "The precondition: `absent` to create only, `exists` to update only, or the modRevision that the key must have.\n",
             "oneOf": [
               {
                 "type": "string",
@@ -13370,7 +13370,7 @@ export const document: Record<string, unknown> = {
       },
       "AcquireLockOperation": {
         "type": "object",
-        "description": "Acquires a lock, with either `ttlMs` or `leaseId`. A batch does not wait in queues: with `waitMs` a lock that is taken is answered 202\nat once, with the place in its queue. To wait for the grant, send the same as a request of its own, with the same `idempotencyKey`.\n",
+        "description": "Acquires a lock, with either `ttlMs` or `leaseId`. A batch never long polls: with `waitMs`, a taken lock returns 202\nimmediately, with the queue position. To wait for the grant, send the operation as a separate request with the same\n`idempotencyKey`.\n",
         "additionalProperties": false,
         "required": [
           "operation",
@@ -13467,7 +13467,7 @@ export const document: Record<string, unknown> = {
       },
       "VerifyLockOperation": {
         "type": "object",
-        "description": "Asks whether a fence holds a lock.",
+        "description": "Checks that a fencing token holds a lock.",
         "additionalProperties": false,
         "required": [
           "operation",
@@ -13531,7 +13531,7 @@ export const document: Record<string, unknown> = {
       },
       "RevokeLeaseOperation": {
         "type": "object",
-        "description": "Ends a lease.",
+        "description": "Revokes a lease.",
         "additionalProperties": false,
         "required": [
           "operation",
@@ -13570,7 +13570,7 @@ export const document: Record<string, unknown> = {
       },
       "BatchAnswer": {
         "type": "object",
-        "description": "What a request of its own would have been answered.",
+        "description": "The response that the operation would get as a separate request.",
         "required": [
           "status",
           "body"
@@ -13582,7 +13582,7 @@ export const document: Record<string, unknown> = {
             "maximum": 599
           },
           "body": {
-            "description": "The JSON that the operation documents for this status, a problem included."
+            "description": "The JSON body that the operation documents for this status, which may be a problem."
           }
         }
       },
@@ -13612,7 +13612,7 @@ export const document: Record<string, unknown> = {
             }
           },
           "otherwise": {
-            "description": "What is written when a condition does not hold.",
+            "description": "The writes to apply if a condition does not hold.",
             "type": "array",
             "maxItems": 64,
             "items": {
@@ -13623,14 +13623,14 @@ export const document: Record<string, unknown> = {
       },
       "TransactionCondition": {
         "type": "object",
-        "description": "Of a key, with one of `expect`, `version` and `value`; or of a lock, which the hold with `fence` must have.",
+        "description": "A condition on a key, with one of `expect`, `version` or `value`; or on a lock, which `fence` must hold.",
         "additionalProperties": false,
         "properties": {
           "key": {
             "$ref": "#/components/schemas/Key"
           },
           "expect": {
-            "description": "`absent`, `exists`, or the modRevision that the key must have.",
+            "description": "The precondition: `absent`, `exists`, or the modRevision that the key must have.",
             "oneOf": [
               {
                 "type": "string",
@@ -13648,10 +13648,10 @@ export const document: Record<string, unknown> = {
             "type": "integer",
             "minimum": 0,
             "maximum": 9007199254740991,
-            "description": "The version that the key must have; 0 when it must not exist."
+            "description": "The version that the key must have, or 0 if it must not exist."
           },
           "value": {
-            "description": "The key must have the very bytes that a write with this `value`, `encoding` and `contentType` stores; JSON is stored without white space there."
+            "description": "The stored bytes must equal those that a transaction would write for this `value`, `encoding` and `contentType`. Transactions store JSON without whitespace."
           },
           "encoding": {
             "const": "base64"
@@ -13669,7 +13669,7 @@ export const document: Record<string, unknown> = {
       },
       "TransactionWrite": {
         "type": "object",
-        "description": "A put, with a value as in a batch; or a deletion, which changes nothing where there is no key.",
+        "description": "A put, with its value encoded as in a batch, or a delete. Deleting a missing key changes nothing.",
         "additionalProperties": false,
         "required": [
           "key"
@@ -13691,7 +13691,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/schemas/Key"
           },
           "value": {
-            "description": "As in `PutConfigOperation`."
+            "description": "The value, encoded as in `PutConfigOperation`."
           },
           "delete": {
             "const": true
@@ -13730,11 +13730,11 @@ export const document: Record<string, unknown> = {
               "null"
             ],
             "minimum": 0,
-            "description": "The first condition that did not hold, counted from 0."
+            "description": "The zero-based index of the first condition that did not hold."
           },
           "reads": {
             "type": "array",
-            "description": "Present when there were any. Their answers have 1 MiB together, as in a batch.",
+            "description": "The results of `reads`, if the request had any. As in a batch, they may total 1 MiB.",
             "items": {
               "$ref": "#/components/schemas/BatchAnswer"
             }
@@ -13796,7 +13796,7 @@ export const document: Record<string, unknown> = {
           },
           "nodeId": {
             "type": "string",
-            "description": "The node that answered."
+            "description": "The responding node's id."
           }
         },
         "example": {
@@ -13811,7 +13811,7 @@ export const document: Record<string, unknown> = {
       },
       "SnapshotKey": {
         "type": "object",
-        "description": "A key. Its value is text as it was written, whatever its type; what is no UTF-8 has the encoding `base64`.",
+        "description": "One key. The value is the stored text, whatever its content type. A value that is not UTF-8 has the encoding `base64`.\n",
         "required": [
           "kind",
           "key",
@@ -13938,12 +13938,12 @@ export const document: Record<string, unknown> = {
           "lines": {
             "type": "integer",
             "minimum": 1,
-            "description": "How many lines precede this one, the head included."
+            "description": "The number of preceding lines, including the header."
           },
           "sha256": {
             "type": "string",
             "pattern": "^[0-9a-f]{64}$",
-            "description": "Of all bytes before this line."
+            "description": "The SHA-256 of all bytes before this line."
           }
         },
         "example": {
@@ -13984,7 +13984,7 @@ export const document: Record<string, unknown> = {
                   "type": "string"
                 },
                 "status": {
-                  "description": "Null when the node does not answer, or when what answers there is no node of this cluster.",
+                  "description": "Null if the node does not respond, or if the server at its address is not a node of this cluster.",
                   "oneOf": [
                     {
                       "$ref": "#/components/schemas/ClusterStatus"
@@ -14035,7 +14035,7 @@ export const document: Record<string, unknown> = {
           },
           "storeId": {
             "type": "string",
-            "description": "Random, made when the cluster began; revisions and fences of two stores are not comparable."
+            "description": "A random id, generated when the cluster was created. Revisions and fencing tokens from different stores are not comparable."
           },
           "nodeId": {
             "type": "string"
@@ -14088,42 +14088,42 @@ export const document: Record<string, unknown> = {
           "clusterVersion": {
             "type": "integer",
             "minimum": 1,
-            "description": "Commands up to this version may be written; it rises when every member supports the next."
+            "description": "The highest command version that may be written. It increases once every member supports the next version."
           },
           "stateBytes": {
             "type": "integer",
             "minimum": 0,
-            "description": "What the state counts for towards its quota, history included; the same on every node."
+            "description": "The state's size for quota purposes, including history. It is the same on every node."
           },
           "stateBytesMax": {
             "type": "integer",
             "minimum": 1,
-            "description": "The quota: the smallest of what the members can hold. Beyond it writes are refused with `quota_exceeded`."
+            "description": "The storage quota: the smallest capacity among the members. Writes beyond it fail with `quota_exceeded`."
           },
           "quarantined": {
             "type": "boolean",
-            "description": "Its disk lost part of the log; until a leader has sent that again it votes for nobody, and answers stale reads with `recovering`."
+            "description": "True if this node's disk lost part of the log. Until a leader has resent it, the node does not vote, and stale reads fail with `recovering`."
           },
           "joint": {
             "type": "boolean",
-            "description": "A change of voters is under way: decisions need a majority of the old voters and one of the new."
+            "description": "True during joint consensus, when decisions need a quorum of both the old and the new voters."
           },
           "removed": {
             "type": "array",
-            "description": "Ids that were members once; they are refused for ever.",
+            "description": "The ids of former members. They can never be reused.",
             "items": {
               "type": "string"
             }
           },
           "snapshotsSending": {
             "type": "array",
-            "description": "Snapshots of the whole state that this node is sending to other members.",
+            "description": "The snapshots that this node is sending to other members.",
             "items": {
               "$ref": "#/components/schemas/SnapshotProgress"
             }
           },
           "snapshotReceiving": {
-            "description": "The snapshot that this node is receiving; null when there is none.",
+            "description": "The snapshot that this node is receiving, or null.",
             "oneOf": [
               {
                 "$ref": "#/components/schemas/SnapshotProgress"
@@ -14156,7 +14156,7 @@ export const document: Record<string, unknown> = {
               "integer",
               "null"
             ],
-            "description": "Whole days until a certificate of this node expires, negative when it has; null when it has none."
+            "description": "Whole days until one of this node's certificates expires. Negative if it has expired, and null if the node has no certificate."
           }
         },
         "example": {
@@ -14233,7 +14233,7 @@ export const document: Record<string, unknown> = {
               "null"
             ],
             "minimum": 0,
-            "description": "Up to which index its log is known to match the leader's; null unless the leader was asked."
+            "description": "The highest index at which the member's log is known to match the leader's. Null unless the responding node is the leader."
           },
           "lagEntries": {
             "type": [
@@ -14241,7 +14241,7 @@ export const document: Record<string, unknown> = {
               "null"
             ],
             "minimum": 0,
-            "description": "How many entries of the leader's log it is not known to hold; null unless the leader was asked."
+            "description": "The number of the leader's entries that the member has not acknowledged. Null unless the responding node is the leader."
           },
           "version": {
             "type": [
@@ -14249,13 +14249,13 @@ export const document: Record<string, unknown> = {
               "null"
             ],
             "minimum": 1,
-            "description": "The newest cluster version that it supports; null until it has published one."
+            "description": "The highest cluster version that the member supports. Null until it has published one."
           }
         }
       },
       "SnapshotProgress": {
         "type": "object",
-        "description": "How much of it the receiver has.",
+        "description": "The progress of a snapshot transfer.",
         "required": [
           "peer",
           "chunks",
@@ -14264,7 +14264,7 @@ export const document: Record<string, unknown> = {
         "properties": {
           "peer": {
             "type": "string",
-            "description": "The node at the other end."
+            "description": "The sending or receiving peer."
           },
           "chunks": {
             "type": "integer",
@@ -14284,7 +14284,7 @@ export const document: Record<string, unknown> = {
         "type": "string",
         "maxLength": 320,
         "pattern": "^https?://([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$",
-        "description": "`http://host:port`, without a path; the host in ASCII, an international name as `xn--`."
+        "description": "`http://host:port`, without a path. The host must be ASCII; write an internationalized name in its `xn--` form."
       },
       "AddMemberRequest": {
         "type": "object",
@@ -14296,15 +14296,15 @@ export const document: Record<string, unknown> = {
         ],
         "properties": {
           "id": {
-            "description": "An id that no member ever had.",
+            "description": "An id that this cluster has never used.",
             "$ref": "#/components/schemas/NodeId"
           },
           "peerUrl": {
-            "description": "Where other nodes reach it; https where the nodes have certificates.",
+            "description": "The URL at which other nodes reach it. Use https if the nodes have certificates.",
             "$ref": "#/components/schemas/NodeUrl"
           },
           "apiUrl": {
-            "description": "Where clients reach it.",
+            "description": "The URL at which clients reach it.",
             "$ref": "#/components/schemas/NodeUrl"
           }
         }
@@ -14327,7 +14327,7 @@ export const document: Record<string, unknown> = {
         "additionalProperties": false,
         "properties": {
           "to": {
-            "description": "A voter that was heard within an election timeout; by default the one of these with the longest log.",
+            "description": "A voter that has responded within the election timeout. Defaults to the one with the longest log.",
             "$ref": "#/components/schemas/NodeId"
           }
         }
@@ -14341,7 +14341,7 @@ export const document: Record<string, unknown> = {
         "properties": {
           "changed": {
             "type": "boolean",
-            "description": "False when nothing had to be changed."
+            "description": "False if the membership was already as requested."
           },
           "members": {
             "type": "array",
@@ -14396,7 +14396,7 @@ export const document: Record<string, unknown> = {
           },
           "checks": {
             "type": "array",
-            "description": "With `verbose`.",
+            "description": "The individual checks, with `verbose`.",
             "items": {
               "$ref": "#/components/schemas/HealthCheck"
             }
@@ -14506,11 +14506,11 @@ export const document: Record<string, unknown> = {
           "type": {
             "type": "string",
             "pattern": "^urn:keyhold:problem:[a-z_]+$",
-            "description": "`urn:keyhold:problem:` and the code."
+            "description": "`urn:keyhold:problem:` followed by the code."
           },
           "title": {
             "type": "string",
-            "description": "The same for every problem of a code."
+            "description": "A short summary that depends only on the code."
           },
           "status": {
             "type": "integer",
@@ -14519,7 +14519,7 @@ export const document: Record<string, unknown> = {
           },
           "detail": {
             "type": "string",
-            "description": "Describes this case, for people."
+            "description": "A human-readable explanation of this occurrence. Programs should use `code` and the other fields."
           },
           "code": {
             "$ref": "#/components/schemas/ErrorCode"
@@ -14541,11 +14541,11 @@ export const document: Record<string, unknown> = {
                 "const": 400
               },
               "title": {
-                "const": "The request is malformed"
+                "const": "Invalid request"
               },
               "errors": {
                 "type": "array",
-                "description": "Each fault with its place.",
+                "description": "Each validation error, with its location.",
                 "items": {
                   "type": "object",
                   "required": [
@@ -14584,10 +14584,10 @@ export const document: Record<string, unknown> = {
                 "const": 400
               },
               "title": {
-                "const": "The revision does not exist yet"
+                "const": "Revision is in the future"
               },
               "revision": {
-                "description": "The newest revision.",
+                "description": "The latest revision.",
                 "$ref": "#/components/schemas/Revision"
               }
             }
@@ -14609,7 +14609,7 @@ export const document: Record<string, unknown> = {
                 "const": 404
               },
               "title": {
-                "const": "The key does not exist"
+                "const": "Key not found"
               }
             }
           }
@@ -14635,11 +14635,11 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The sum would be out of its bounds"
+                "const": "Counter out of range"
               },
               "value": {
                 "type": "integer",
-                "description": "What the key has."
+                "description": "The key's current value."
               },
               "min": {
                 "type": "integer"
@@ -14669,7 +14669,7 @@ export const document: Record<string, unknown> = {
                 "const": 404
               },
               "title": {
-                "const": "The lease does not exist or has ended"
+                "const": "Lease not found"
               },
               "leaseId": {
                 "$ref": "#/components/schemas/LeaseId"
@@ -14696,7 +14696,7 @@ export const document: Record<string, unknown> = {
                 "const": 404
               },
               "title": {
-                "const": "Nobody waits under this ticket"
+                "const": "Ticket not found"
               },
               "ticket": {
                 "$ref": "#/components/schemas/Ticket"
@@ -14720,7 +14720,7 @@ export const document: Record<string, unknown> = {
                 "const": 404
               },
               "title": {
-                "const": "There is nothing at this path"
+                "const": "Path not found"
               }
             }
           }
@@ -14744,7 +14744,7 @@ export const document: Record<string, unknown> = {
                 "const": 405
               },
               "title": {
-                "const": "The path does not know this verb"
+                "const": "Method not allowed"
               },
               "allow": {
                 "type": "array",
@@ -14777,15 +14777,15 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "Somebody holds the lock"
+                "const": "Lock is held"
               },
               "name": {
                 "type": "string",
-                "description": "Which lock, when several were asked for."
+                "description": "The lock that is held, if the request named several."
               },
               "delayed": {
                 "const": true,
-                "description": "The hold has ended, and `remainingMs` are those of its lock-delay."
+                "description": "True if the hold has ended and `remainingMs` is its remaining lock delay."
               },
               "holder": {
                 "$ref": "#/components/schemas/LockHolder"
@@ -14819,7 +14819,7 @@ export const document: Record<string, unknown> = {
                 "const": 401
               },
               "title": {
-                "const": "A valid token is needed"
+                "const": "Authentication required"
               }
             }
           }
@@ -14845,7 +14845,7 @@ export const document: Record<string, unknown> = {
                 "const": 403
               },
               "title": {
-                "const": "The caller may not do this"
+                "const": "Permission denied"
               },
               "verb": {
                 "$ref": "#/components/schemas/Verb"
@@ -14855,7 +14855,7 @@ export const document: Record<string, unknown> = {
               },
               "name": {
                 "type": "string",
-                "description": "The name, or the beginning of names, that was asked for, whether or not it exists."
+                "description": "The requested name or prefix, whether or not it exists."
               }
             }
           }
@@ -14876,7 +14876,7 @@ export const document: Record<string, unknown> = {
                 "const": 404
               },
               "title": {
-                "const": "There is no such role"
+                "const": "Role not found"
               }
             }
           }
@@ -14897,7 +14897,7 @@ export const document: Record<string, unknown> = {
                 "const": 404
               },
               "title": {
-                "const": "There is no such principal"
+                "const": "Principal not found"
               }
             }
           }
@@ -14918,7 +14918,7 @@ export const document: Record<string, unknown> = {
                 "const": 404
               },
               "title": {
-                "const": "There is no such token"
+                "const": "Token not found"
               }
             }
           }
@@ -14942,7 +14942,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "A principal still has the role"
+                "const": "Role is in use"
               },
               "principal": {
                 "$ref": "#/components/schemas/IdentityName"
@@ -14966,7 +14966,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The role is built in"
+                "const": "Built-in role cannot be changed"
               }
             }
           }
@@ -14987,7 +14987,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "Nobody could manage identity any more"
+                "const": "Cannot remove the last administrator"
               }
             }
           }
@@ -15011,7 +15011,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "This lease holds the lock or waits for it"
+                "const": "Lease already holds or awaits the lock"
               },
               "leaseId": {
                 "$ref": "#/components/schemas/LeaseId"
@@ -15038,7 +15038,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The wait ended before the lock was free"
+                "const": "Timed out waiting for the lock"
               },
               "ticket": {
                 "$ref": "#/components/schemas/Ticket"
@@ -15065,7 +15065,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "Somebody took the waiter out of the queue"
+                "const": "Wait was cancelled"
               },
               "ticket": {
                 "$ref": "#/components/schemas/Ticket"
@@ -15092,10 +15092,10 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "This fence does not hold the lock"
+                "const": "Not the lock holder"
               },
               "holderFence": {
-                "description": "The fence that holds the lock instead; null when it is free.",
+                "description": "The current holder's fencing token, or null if the lock is free.",
                 "oneOf": [
                   {
                     "$ref": "#/components/schemas/Fence"
@@ -15127,7 +15127,7 @@ export const document: Record<string, unknown> = {
                 "const": 410
               },
               "title": {
-                "const": "The lease ended while its owner waited"
+                "const": "Lease ended while waiting for the lock"
               },
               "leaseId": {
                 "$ref": "#/components/schemas/LeaseId"
@@ -15154,10 +15154,10 @@ export const document: Record<string, unknown> = {
                 "const": 410
               },
               "title": {
-                "const": "The revision is no longer kept"
+                "const": "Revision has been compacted"
               },
               "compactRevision": {
-                "description": "The oldest revision that is kept.",
+                "description": "The oldest revision that can still be read.",
                 "$ref": "#/components/schemas/Revision"
               }
             }
@@ -15182,10 +15182,10 @@ export const document: Record<string, unknown> = {
                 "const": 412
               },
               "title": {
-                "const": "The key has another revision"
+                "const": "Revision does not match"
               },
               "actual": {
-                "description": "The key's modRevision; null when it does not exist.",
+                "description": "The key's current modRevision, or null if the key does not exist.",
                 "oneOf": [
                   {
                     "$ref": "#/components/schemas/Revision"
@@ -15217,7 +15217,7 @@ export const document: Record<string, unknown> = {
                 "const": 413
               },
               "title": {
-                "const": "The body is too large"
+                "const": "Request is too large"
               },
               "bytesMax": {
                 "type": "integer",
@@ -15242,7 +15242,7 @@ export const document: Record<string, unknown> = {
                 "const": 415
               },
               "title": {
-                "const": "The content type or encoding is not accepted here"
+                "const": "Unsupported content type or encoding"
               }
             }
           }
@@ -15263,7 +15263,7 @@ export const document: Record<string, unknown> = {
                 "const": 422
               },
               "title": {
-                "const": "The Idempotency-Key named another request before"
+                "const": "Idempotency-Key was used for a different request"
               }
             }
           }
@@ -15287,10 +15287,10 @@ export const document: Record<string, unknown> = {
                 "const": 422
               },
               "title": {
-                "const": "A value is not what its schema takes"
+                "const": "Schema validation failed"
               },
               "violations": {
-                "description": "The first ones. There are none in the answer to a repeated request that was refused before.",
+                "description": "The first violations. Empty in the response to a retry of a rejected request.",
                 "type": "array",
                 "items": {
                   "$ref": "#/components/schemas/SchemaViolation"
@@ -15319,14 +15319,14 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "A reference cannot be resolved"
+                "const": "Reference cannot be resolved"
               },
               "key": {
-                "description": "Whose value has the reference.",
+                "description": "The key whose value contains the reference.",
                 "type": "string"
               },
               "reference": {
-                "description": "The key that it names.",
+                "description": "The referenced key.",
                 "type": "string"
               }
             }
@@ -15348,7 +15348,7 @@ export const document: Record<string, unknown> = {
                 "const": 428
               },
               "title": {
-                "const": "The write must say what it expects"
+                "const": "Precondition required"
               }
             }
           }
@@ -15372,7 +15372,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The change takes a second principal"
+                "const": "Approval required"
               },
               "prefix": {
                 "type": "string"
@@ -15396,7 +15396,7 @@ export const document: Record<string, unknown> = {
                 "const": 404
               },
               "title": {
-                "const": "The key has no rollout"
+                "const": "Rollout not found"
               }
             }
           }
@@ -15420,7 +15420,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The health key is not true"
+                "const": "Rollout health check failed"
               },
               "healthKey": {
                 "type": "string"
@@ -15450,10 +15450,10 @@ export const document: Record<string, unknown> = {
                 "const": 507
               },
               "title": {
-                "const": "The policy of the prefix leaves no room"
+                "const": "Prefix quota exceeded"
               },
               "prefix": {
-                "description": "What the keys begin with that the policy is for.",
+                "description": "The prefix that the policy applies to.",
                 "type": "string"
               },
               "unit": {
@@ -15495,7 +15495,7 @@ export const document: Record<string, unknown> = {
                 "const": 429
               },
               "title": {
-                "const": "A limit of the store or the node is reached"
+                "const": "Limit reached"
               },
               "limit": {
                 "type": "string",
@@ -15545,15 +15545,15 @@ export const document: Record<string, unknown> = {
                 "const": 507
               },
               "title": {
-                "const": "The store is full"
+                "const": "Storage quota exceeded"
               },
               "used": {
-                "description": "Bytes that the state counts for.",
+                "description": "The state's current size, in bytes.",
                 "type": "integer",
                 "minimum": 0
               },
               "limit": {
-                "description": "What the smallest member can hold.",
+                "description": "The quota in bytes: the smallest capacity among the members.",
                 "type": "integer",
                 "minimum": 0
               }
@@ -15576,7 +15576,7 @@ export const document: Record<string, unknown> = {
                 "const": 500
               },
               "title": {
-                "const": "The node failed"
+                "const": "Internal server error"
               }
             }
           }
@@ -15600,7 +15600,7 @@ export const document: Record<string, unknown> = {
                 "const": 503
               },
               "title": {
-                "const": "No leader could be reached"
+                "const": "No leader available"
               },
               "retryAfterMs": {
                 "$ref": "#/components/schemas/RetryAfterMs"
@@ -15629,11 +15629,11 @@ export const document: Record<string, unknown> = {
                 "const": 503
               },
               "title": {
-                "const": "A queue of the node is full"
+                "const": "Node is overloaded"
               },
               "limit": {
                 "type": "string",
-                "description": "Which bound of the node is reached. `schemaRestMs`: not a queue, but a schema that was not done with a value in time, and rests."
+                "description": "The limit that was reached. `schemaRestMs` is not a queue: it means that a schema took too long to validate a value and is temporarily suspended."
               },
               "max": {
                 "type": "integer",
@@ -15664,7 +15664,7 @@ export const document: Record<string, unknown> = {
                 "const": 503
               },
               "title": {
-                "const": "The node is shutting down"
+                "const": "Node is shutting down"
               },
               "retryAfterMs": {
                 "$ref": "#/components/schemas/RetryAfterMs"
@@ -15691,7 +15691,7 @@ export const document: Record<string, unknown> = {
                 "const": 503
               },
               "title": {
-                "const": "The node has not got its data back yet"
+                "const": "Node is recovering lost data"
               },
               "retryAfterMs": {
                 "$ref": "#/components/schemas/RetryAfterMs"
@@ -15715,7 +15715,7 @@ export const document: Record<string, unknown> = {
                 "const": 403
               },
               "title": {
-                "const": "The page may not use this node"
+                "const": "Origin not allowed"
               }
             }
           }
@@ -15741,7 +15741,7 @@ export const document: Record<string, unknown> = {
                 "const": 429
               },
               "title": {
-                "const": "The principal asks for too much at once"
+                "const": "Rate limit exceeded"
               },
               "limit": {
                 "type": "string",
@@ -15776,7 +15776,7 @@ export const document: Record<string, unknown> = {
                 "const": 408
               },
               "title": {
-                "const": "The request did not arrive in time"
+                "const": "Request timed out"
               }
             }
           }
@@ -15797,7 +15797,7 @@ export const document: Record<string, unknown> = {
                 "const": 417
               },
               "title": {
-                "const": "The expectation cannot be met"
+                "const": "Expectation failed"
               }
             }
           }
@@ -15818,7 +15818,7 @@ export const document: Record<string, unknown> = {
                 "const": 412
               },
               "title": {
-                "const": "The store is another one"
+                "const": "Store has changed"
               }
             }
           }
@@ -15839,7 +15839,7 @@ export const document: Record<string, unknown> = {
                 "const": 421
               },
               "title": {
-                "const": "The request is for another host"
+                "const": "Host not allowed"
               }
             }
           }
@@ -15860,7 +15860,7 @@ export const document: Record<string, unknown> = {
                 "const": 431
               },
               "title": {
-                "const": "The head of the request is too large"
+                "const": "Request headers are too large"
               }
             }
           }
@@ -15884,14 +15884,14 @@ export const document: Record<string, unknown> = {
                 "const": 503
               },
               "title": {
-                "const": "The node should not get traffic"
+                "const": "Node is not ready"
               },
               "retryAfterMs": {
                 "$ref": "#/components/schemas/RetryAfterMs"
               },
               "checks": {
                 "type": "array",
-                "description": "With `verbose`.",
+                "description": "The individual checks, with `verbose`.",
                 "items": {
                   "$ref": "#/components/schemas/HealthCheck"
                 }
@@ -15915,11 +15915,11 @@ export const document: Record<string, unknown> = {
                 "const": 504
               },
               "title": {
-                "const": "The write may or may not happen"
+                "const": "Write outcome is unknown"
               },
               "forgotten": {
                 "const": true,
-                "description": "Nothing was done now, and no repeat under this `Idempotency-Key` and `Keyhold-Request-Since` will be carried out or answered with an outcome; an earlier attempt may have been carried out."
+                "description": "This attempt did nothing, but an earlier one may have run. No retry with this `Idempotency-Key` and\n`Keyhold-Request-Since` will run or return the outcome.\n"
               }
             }
           }
@@ -15944,7 +15944,7 @@ export const document: Record<string, unknown> = {
                 "const": 504
               },
               "title": {
-                "const": "The node did not reach the revision in time"
+                "const": "Timed out waiting for the revision"
               },
               "wanted": {
                 "$ref": "#/components/schemas/Revision"
@@ -15971,7 +15971,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The id or the address is a member's"
+                "const": "Id or address is already a member's"
               }
             }
           }
@@ -15992,7 +15992,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The id was a member once"
+                "const": "Member id was used before"
               }
             }
           }
@@ -16016,7 +16016,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The cluster has as many members as it can have"
+                "const": "Too many members"
               },
               "max": {
                 "type": "integer",
@@ -16044,7 +16044,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The cluster remembers as many ids as it can"
+                "const": "Too many member ids"
               },
               "max": {
                 "type": "integer",
@@ -16069,7 +16069,7 @@ export const document: Record<string, unknown> = {
                 "const": 404
               },
               "title": {
-                "const": "No member has this id"
+                "const": "Member not found"
               }
             }
           }
@@ -16090,7 +16090,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The member is no learner"
+                "const": "Member is not a learner"
               }
             }
           }
@@ -16114,7 +16114,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The learner is behind"
+                "const": "Learner has not caught up"
               },
               "lagEntries": {
                 "type": "integer",
@@ -16139,7 +16139,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The learner has not said which data folder it runs on"
+                "const": "Learner has not registered its data directory"
               }
             }
           }
@@ -16160,7 +16160,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The last voter cannot leave"
+                "const": "Cannot remove the last voter"
               }
             }
           }
@@ -16184,7 +16184,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "Another change is under way"
+                "const": "Membership change in progress"
               },
               "retryAfterMs": {
                 "$ref": "#/components/schemas/RetryAfterMs"
@@ -16211,7 +16211,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "Leadership is being handed over"
+                "const": "Leadership transfer in progress"
               },
               "retryAfterMs": {
                 "$ref": "#/components/schemas/RetryAfterMs"
@@ -16235,7 +16235,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "Nobody can take the leadership"
+                "const": "No voter can take over leadership"
               }
             }
           }
@@ -16256,7 +16256,7 @@ export const document: Record<string, unknown> = {
                 "const": 409
               },
               "title": {
-                "const": "The leadership was not taken in time"
+                "const": "Leadership transfer timed out"
               }
             }
           }
@@ -16282,12 +16282,12 @@ export const document: Record<string, unknown> = {
                 "const": 503
               },
               "title": {
-                "const": "The cluster is being upgraded"
+                "const": "Cluster upgrade in progress"
               },
               "needs": {
                 "type": "integer",
                 "minimum": 1,
-                "description": "The cluster version that this write needs."
+                "description": "The cluster version that this write requires."
               },
               "clusterVersion": {
                 "type": "integer",
@@ -16318,7 +16318,7 @@ export const document: Record<string, unknown> = {
                 "const": 508
               },
               "title": {
-                "const": "The request was forwarded already"
+                "const": "Request was already forwarded"
               },
               "retryAfterMs": {
                 "$ref": "#/components/schemas/RetryAfterMs"
@@ -16330,16 +16330,16 @@ export const document: Record<string, unknown> = {
       "RetryAfterMs": {
         "type": "integer",
         "minimum": 0,
-        "description": "When to try again at the earliest; Retry-After is the same in whole seconds, rounded up."
+        "description": "The minimum delay before a retry, in milliseconds. `Retry-After` has the same delay, rounded up to seconds."
       },
       "WatchId": {
         "type": "string",
         "minLength": 1,
         "maxLength": 64,
-        "description": "Chosen by the client; unique among the watches of its socket."
+        "description": "An id that the client chooses. It must be unique among the socket's watches."
       },
       "WatchTarget": {
-        "description": "An empty `prefix` selects everything of the kind.",
+        "description": "What to watch. An empty `prefix` selects every resource of the kind.",
         "oneOf": [
           {
             "type": "object",
@@ -16368,7 +16368,7 @@ export const document: Record<string, unknown> = {
               },
               "previous": {
                 "type": "boolean",
-                "description": "Changes of config come with the version that they ended."
+                "description": "Include the previous version in each config change."
               }
             }
           },
@@ -16397,13 +16397,13 @@ export const document: Record<string, unknown> = {
               },
               "previous": {
                 "type": "boolean",
-                "description": "Changes of config come with the version that they ended."
+                "description": "Include the previous version in each config change."
               }
             }
           },
           {
             "type": "object",
-            "description": "The locks that an election or a group is made of, and of these only grants, updates and releases.",
+            "description": "Watches the locks behind an election or a group. Only grants, updates and releases are sent.",
             "additionalProperties": false,
             "required": [
               "kind",
@@ -16441,7 +16441,7 @@ export const document: Record<string, unknown> = {
       },
       "EventFilter": {
         "type": "array",
-        "description": "Only events of these kinds. A snapshot is not filtered.",
+        "description": "Send only events of these kinds. Snapshots are not filtered.",
         "minItems": 1,
         "maxItems": 13,
         "items": {
@@ -16464,7 +16464,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "PreviousVersion": {
-        "description": "For targets with `previous`: the version that the change ended, null when there was none. Once those of a revision have 1 MiB, the others are `omitted`; read them at the revision before.\n",
+        "description": "For targets with `previous`: the version that this change replaced, or null if there was none. Once a revision's previous\nversions total 1 MiB, the rest are `omitted`; read them at the preceding revision.\n",
         "oneOf": [
           {
             "$ref": "#/components/schemas/ConfigEntry"
@@ -16518,27 +16518,27 @@ export const document: Record<string, unknown> = {
               "watchesMax": {
                 "type": "integer",
                 "minimum": 1,
-                "description": "Open watches of one socket."
+                "description": "The maximum number of open watches per socket."
               },
               "targetsMax": {
                 "type": "integer",
                 "minimum": 1,
-                "description": "Targets of one watch."
+                "description": "The maximum number of targets per watch."
               },
               "unackedMax": {
                 "type": "integer",
                 "minimum": 1,
-                "description": "Messages of one watch that are sent ahead of what was acknowledged."
+                "description": "The maximum number of unacknowledged messages per watch."
               },
               "messageBytesMax": {
                 "type": "integer",
                 "minimum": 1,
-                "description": "A message ends after the revision with which its values pass this size."
+                "description": "The target message size. A message ends after the revision that takes its values past this size."
               },
               "progressMs": {
                 "type": "integer",
                 "minimum": 1,
-                "description": "A watch that is sent nothing else is sent `watch:progress` this often."
+                "description": "The interval between `watch:progress` messages on an idle watch."
               }
             }
           }
@@ -16565,7 +16565,7 @@ export const document: Record<string, unknown> = {
             }
           },
           "from": {
-            "description": "`snapshot`: the present, then changes. `now`: changes from now on. A revision: the first one of interest, at most one beyond the present.",
+            "description": "Where to start. `snapshot` sends the current state, then changes. `now` sends only new changes. A revision sends\nchanges from that revision on; it may be at most the current revision plus one.\n",
             "oneOf": [
               {
                 "type": "string",
@@ -16590,18 +16590,18 @@ export const document: Record<string, unknown> = {
           },
           "fragments": {
             "type": "boolean",
-            "description": "A revision that is larger than `messageBytesMax` comes in several messages, between its events."
+            "description": "Split a revision larger than `messageBytesMax` into several messages, at event boundaries."
           },
           "storeId": {
             "type": "string",
             "maxLength": 128,
-            "description": "The store that `from.revision` belongs to; with that of another store the watch is refused with `store_changed`."
+            "description": "The store that `from.revision` belongs to. A different store rejects the watch with `store_changed`."
           },
           "timeoutMs": {
             "type": "integer",
             "minimum": 1,
             "maximum": 86400000,
-            "description": "For how many ms the client waits for the answer. A node that has not reached `from.revision` waits for it until a little earlier, and for 5 s at most."
+            "description": "The client's timeout in milliseconds. A node that has not reached `from.revision` waits until slightly before this timeout, and at most 5 s."
           }
         }
       },
@@ -16642,7 +16642,7 @@ export const document: Record<string, unknown> = {
       },
       "WatchSnapshot": {
         "type": "object",
-        "description": "A part of the present of the targets, all parts at one revision. There is none when nothing matches.",
+        "description": "One part of the targets' current state. All parts are at the same revision. No part is sent if nothing matches.\n",
         "required": [
           "watchId",
           "revision",
@@ -16682,11 +16682,11 @@ export const document: Record<string, unknown> = {
       },
       "WatchAsksAck": {
         "const": true,
-        "description": "When this is there, the client sends one `watch:ack` as soon as it has handled the message, and with it all before it. A node\nsends a bounded amount ahead of that, and asks at every few small messages or at each large one.\n"
+        "description": "If present, the client must send one `watch:ack` after handling this message and all earlier ones. The node limits how\nmuch it sends ahead, and requests an acknowledgement every few small messages or with each large one.\n"
       },
       "WatchSynced": {
         "type": "object",
-        "description": "Sent exactly once, also when nothing matched. Everything up to `revision` was sent; what follows are new changes.",
+        "description": "Sent exactly once, even if nothing matched. Everything up to `revision` has been sent, and new changes follow.",
         "required": [
           "watchId",
           "revision"
@@ -16724,7 +16724,7 @@ export const document: Record<string, unknown> = {
       },
       "WatchBatch": {
         "type": "object",
-        "description": "All matching changes of one revision, in order. Split only for a watch with `fragments`.",
+        "description": "All matching changes in one revision, in order. A batch is split only if the watch set `fragments`.",
         "required": [
           "revision",
           "wallTimeMs",
@@ -16737,11 +16737,11 @@ export const document: Record<string, unknown> = {
           "wallTimeMs": {
             "type": "integer",
             "minimum": 0,
-            "description": "Unix time of the leader, for people."
+            "description": "The leader's wall clock, in Unix milliseconds. Informational only."
           },
           "more": {
             "const": true,
-            "description": "The next message of this watch has more events of the same revision."
+            "description": "True if the watch's next message has more events from the same revision."
           },
           "events": {
             "type": "array",
@@ -16926,13 +16926,13 @@ export const document: Record<string, unknown> = {
           },
           "comment": {
             "type": "string",
-            "description": "Why it was broken."
+            "description": "The reason that the lock was broken."
           }
         }
       },
       "LockUpdatedEvent": {
         "type": "object",
-        "description": "A hold goes on with another owner, or was entered or left once more.",
+        "description": "A hold's owner changed, or a reentrant hold was entered or released once.",
         "required": [
           "kind",
           "name",
@@ -16967,7 +16967,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "LockReleaseAskedEvent": {
-        "description": "Somebody asked the holder to let go; the hold goes on.",
+        "description": "A client asked the holder to release the lock. The hold continues.",
         "allOf": [
           {
             "$ref": "#/components/schemas/LockAskedMessage"
@@ -17154,7 +17154,7 @@ export const document: Record<string, unknown> = {
       "WatchAck": {
         "type": "object",
         "additionalProperties": false,
-        "description": "The client has handled the next message that had `ack`, and all before it, and may be sent as much again.",
+        "description": "Acknowledges the oldest unacknowledged message that had `ack`, and all messages before it. The node may then send that\nmuch more.\n",
         "required": [
           "watchId"
         ],
@@ -17166,7 +17166,7 @@ export const document: Record<string, unknown> = {
       },
       "WatchProgress": {
         "type": "object",
-        "description": "All changes up to `revision` were sent; it is sent in order with the events.",
+        "description": "All changes up to `revision` have been sent. This message is ordered with the events.",
         "required": [
           "watchId",
           "revision"
@@ -17199,7 +17199,7 @@ export const document: Record<string, unknown> = {
       },
       "WatchError": {
         "type": "object",
-        "description": "The watch has ended or, as an answer to `watch:open`, was not opened.",
+        "description": "The watch has ended. In response to `watch:open`, the watch was not opened.",
         "required": [
           "watchId",
           "code",
@@ -17216,28 +17216,28 @@ export const document: Record<string, unknown> = {
             "type": "string"
           },
           "compactRevision": {
-            "description": "With `compacted`.",
+            "description": "With `compacted`: the oldest revision that can still be read.",
             "$ref": "#/components/schemas/Revision"
           },
           "revision": {
-            "description": "With `future_revision`: the newest revision.",
+            "description": "With `future_revision`: the latest revision.",
             "$ref": "#/components/schemas/Revision"
           },
           "storeId": {
             "type": "string",
-            "description": "With `store_changed`: the store of this node."
+            "description": "With `store_changed`: this node's store id."
           },
           "limit": {
             "type": "string",
-            "description": "With `limit_reached` and `rate_limited`."
+            "description": "With `limit_reached` or `rate_limited`: the limit that was reached."
           },
           "max": {
             "type": "integer",
-            "description": "With `limit_reached` and `rate_limited`."
+            "description": "With `limit_reached` or `rate_limited`: the limit that was reached."
           },
           "retryAfterMs": {
             "type": "integer",
-            "description": "With `rate_limited`."
+            "description": "With `rate_limited`: the minimum delay before a retry."
           }
         }
       },
@@ -17255,7 +17255,7 @@ export const document: Record<string, unknown> = {
       },
       "WatchCloseAck": {
         "type": "object",
-        "description": "Nothing more is sent under this watchId. A `watch:open` that was not answered yet is answered `invalid_request` before. Closing an unknown watch is no error.",
+        "description": "No more messages are sent for this watchId. A pending `watch:open` first fails with `invalid_request`. Closing an unknown\nwatch is not an error.\n",
         "required": [
           "ok"
         ],
@@ -17268,7 +17268,7 @@ export const document: Record<string, unknown> = {
       "LeaseKeepalive": {
         "type": "object",
         "additionalProperties": false,
-        "description": "Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket, for as long as its caller has some right to their locks.",
+        "description": "Renews the leases. Over Socket.IO, it also subscribes the socket to `lock:granted` and `lock:lost` for these leases, as\nlong as the caller has some permission on their locks.\n",
         "required": [
           "leaseIds"
         ],
@@ -17297,7 +17297,7 @@ export const document: Record<string, unknown> = {
               },
               "renewals": {
                 "type": "array",
-                "description": "In the order of the request.",
+                "description": "The results, in request order.",
                 "items": {
                   "$ref": "#/components/schemas/LeaseRenewal"
                 }
@@ -17323,7 +17323,7 @@ export const document: Record<string, unknown> = {
       },
       "LockAcquireMessage": {
         "type": "object",
-        "description": "`acquireLock`, or a campaign, over Socket.IO. It is acknowledged when the wait is over, however long that takes; until then the node renews a lease of its own, as long as the socket lives. After a\nlost connection, the same message with the same `idempotencyKey` goes on waiting in the same place, on any node.\n",
+        "description": "`acquireLock` or a campaign, over Socket.IO. The node acknowledges it when the wait ends, however long that takes. Until\nthen, the node renews the request's own lease while the socket is open. After a disconnect, send the same message with the\nsame `idempotencyKey` to any node to keep the queue position.\n",
         "additionalProperties": false,
         "required": [
           "name"
@@ -17449,7 +17449,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "LockAck": {
-        "description": "What the same operation answers over REST.",
+        "description": "The response that the same operation returns over REST.",
         "oneOf": [
           {
             "type": "object",
@@ -17495,7 +17495,7 @@ export const document: Record<string, unknown> = {
       },
       "LockGrantedMessage": {
         "type": "object",
-        "description": "A wait under a lease that this socket keeps alive was granted.",
+        "description": "The lock was granted to a waiter whose lease this socket renews.",
         "required": [
           "name",
           "fence",
@@ -17534,7 +17534,7 @@ export const document: Record<string, unknown> = {
       },
       "LockAskedMessage": {
         "type": "object",
-        "description": "Somebody asked for a lock that is held under a lease which this socket keeps alive.",
+        "description": "A client asked for the release of a lock whose lease this socket renews.",
         "required": [
           "name",
           "fence",
@@ -17568,7 +17568,7 @@ export const document: Record<string, unknown> = {
       },
       "LockLostMessage": {
         "type": "object",
-        "description": "A hold under a lease that this socket keeps alive ended, other than by its release.",
+        "description": "A hold whose lease this socket renews has ended without being released.",
         "required": [
           "name",
           "fence",

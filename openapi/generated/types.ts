@@ -9,8 +9,8 @@ export interface paths {
         };
         /**
          * List keys under a prefix
-         * @description Keys in byte order of their UTF-8. All pages of one list are read at the revision of the first. When that revision was
-         *     compacted meanwhile, the next page answers 410, and the client begins the list again.
+         * @description Lists keys in UTF-8 byte order. Pagination is consistent: every page is read at the revision of the first page. If that
+         *     revision is compacted in the meantime, the next page returns 410 and the client must restart the list.
          */
         readonly get: operations["listConfig"];
         readonly put?: never;
@@ -32,45 +32,50 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
         };
         /**
          * Read a key
-         * @description With `raw` the answer is the value as it was written, byte for byte, under its own content type.
+         * @description Returns the key's entry. With `raw`, returns the stored bytes unchanged, with their own content type.
          */
         readonly get: operations["getConfig"];
         /**
          * Write a key
-         * @description The body is the value, kept byte for byte with its content type, at most 1 MiB. A JSON type (`application/json`, `*+json`)
-         *     must parse; `text/*` must be UTF-8; no `Content-Type` means `application/octet-stream`. Form types and content
-         *     encodings are refused with 415: curl sends `application/x-www-form-urlencoded` unless it is told otherwise, which is hardly ever meant.
-         *     `If-Match` and `If-None-Match` together are refused. JSON of more than 64 KiB takes turns with batches, and is refused as `overloaded` where one would be.
+         * @description Stores the request body byte for byte, with its content type. The limit is 1 MiB. A JSON type (`application/json`,
+         *     `*+json`) must parse, and `text/*` must be UTF-8. The default type is `application/octet-stream`. Form types and content
+         *     encodings get 415, because curl sends `application/x-www-form-urlencoded` by default and that is rarely intended. JSON
+         *     over 64 KiB shares a queue with batches, and fails with `overloaded` when a batch would.
          *
-         *     A key that begins with `_schemas/` has a JSON Schema (2020-12) as its value: that of `_schemas/payments/` is for the values of all keys that begin with
-         *     `payments/`. What breaks one is refused with `schema_violation`, by whatever way it is written; and so is a schema that values break
-         *     which are there already, unless `force` is given. Setting one takes the right to read what it is for.
+         *     **Schemas.** A key under `_schemas/` holds a JSON Schema. For example, `_schemas/payments/` validates the value of every
+         *     key under `payments/`. Schemas use draft 2020-12, but Keyhold does not support all of that draft. Any write of a value
+         *     that violates a schema fails with `schema_violation`. So does setting a schema that existing values violate, unless you
+         *     pass `force`. Setting a schema requires read permission on its prefix.
          *
-         *     In the same way the value of `_policies/payments/` is a policy (`Policy`): whether writes must be conditional (428) or have a comment, and how
-         *     many keys and bytes there may be (507).
+         *     **Policies.** Likewise, `_policies/payments/` holds a `Policy`. It can require a precondition (428) or a comment, and
+         *     limit the number of keys and bytes (507).
          */
         readonly put: operations["putConfig"];
         readonly post?: never;
         /**
          * Delete a key
-         * @description Without `If-Match` a key that does not exist answers 404; with it 412 (`actual` null).
+         * @description A missing key returns 404. With `If-Match`, it returns 412 with `actual` set to null.
          */
         readonly delete: operations["deleteConfig"];
         readonly options?: never;
         readonly head?: never;
         /**
-         * Change a part of a JSON value
-         * @description A JSON merge patch (RFC 7396): members of objects take the place of those that are there, and null takes one away. It is merged with the newest
-         *     version and written only over that one, again if somebody else wrote meanwhile. What says nothing new makes no
-         *     version. An `Idempotency-Key` needs the ETag of a version in `If-Match`: that one is what a repeat is merged with, too. Numbers keep all of their digits. A key that is on a lease stays on it, whoever has that lease.
-         *     A node does the patches of one key one after the other; one that has waited for half its time is refused as `overloaded`, and nothing of it is written.
+         * Patch a JSON value
+         * @description Applies a JSON merge patch (RFC 7396): object members replace existing ones, and null removes a member. The node merges
+         *     the patch with the latest version and writes with compare-and-set, retrying if another client writes in between. A patch
+         *     that changes nothing creates no version. Numbers keep all their digits. The key keeps its lease, whichever principal owns
+         *     it.
+         *
+         *     An `Idempotency-Key` requires one ETag in `If-Match`, so that a retry merges with the same version. A node runs the
+         *     patches of one key in sequence. A patch that has waited for half of its timeout fails with `overloaded` and writes
+         *     nothing.
          */
         readonly patch: operations["patchConfig"];
         readonly trace?: never;
@@ -84,13 +89,13 @@ export interface paths {
         };
         /**
          * List leases
-         * @description Leases in the order of their grant. Each page is read at its own revision.
+         * @description Lists leases in the order in which they were granted. Each page is read at its own revision.
          */
         readonly get: operations["listLeases"];
         readonly put?: never;
         /**
          * Grant a lease
-         * @description Locks and config keys can be attached to it; all of them end with it.
+         * @description Attach locks and config keys to a lease to have them released and deleted when it expires or is revoked.
          */
         readonly post: operations["grantLease"];
         readonly delete?: never;
@@ -104,7 +109,7 @@ export interface paths {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                /** @description The lease. */
+                /** @description The lease's id. */
                 readonly id: components["parameters"]["LeaseIdInPath"];
             };
             readonly cookie?: never;
@@ -114,8 +119,8 @@ export interface paths {
         readonly put?: never;
         readonly post?: never;
         /**
-         * End a lease now
-         * @description Its locks are released to the next waiters and its keys deleted, at most 64 of them in a revision.
+         * Revoke a lease
+         * @description Releases the lease's locks to the next waiters and deletes its keys, at most 64 per revision.
          */
         readonly delete: operations["revokeLease"];
         readonly options?: never;
@@ -128,7 +133,7 @@ export interface paths {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                /** @description The lease. */
+                /** @description The lease's id. */
                 readonly id: components["parameters"]["LeaseIdInPath"];
             };
             readonly cookie?: never;
@@ -137,8 +142,8 @@ export interface paths {
         readonly put?: never;
         /**
          * Renew a lease
-         * @description The full TTL counts again from a moment after this request was sent. It needs no `Idempotency-Key`, because renewing twice
-         *     does the same as renewing once. A lease that has ended stays ended.
+         * @description Restarts the full TTL, from a moment after this request was sent. Renewal is idempotent, so it needs no `Idempotency-Key`.
+         *     An expired or revoked lease cannot be renewed.
          */
         readonly post: operations["keepAliveLease"];
         readonly delete?: never;
@@ -155,8 +160,8 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * List locks that are held or waited for
-         * @description Names in byte order of their UTF-8. Each page is read at its own revision and shows no waiters; `getLock` shows them.
+         * List locks that have holders or waiters
+         * @description Lists locks in UTF-8 byte order. Each page is read at its own revision. Waiters are omitted; use `getLock` to see them.
          */
         readonly get: operations["listLocks"];
         readonly put?: never;
@@ -178,14 +183,14 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
         };
         /**
          * Inspect a lock
-         * @description A free lock, also one that nobody ever held, has no holders and no queue. Shows at most 100 waiters.
+         * @description Returns the holders and the first 100 waiters. A free lock, including one that was never held, has neither.
          */
         readonly get: operations["getLock"];
         readonly put?: never;
@@ -207,7 +212,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -215,21 +220,20 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Acquire a lock, waiting in its queue if asked to
-         * @description With `ttlMs` the hold gets a lease of its own; with `leaseId` it is attached to that lease. With `waitMs` 0 the request
-         *     tries once (409 `lock_held`); otherwise it joins the FIFO queue for at most `waitMs`, and the answer is held back for up to
-         *     `holdMs`. A request that is still in the queue then is answered 202. To go on waiting, repeat the very same request with
-         *     the `idempotencyKey` of the 202; the place in the queue stays.
+         * Acquire a lock
+         * @description With `ttlMs`, the hold gets its own lease. With `leaseId`, it is attached to that lease. With `waitMs` 0, the request
+         *     tries once and returns 409 `lock_held` if the lock is taken. Otherwise it joins the FIFO queue for up to `waitMs`, and
+         *     long polls for up to `holdMs`. If it is still queued by then, the response is 202. To keep waiting at the same position,
+         *     send the identical request again with the `idempotencyKey` from the 202.
          *
-         *     A place in the queue needs a lease that has not ended. A lease of its own begins with the wait, and its full TTL counts
-         *     again from the grant. While a response is held back, its node renews the lease as long as the connection is open; every
-         *     repeat of the request renews it as well. Between them, keep it alive yourself (`POST /v1/leases/{id}/keepalive`) if
-         *     that takes longer than the TTL. So a waiter whose client is gone leaves the queue within one TTL after its connection
-         *     ended, and does not keep others waiting for longer; a later repeat answers 410 `lease_gone`. A client that still wants the
-         *     lock joins again, at the end of the queue, with a new `Idempotency-Key`. The end of `waitMs` and a cancel also end a wait.
+         *     A waiter needs a live lease. A lease created by `ttlMs` starts when the wait starts, and its full TTL restarts when the
+         *     lock is granted. The node renews that lease during the long poll while the connection is open, and every retry renews it
+         *     too. If the gap between requests can exceed the TTL, renew it with `POST /v1/leases/{id}/keepalive`. A waiter whose client
+         *     has disconnected therefore leaves the queue within one TTL, and a later retry returns 410 `lease_gone`. To rejoin at the
+         *     back of the queue, use a new `Idempotency-Key`. A wait also ends when `waitMs` passes or it is cancelled.
          *
-         *     With a `limit` above 1 others may hold the lock as well. Nobody passes the queue: while somebody waits who must be alone, everybody
-         *     who comes later waits, too.
+         *     A `limit` above 1 shares the lock with other holders. No request skips the queue: while an exclusive waiter is queued, all
+         *     later requests wait behind it.
          */
         readonly post: operations["acquireLock"];
         readonly delete?: never;
@@ -249,7 +253,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -257,8 +261,9 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Release a hold
-         * @description The next waiter is granted in the same log entry, at a revision of its own. A hold's own lease ends with it. A hold that was entered several times ends with as many releases, so give each an `Idempotency-Key`.
+         * Release a lock
+         * @description Releases one hold. The next waiter gets the lock in the same log entry, at its own revision. A lease that the hold owns is
+         *     revoked with it. A reentrant hold needs one release per acquisition, so give each release an `Idempotency-Key`.
          */
         readonly post: operations["releaseLock"];
         readonly delete?: never;
@@ -278,7 +283,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -286,8 +291,9 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Ask whether a fence still holds the lock
-         * @description A linearizable read. The answer may be out of date when it arrives; what protects a resource is that it compares fences itself.
+         * Check that a fencing token still holds the lock
+         * @description This is a linearizable read, but the result can be out of date when it arrives. A resource is safe only if it compares
+         *     fencing tokens itself.
          */
         readonly post: operations["verifyLock"];
         readonly delete?: never;
@@ -307,9 +313,9 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
-                /** @description The ticket that a 202 returned, or that the lock's queue shows. */
+                /** @description The ticket from a 202 response, or from the lock's queue. */
                 readonly ticket: components["schemas"]["Ticket"];
             };
             readonly cookie?: never;
@@ -318,8 +324,9 @@ export interface paths {
         readonly put?: never;
         readonly post?: never;
         /**
-         * Take a waiter out of the queue
-         * @description Answers 404 `ticket_not_found` when nobody waits under this ticket (any more), also when it was granted meanwhile.
+         * Cancel a wait
+         * @description Removes a waiter from the queue. Returns 404 `ticket_not_found` if no waiter has this ticket, for example because it has
+         *     been granted the lock.
          */
         readonly delete: operations["cancelWait"];
         readonly options?: never;
@@ -338,7 +345,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -347,9 +354,10 @@ export interface paths {
         readonly put?: never;
         readonly post?: never;
         /**
-         * End a hold without its holder
-         * @description For administrators. Of several holders it ends the one who has had the lock for longest. The old holder may still believe for a while that it holds the lock; only fences protect against
-         *     that. A free lock answers 409 `not_holder`.
+         * Break a lock
+         * @description Lets an administrator release another client's hold. If the lock has several holders, the oldest hold is released. The
+         *     former holder may believe for a while that it still has the lock; only fencing tokens protect against that. Returns 409
+         *     `not_holder` if the lock is free.
          */
         readonly delete: operations["breakLock"];
         readonly options?: never;
@@ -368,7 +376,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -376,9 +384,10 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Ask the holder to let go
-         * @description For whoever could also break the lock, and would rather wait. Everybody who holds it is told with the next renewal of their lease (`releaseAsked`), and at once over Socket.IO
-         *     (`lock:asked`). Nothing else happens: the hold goes on for as long as its holder likes. A free lock answers 409 `not_holder`.
+         * Ask the holders to release a lock
+         * @description A cooperative alternative to breaking the lock, which requires the same permission. Each holder is notified in its next
+         *     lease renewal (`releaseAsked`), and immediately over Socket.IO (`lock:asked`). The holder decides whether and when to
+         *     release. Returns 409 `not_holder` if the lock is free.
          */
         readonly post: operations["askForRelease"];
         readonly delete?: never;
@@ -397,18 +406,19 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Many operations in one request
-         * @description Up to 512 operations in at most 1 MiB, each with its own answer, in the same order. Each is what a request of its own would be, for much
-         *     less work: an operation that fails does not affect the others, and **nothing is atomic**. An operation that does not fit its schema is
-         *     answered with `invalid_request` in its place; only a body that is no batch at all, or is beyond the bounds of any JSON body, is refused as a whole.
+         * Run a batch of operations
+         * @description Runs up to 512 operations, in a body of at most 1 MiB, and returns their results in the same order. Each operation behaves
+         *     like a separate request, at a much lower cost. **A batch is not atomic**: a failed operation does not affect the others. A
+         *     malformed operation gets `invalid_request` as its result. The whole request fails only if the body is not a batch or
+         *     exceeds the limits for JSON bodies.
          *
-         *     Operations on the same key, lock name or lease are carried out one after the other, in the order of the batch; one that names a lease for
-         *     its key or lock also keeps its place among the renewals and revocations of that lease. With `inOrder: false` all
-         *     begin together, like requests that are sent at the same moment, which takes less time when keys repeat.
+         *     Operations on the same key, lock or lease run in batch order. An operation that attaches a key or lock to a lease is also
+         *     ordered with the renewals and revocations of that lease. With `inOrder: false`, all operations start together, like
+         *     concurrent requests, which is faster when keys recur.
          *
-         *     The answer comes when the last operation has ended; `Keyhold-Timeout-Ms` is the time for all of them. One whose turn comes later is not
-         *     begun, and answers 503 `overloaded` with the limit `batchTimeoutMs`. Answers to reads have 1 MiB together: a read beyond that answers 503
-         *     `overloaded` with the limit `batchAnswerBytes`. Send these again.
+         *     The response is sent when the last operation finishes. `Keyhold-Timeout-Ms` covers the whole batch. An operation that has
+         *     not started by then gets 503 `overloaded` with the limit `batchTimeoutMs`. Read results may total 1 MiB; further reads get
+         *     503 `overloaded` with the limit `batchAnswerBytes`. Retry those operations.
          */
         readonly post: operations["runBatch"];
         readonly delete?: never;
@@ -428,7 +438,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -436,12 +446,14 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Count
-         * @description Adds `by` to the whole number that a key has, and answers the sum. A key that does not exist counts as 0, and is created. However many add at once, each
-         *     has a sum of its own, and none is lost. With `min` or `max` a sum beyond it is refused (`out_of_range`) and nothing is written: so `{"by":-1,"min":0}` takes one of what is left.
+         * Add to a counter
+         * @description Atomically adds `by` to the key's integer value and returns the sum. A missing key is treated as 0 and created. Concurrent
+         *     additions are never lost, and each gets its own sum. If the sum would be below `min` or above `max`, the request fails
+         *     with `out_of_range` and writes nothing. For example, `{"by":-1,"min":0}` takes one unit if any is left.
          *
-         *     The content type of the key stays, and so does its lease unless `leaseId` names another one. Schemas and policies count as for a `PUT`; an addition meets what a policy asks for with
-         *     `preconditionRequired` by itself, since it overwrites nothing.
+         *     The key keeps its content type. It also keeps its lease, unless `leaseId` names another. Schemas and policies apply as for
+         *     `PUT`, except that an addition always satisfies `preconditionRequired`, because it cannot overwrite another client's
+         *     change.
          */
         readonly post: operations["addConfig"];
         readonly delete?: never;
@@ -461,7 +473,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -469,9 +481,9 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Ask whether a value could be written
-         * @description Holds the body against the schemas of the key as a `PUT` would, and writes nothing. With a schema as the value, for a key that begins with
-         *     `_schemas/`, it tells which values that are there would break it. Whether the version is as expected, and whether there is room, is decided when something is written.
+         * Validate a value without writing it
+         * @description Validates the body against the key's schemas, as `PUT` would. For a key under `_schemas/`, reports the existing values
+         *     that would violate the schema in the body. Preconditions and quotas are not checked until the value is written.
          */
         readonly post: operations["checkConfig"];
         readonly delete?: never;
@@ -488,8 +500,9 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * The policies that count, and how much room they leave
-         * @description Those for prefixes of which the caller may read everything. A policy is set as the value of a key: `PUT /v1/config/_policies/payments/`.
+         * List policies and their usage
+         * @description Returns the policies of the prefixes that the caller may read in full. To set a policy, write its key: `PUT
+         *     /v1/config/_policies/payments/`.
          */
         readonly get: operations["getPolicies"];
         readonly put?: never;
@@ -511,16 +524,17 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
         };
         /**
-         * Read a key with the values that it refers to
-         * @description An object such as `{"$ref":"keyhold:payments/db/host"}` in a JSON value refers to another key. The answer has the value of that key in its place, and all of them are
-         *     as they were at `revision`. References may be in values that were referred to. At most 256 are followed, 8 one after the other, and all values have together as many bytes as one may have.
-         *     It takes the right to read every key on the way.
+         * Read a key and resolve its references
+         * @description An object such as `{"$ref":"keyhold:payments/db/host"}` in a JSON value refers to another key. The response replaces each
+         *     reference with that key's value, all read at `revision`. Referenced values may contain references too. The limits are 256
+         *     references, a depth of 8, and a total size equal to the limit for one value. The caller needs read permission on every key
+         *     involved.
          */
         readonly get: operations["resolveConfig"];
         readonly put?: never;
@@ -542,15 +556,15 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
         };
         /**
-         * The versions that a key had
-         * @description The newest first, as far back as they are kept; who wrote each, when and why, and the revision that replaced or deleted it. A key that does not
-         *     exist any more has a history; one that never existed has an empty one.
+         * List the versions of a key
+         * @description Returns the retained versions, newest first. Each has its author, time and comment, and the revision that replaced or
+         *     deleted it. A deleted key keeps its history. A key that never existed has an empty history.
          */
         readonly get: operations["getConfigHistory"];
         readonly put?: never;
@@ -569,15 +583,21 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * Changes as they are committed, as server-sent events
-         * @description One event for each revision that changes something under `prefix`, in order, none left out and none twice: `id` is the revision, `event` is
-         *     `change`, and `data` a `WatchBatch`. Now and then a `progress` event says up to which revision there was nothing more. An `EventSource` goes on by itself
-         *     at any node where it was, since it sends the last `id` as `Last-Event-ID`. The last event may be `end`, with a `WatchError` that says why.
-         *     Where nodes ask for tokens, use `fetch` or the SDK: an `EventSource` cannot send one.
+         * Watch changes as server-sent events
+         * @description Sends one `change` event for each revision that changes a key under `prefix`, in order, without gaps or duplicates. The
+         *     event's `id` is the revision, and its `data` is a `WatchBatch`.
          *
-         *     With `kind=audit` each `event` is `audit`, with an `AuditRecord` as `data`; `id` and `from` are numbers of records then, not revisions.
+         *     A `progress` event reports the revision up to which all changes have been sent. A stream starts with one, so that the
+         *     client can resume even before the first change, and sends more while it is idle. (A poll with `from` and `waitMs` and no
+         *     `Last-Event-ID` has its position in the URL, and omits the first one.) `EventSource` reconnects with `Last-Event-ID` and
+         *     resumes on any node. The last event may be `end`, with a `WatchError` that gives the reason. `EventSource` cannot send a
+         *     token, so use `fetch` or the SDK when authentication is on.
          *
-         *     Other kinds than config take the right to read those. Whoever watches a lot, or wants the present first, uses the Socket.IO protocol (`x-socket-io`), as the SDK does.
+         *     With `kind=audit`, the events are `audit`, with an `AuditRecord` as `data`. Then `id` and `from` are record numbers, and
+         *     the initial `progress` event has `number` instead of `revision`.
+         *
+         *     Each kind requires its own read permission. For many watches, or to start from a snapshot, use the Socket.IO protocol
+         *     (`x-socket-io`), as the SDK does.
          */
         readonly get: operations["streamChanges"];
         readonly put?: never;
@@ -598,18 +618,20 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Write several keys together, if conditions hold
-         * @description Makes all of `writes` at one revision when every condition holds, and all of `otherwise` when one does not; which is decided at the moment
-         *     when they are written. Watchers get them as one batch. With a `lock` and its `fence` among the conditions, a write counts only while its
-         *     author still holds that lock: whoever was paused, and lost it, changes nothing.
+         * Run a transaction
+         * @description If every condition holds, applies `writes`. Otherwise, applies `otherwise`. The conditions and the writes are atomic, at
+         *     one revision, and watchers receive the writes as one batch. A condition with `lock` and `fence` holds only while that hold
+         *     has the lock, so a client that was paused and lost the lock changes nothing.
          *
-         *     `reads` are answered as the keys are at the `revision` of the transaction, after its writes, each as `getConfig` would be: one that fails undoes nothing.
+         *     `reads` returns keys as of the transaction's `revision`, after its writes, each as `getConfig` would. A failed read does
+         *     not undo the writes.
          *
-         *     A schema and the values that it asks for can be written together: they are checked against the schemas as they will be.
+         *     A transaction can write a schema together with its values. Values are validated against the schemas as they will be
+         *     afterwards.
          *
-         *     Up to 64 conditions and 64 writes in at most 1 MiB; a list writes each key once. A write that is refused (an unknown lease, no room)
-         *     refuses all of them. It takes the rights for everything that is named: `config:read` and `lock:read` for conditions, `config:write` and
-         *     `config:delete` for writes.
+         *     The limits are 64 conditions, 64 writes and 1 MiB. Each list may write a key only once. If one write is rejected, for
+         *     example for an unknown lease or a quota, all are. The caller needs permissions on every name: `config:read` or `lock:read`
+         *     for conditions, and `config:write` or `config:delete` for writes.
          */
         readonly post: operations["runTransaction"];
         readonly delete?: never;
@@ -628,12 +650,14 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Acquire several locks, all or none
-         * @description Tries once, in one log entry: either all locks are granted, each with a fence of its own, or none is, and `lock_held` names the first that is taken.
-         *     It never holds one lock while it waits for another, so it cannot deadlock; to wait, queue for the lock that was named, and ask for the others with its lease.
-         *     While hundreds of expired holds of these locks are still being ended, it can answer `lock_held` with `remainingMs` 0: ask again.
+         * Acquire several locks atomically
+         * @description Tries once, in one log entry. Either every lock is granted, each with its own fencing token, or none is, and `lock_held`
+         *     names the first lock that is taken. The request never holds one lock while waiting for another, so it cannot deadlock. To
+         *     wait, queue for the lock that the error names, then acquire the others with its lease. While the cluster is still clearing
+         *     hundreds of expired holds on these locks, the error can have `remainingMs` 0; retry in that case.
          *
-         *     With `ttlMs`, or with the lease that a hold owns, the locks also end together: releasing or breaking any of them ends all, and the lease.
+         *     With `ttlMs`, or with a lease that a hold owns, the locks are also released together: releasing or breaking one releases
+         *     them all and revokes the lease.
          */
         readonly post: operations["acquireLocks"];
         readonly delete?: never;
@@ -653,7 +677,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Renew many leases
-         * @description Up to 1,000 leases in one log entry. One that has ended does not affect the others.
+         * @description Renews up to 1,000 leases in one log entry. A lease that no longer exists does not affect the others.
          */
         readonly post: operations["keepAliveLeases"];
         readonly delete?: never;
@@ -673,15 +697,15 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
         };
         /**
-         * Who leads
-         * @description An election is the lock of the same name: its holder leads, its waiters are the other candidates. To observe it, watch the target `election`, over Socket.IO or
-         *     with `GET /v1/watch?kind=election&key=`.
+         * Get an election's leader
+         * @description An election is the lock of the same name. Its holder is the leader, and its waiters are the other candidates. To observe
+         *     an election, watch the target `election` over Socket.IO or with `GET /v1/watch?kind=election&key=`.
          */
         readonly get: operations["getElection"];
         readonly put?: never;
@@ -703,7 +727,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -711,8 +735,9 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Stand for election
-         * @description Waits in the queue as `acquireLock` does, by default for a day, and is repeated in the same way after a 202. The leader keeps its lease alive.
+         * Campaign in an election
+         * @description Waits in the queue like `acquireLock`, for one day by default. After a 202, retry in the same way. The leader must keep
+         *     renewing its lease.
          */
         readonly post: operations["campaign"];
         readonly delete?: never;
@@ -732,7 +757,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -741,7 +766,8 @@ export interface paths {
         readonly put?: never;
         /**
          * Change the leader's value
-         * @description The leader and its fence stay; observers get `lockUpdated`. It gives any hold of a lock another `owner` in the same way.
+         * @description Updates the value without changing the leader or its fencing token. Observers receive `lockUpdated`. This also works on
+         *     any lock hold, where it changes `owner`.
          */
         readonly post: operations["proclaim"];
         readonly delete?: never;
@@ -761,7 +787,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -769,8 +795,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Stop leading
-         * @description The next candidate leads from the same log entry on.
+         * Resign as leader
+         * @description The next candidate becomes the leader in the same log entry.
          */
         readonly post: operations["resign"];
         readonly delete?: never;
@@ -790,15 +816,15 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
         };
         /**
-         * Who is in a group
-         * @description A member is whoever holds the lock `{name}/{member}`, so it is gone with its lease. To follow a group, watch the target `group`, over Socket.IO or with
-         *     `GET /v1/watch?kind=group&key=`.
+         * List a group's members
+         * @description A member is the holder of the lock `{name}/{member}`, so it leaves the group when its lease expires. To follow a group,
+         *     watch the target `group` over Socket.IO or with `GET /v1/watch?kind=group&key=`.
          */
         readonly get: operations["listGroup"];
         readonly put?: never;
@@ -820,7 +846,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -829,7 +855,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Join a group
-         * @description A name that another member has answers 409 `lock_held`. The member keeps its lease alive.
+         * @description Returns 409 `lock_held` if another member has this name. The member must keep renewing its lease.
          */
         readonly post: operations["joinGroup"];
         readonly delete?: never;
@@ -849,7 +875,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -858,7 +884,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Leave a group
-         * @description Takes what the join answered.
+         * @description Send the lease id and fencing token that `joinGroup` returned.
          */
         readonly post: operations["leaveGroup"];
         readonly delete?: never;
@@ -878,7 +904,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -886,12 +912,13 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Wait until all parties have arrived
-         * @description A barrier is a counter of arrivals under `key`: each `parties` of them are a round, and pass together. It can be used again at once, so arriving a second time
-         *     waits until all are done. All parties name the same number. A party that has arrived counts for good, even if it dies; deleting the key resets the barrier, and
-         *     answers those who still wait with 404.
+         * Wait at a barrier
+         * @description A barrier counts arrivals in the key `key`. Every `parties` arrivals form a round and pass together. All parties must send
+         *     the same number. The barrier is reusable immediately: a second arrival waits for the next round. An arrival is permanent,
+         *     even if the party crashes. Deleting the key resets the barrier, and the waiting parties get 404.
          *
-         *     The answer is held back for up to `holdMs`. After a 202, ask again with its `ticket`, which only waits; a request without one is another arrival.
+         *     The request long polls for up to `holdMs`. After a 202, retry with its `ticket` to keep waiting. A request without a
+         *     ticket is a new arrival.
          */
         readonly post: operations["arriveAtBarrier"];
         readonly delete?: never;
@@ -911,15 +938,16 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
         };
         /**
-         * What changed between two revisions
-         * @description The difference as a JSON Patch (RFC 6902), in which each operation also says what was there `before`. Objects are compared member by member; lists, text and bytes
-         *     (in base64) as a whole, and so are values with more than 1,000 differences, or 256 KiB together. A key that existed at neither revision is not found.
+         * Compare two versions of a key
+         * @description Returns the difference as a JSON Patch (RFC 6902). Each operation also has the previous value in `before`. Objects are
+         *     compared member by member. Arrays, text and bytes (in base64) are compared as a whole, as are values with more than 1,000
+         *     differences or more than 256 KiB in total. Returns 404 if the key existed at neither revision.
          */
         readonly get: operations["diffConfig"];
         readonly put?: never;
@@ -941,7 +969,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -949,9 +977,10 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Bring an old version back
-         * @description Writes a new version with the value and the content type that the key had at `toRevision`; history loses nothing. It is a `PUT` in all other respects: the key is on no
-         *     lease afterwards, and schemas and policies count. 404 when the key did not exist then.
+         * Roll back a key
+         * @description Writes a new version with the value and content type that the key had at `toRevision`. The history is preserved. In other
+         *     respects this is a `PUT`: the key is detached from any lease, and schemas and policies apply. Returns 404 if the key did
+         *     not exist at that revision.
          */
         readonly post: operations["rollbackConfig"];
         readonly delete?: never;
@@ -970,12 +999,15 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Bring all keys under a prefix back to a revision
-         * @description Undoes what happened to them between `toRevision` and `fromRevision` (by default the newest), in one transaction: keys that were changed or deleted get their old values, and those
-         *     that were created are deleted, which takes `config:write` and `config:delete` for each of them. If one of these has changed since `fromRevision`, nothing is written (412). Keys on leases, staged changes, and
-         *     keys that the caller may not read are left alone. As in any transaction, at most 64 keys and 1 MiB may differ (413).
+         * Roll back all keys under a prefix
+         * @description Undoes the changes between `toRevision` and `fromRevision` (the latest by default) in one transaction. Changed and deleted
+         *     keys get their old values back, and created keys are deleted. This requires `config:write` and `config:delete` on each of
+         *     them. If one of them has changed since `fromRevision`, nothing is written (412). The rollback skips keys with a lease,
+         *     staged changes, and keys that the caller may not read. As in any transaction, it can change at most 64 keys and 1 MiB
+         *     (413).
          *
-         *     `dryRun` only says what would be done. An `Idempotency-Key` needs `fromRevision`, such as that of a dry run, so that a repeat is the same transaction.
+         *     `dryRun` returns the plan without writing. An `Idempotency-Key` requires `fromRevision`, for example from a dry run, so
+         *     that a retry is the same transaction.
          */
         readonly post: operations["rollbackPrefix"];
         readonly delete?: never;
@@ -995,7 +1027,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -1003,11 +1035,15 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Give a new value to some clients first
-         * @description The key keeps its value and gets a `rollout` beside it, which every read and every watch shows; each client decides by `Rollout` which of the two is its own, as `config.live` does. The start, each step and
-         *     the end are versions of the key. When the last step is over the value is promoted. Starting again replaces a rollout that is under way, and any other write to the key ends it.
+         * Start a gradual rollout
+         * @description The key keeps its value and gains a `rollout`, which every read and watch includes. Each client chooses between the two
+         *     values as `Rollout` describes; the SDK's `config.live` does this for you. The start, each step and the end are versions of
+         *     the key. After the last step, the new value is promoted. Starting again replaces the active rollout, and any other write
+         *     to the key cancels it.
          *
-         *     The value is JSON, and is checked against schemas and policies now. `healthKey`, which takes the right to read it, must be `true` now (409 `rollout_unhealthy`); once it is anything else, or gone, the rollout is aborted.
+         *     The value must be JSON, and is checked against schemas and policies at the start. `healthKey` requires read permission,
+         *     and its value must be `true` (otherwise 409 `rollout_unhealthy`). If it changes to anything else or is deleted, the
+         *     rollout is aborted.
          */
         readonly post: operations["startRollout"];
         readonly delete?: never;
@@ -1027,7 +1063,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -1035,8 +1071,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Give the value of a rollout to all clients
-         * @description It becomes the value of the key, whatever step the rollout is at.
+         * Promote a rollout
+         * @description Makes the rollout's value the key's value for all clients, whatever the current step.
          */
         readonly post: operations["promoteRollout"];
         readonly delete?: never;
@@ -1056,7 +1092,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -1064,8 +1100,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Take a rollout back
-         * @description All clients use the value of the key again. No policy and no quota refuses this.
+         * Abort a rollout
+         * @description Returns all clients to the key's own value. Policies and quotas never block an abort.
          */
         readonly post: operations["abortRollout"];
         readonly delete?: never;
@@ -1085,7 +1121,7 @@ export interface paths {
             };
             readonly header?: never;
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -1093,11 +1129,13 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Make a change that somebody else has staged
-         * @description Under a policy with `approvalRequired` one principal writes the new value to `_staged/{key}`, or `null` with the content type `application/vnd.keyhold.deletion+json` for a deletion. Another one
-         *     approves it, and names the modRevision of what it has reviewed: the key is changed and the staged change deleted, in one transaction. To reject a change, delete it.
+         * Approve a staged change
+         * @description Under a policy with `approvalRequired`, one principal writes the new value to `_staged/{key}`. To stage a deletion, it
+         *     writes `null` with the content type `application/vnd.keyhold.deletion+json`. A second principal approves by sending the
+         *     modRevision that it reviewed. One transaction then changes the key and deletes the staged change. To reject a change,
+         *     delete its staged key.
          *
-         *     It takes the rights to read and delete the staged change, and to read and write (or delete) the key.
+         *     The approver needs permission to read and delete the staged change, and to read and write (or delete) the key.
          */
         readonly post: operations["approveChange"];
         readonly delete?: never;
@@ -1114,8 +1152,9 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * All keys under a prefix in one answer
-         * @description One entry on each line, all at one revision, made while they are sent. The last line has no key: it says `revision` and `count`, and an answer without it is not complete.
+         * Stream all keys under a prefix
+         * @description Streams one entry per line, all at one revision. The last line has `revision` and `count` instead of a key. A response
+         *     without that line is incomplete.
          */
         readonly get: operations["dumpConfig"];
         readonly put?: never;
@@ -1136,9 +1175,10 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Drop old revisions now
-         * @description History is compacted by itself; this is for what must not stay readable, such as a secret that was overwritten. `revision` becomes the oldest that can be read, whatever watchers still need; versions that a policy
-         *     keeps stay. It takes a log entry for each 128 revisions: `compactRevision` of `GET /v1/cluster` shows how far it is.
+         * Compact the history now
+         * @description Compaction is automatic. Use this operation for data that must stop being readable, such as an overwritten secret.
+         *     `revision` becomes the oldest readable revision, even if watchers still need older ones. Versions that a policy retains
+         *     are kept. Compaction takes one log entry per 128 revisions; `compactRevision` in `GET /v1/cluster` shows its progress.
          */
         readonly post: operations["compactHistory"];
         readonly delete?: never;
@@ -1155,8 +1195,8 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * The state of the answering node and of its cluster
-         * @description The node that was asked answers from what it knows. No leader is needed.
+         * Get the status of this node and its cluster
+         * @description The node responds from its own state, so this works without a leader.
          */
         readonly get: operations["getCluster"];
         readonly put?: never;
@@ -1175,8 +1215,9 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * How every node sees itself
-         * @description The node that was asked asks the other members, and waits for a second at most. A learner that has not joined yet is not asked. Answers may be half a second old.
+         * Get the status of every node
+         * @description The node queries the other members and waits up to one second. It skips learners that have not joined yet. Results may be
+         *     up to half a second old.
          */
         readonly get: operations["listNodes"];
         readonly put?: never;
@@ -1198,9 +1239,9 @@ export interface paths {
         readonly put?: never;
         /**
          * Add a node as a learner
-         * @description A learner receives all entries and has no vote. The node may be started before or after this request (`keyhold server --join`).
-         *     Adding a learner again under the same addresses changes nothing, and is answered once a majority has agreed. The id of a
-         *     removed member is refused for ever; a cluster has at most 8,192 ids, those of removed members included.
+         * @description A learner replicates the log but does not vote. Start the node with `keyhold server --join`, before or after this request.
+         *     Adding a learner again with the same addresses changes nothing, and returns once a quorum has confirmed it. The id of a
+         *     removed member can never be reused. A cluster can have 8,192 ids in its lifetime.
          */
         readonly post: operations["addMember"];
         readonly delete?: never;
@@ -1214,7 +1255,7 @@ export interface paths {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                /** @description The member. */
+                /** @description The member's id. */
                 readonly id: components["parameters"]["MemberId"];
             };
             readonly cookie?: never;
@@ -1224,8 +1265,8 @@ export interface paths {
         readonly post?: never;
         /**
          * Remove a member
-         * @description A voter leaves through a joint phase, and the answer comes when that is over. A leader that removes itself steps down
-         *     afterwards. The removed node stops by itself. Removing it again changes nothing.
+         * @description Removing a voter uses joint consensus, and the response is sent when that completes. A leader that removes itself then
+         *     steps down. The removed node exits by itself. Removing it again changes nothing.
          */
         readonly delete: operations["removeMember"];
         readonly options?: never;
@@ -1238,7 +1279,7 @@ export interface paths {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                /** @description The member. */
+                /** @description The member's id. */
                 readonly id: components["parameters"]["MemberId"];
             };
             readonly cookie?: never;
@@ -1246,8 +1287,8 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Make a learner a voter
-         * @description Refused while the learner lags, with the number of entries that it lacks. Promoting a voter changes nothing.
+         * Promote a learner to voter
+         * @description Fails while the learner lags, and reports how many entries it is behind. Promoting a voter changes nothing.
          */
         readonly post: operations["promoteMember"];
         readonly delete?: never;
@@ -1261,7 +1302,7 @@ export interface paths {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                /** @description The member. */
+                /** @description The member's id. */
                 readonly id: components["parameters"]["MemberId"];
             };
             readonly cookie?: never;
@@ -1269,9 +1310,9 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Put a learner in the place of a voter
-         * @description Removes the voter and promotes the learner `by` in one joint change, so that the number of voters stays the same; the
-         *     voter may be dead. Repeating a replacement that was made changes nothing.
+         * Replace a voter with a learner
+         * @description Removes the voter and promotes the learner `by` in one joint consensus change, so the number of voters stays the same. The
+         *     old voter may be down. Retrying a completed replacement changes nothing.
          */
         readonly post: operations["replaceMember"];
         readonly delete?: never;
@@ -1290,9 +1331,9 @@ export interface paths {
         readonly get?: never;
         readonly put?: never;
         /**
-         * Hand leadership over
-         * @description To the voter `to`, or to the one with the longest log. Writes wait for some milliseconds meanwhile. Handing over to the node
-         *     that leads already changes nothing.
+         * Transfer leadership
+         * @description Transfers leadership to the voter `to`, or to the voter with the longest log. Writes pause for a few milliseconds.
+         *     Transferring to the current leader changes nothing.
          */
         readonly post: operations["transferLeadership"];
         readonly delete?: never;
@@ -1309,13 +1350,14 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * Save the whole store
-         * @description Everything that the store holds at one revision, while writes go on: one JSON object a line, as the schema `SnapshotLine` says. First comes
-         *     the head, last the end, with a checksum of all that precedes it. **Without its end a snapshot is incomplete**: the node breaks the
-         *     connection off when it cannot go on, among others when history was compacted before the client had read it all.
+         * Download a snapshot of the store
+         * @description Streams the whole store at one revision, without blocking writes. Each line is one JSON object (`SnapshotLine`). The first
+         *     line is a header, and the last has a checksum of everything before it. **A snapshot without its last line is incomplete.**
+         *     The node closes the connection if it cannot continue, for example if the revision is compacted before the client has read
+         *     it all.
          *
-         *     Locks and leases are there to be looked at. `keyhold snapshot restore` makes a new cluster of the keys that belong to no lease.
-         *     A node without a leader answers with `consistency=stale`.
+         *     Locks and leases are included for inspection only. `keyhold snapshot restore` creates a new cluster from the keys that
+         *     have no lease. To take a snapshot from a node without a leader, use `consistency=stale`.
          */
         readonly get: operations["getSnapshot"];
         readonly put?: never;
@@ -1334,8 +1376,8 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * Who the caller is, and what it may do
-         * @description With identity off there is no principal, and everything is allowed.
+         * Get the caller's identity and permissions
+         * @description With authentication off, there is no principal and everything is allowed.
          */
         readonly get: operations["getSelf"];
         readonly put?: never;
@@ -1354,8 +1396,9 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * Whether the caller may do something
-         * @description Asks without doing it. Without `name` and `prefix` it is asked for everything of the kind.
+         * Check a permission
+         * @description Reports whether the caller may perform an action, without performing it. Without `name` or `prefix`, the check covers
+         *     every resource of the kind.
          */
         readonly get: operations["getPermission"];
         readonly put?: never;
@@ -1375,7 +1418,7 @@ export interface paths {
         };
         /**
          * List roles
-         * @description In byte order of their names. `admin` is built in and grants everything.
+         * @description Lists roles in byte order. The built-in role `admin` grants every permission.
          */
         readonly get: operations["listRoles"];
         readonly put?: never;
@@ -1391,19 +1434,20 @@ export interface paths {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                /** @description The role. */
+                /** @description The role's name. */
                 readonly role: components["schemas"]["IdentityName"];
             };
             readonly cookie?: never;
         };
         readonly get?: never;
         /**
-         * Make a role, or replace what it grants
-         * @description It counts at once, for every principal that has the role. There are no grants that forbid; what is not granted is refused.
+         * Create or replace a role
+         * @description The change applies immediately to every principal with the role. There are no deny rules: anything that is not granted is
+         *     denied.
          */
         readonly put: operations["putRole"];
         readonly post?: never;
-        /** Delete a role that nobody has */
+        /** Delete an unused role */
         readonly delete: operations["deleteRole"];
         readonly options?: never;
         readonly head?: never;
@@ -1419,7 +1463,7 @@ export interface paths {
         };
         /**
          * List principals
-         * @description People and programs with their roles, in byte order of their names.
+         * @description Lists users and services with their roles, in byte order of their names.
          */
         readonly get: operations["listPrincipals"];
         readonly put?: never;
@@ -1435,18 +1479,18 @@ export interface paths {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                /** @description The principal. */
+                /** @description The principal's name. */
                 readonly principal: components["schemas"]["IdentityName"];
             };
             readonly cookie?: never;
         };
         readonly get?: never;
-        /** Make a principal, or replace its roles */
+        /** Create a principal or replace its roles */
         readonly put: operations["putPrincipal"];
         readonly post?: never;
         /**
-         * Delete a principal with all its tokens
-         * @description What it holds stays until its leases end. Nobody renews them any more.
+         * Delete a principal and its tokens
+         * @description The principal's locks and leased keys remain until their leases expire. Its leases can no longer be renewed.
          */
         readonly delete: operations["deletePrincipal"];
         readonly options?: never;
@@ -1459,16 +1503,17 @@ export interface paths {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                /** @description The principal. */
+                /** @description The principal's name. */
                 readonly principal: components["schemas"]["IdentityName"];
             };
             readonly cookie?: never;
         };
         readonly get?: never;
         /**
-         * Say how many leases a principal may have
-         * @description Each hold and each wait has a lease, unless it names one. One more is answered 429 `limit_reached`; renewals and releases never are. Leases from before there was a limit
-         *     count from their next renewal on.
+         * Set a principal's lease quota
+         * @description Every hold and every wait uses one lease, unless it names an existing one. A request beyond the quota gets 429
+         *     `limit_reached`; renewals and releases never do. Leases granted before the quota was set count toward it from their next
+         *     renewal.
          */
         readonly put: operations["limitPrincipal"];
         readonly post?: never;
@@ -1487,15 +1532,15 @@ export interface paths {
         };
         /**
          * List tokens
-         * @description In byte order of their ids. The secret in a token is shown once, when it is created.
+         * @description Lists tokens in byte order of their ids. A token's secret is shown only once, when it is created.
          */
         readonly get: operations["listTokens"];
         readonly put?: never;
         /**
          * Create a token for a principal
-         * @description Its older tokens go on to count, so that a new one can take their place without a gap: create, distribute, revoke. The answer is the
-         *     only one with the whole token. With an `Idempotency-Key` a repeat creates no second one: it is answered 422 `request_mismatch` with the id of
-         *     the first. Revoke that, and create another one under a new key.
+         * @description Existing tokens stay valid, so you can rotate without downtime: create, distribute, then revoke. Only this response
+         *     contains the secret. A retry with the same `Idempotency-Key` does not create a second token. It returns 422
+         *     `request_mismatch` with the id of the first; revoke that token and create another with a new key.
          */
         readonly post: operations["createToken"];
         readonly delete?: never;
@@ -1509,7 +1554,7 @@ export interface paths {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                /** @description The id of the token; never the token itself. */
+                /** @description The token's id, never its secret. */
                 readonly token: components["schemas"]["TokenId"];
             };
             readonly cookie?: never;
@@ -1519,7 +1564,7 @@ export interface paths {
         readonly post?: never;
         /**
          * Revoke a token
-         * @description From the moment of the answer no node takes a write with it, nor answers a linearizable read. Its watches end.
+         * @description Once this returns, no node accepts the token for a write or a linearizable read, and its watches are closed.
          */
         readonly delete: operations["revokeToken"];
         readonly options?: never;
@@ -1535,11 +1580,11 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * List who did what
-         * @description One record for each thing that was done to identity, to members, or to the lock of somebody else, the newest first. There are no values in
-         *     it. The last 10,000 of broken locks are kept, and the last 10,000 of everything else, so that neither displaces the other. Numbers rise
-         *     by one over both, so that whoever collects them (`after`) sees whether one is missing. What was refused changed nothing, and is in the log of
-         *     the node that refused it.
+         * Read the audit log
+         * @description Returns one record for each change to identity, to membership or to another principal's lock, newest first. Records
+         *     contain no config values. The cluster keeps the last 10,000 records of broken locks and, separately, the last 10,000 other
+         *     records, so neither kind displaces the other. Record numbers are consecutive across both kinds, so a collector that uses
+         *     `after` can detect gaps. Denied requests change nothing and are not recorded here; the node that denied them logs them.
          */
         readonly get: operations["listAudit"];
         readonly put?: never;
@@ -1557,7 +1602,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** Whether the process serves requests */
+        /** Liveness probe */
         readonly get: operations["getLiveness"];
         readonly put?: never;
         readonly post?: never;
@@ -1575,8 +1620,9 @@ export interface paths {
             readonly cookie?: never;
         };
         /**
-         * Whether the node should get traffic
-         * @description A node is ready when it knows a leader, lags at most 1,000 entries in applying what is committed, does not lack a part of its log that was lost, and is not shutting down.
+         * Readiness probe
+         * @description A node is ready when it knows a leader, is at most 1,000 committed entries behind in applying, is not recovering lost log
+         *     entries, and is not shutting down.
          */
         readonly get: operations["getReadiness"];
         readonly put?: never;
@@ -1611,7 +1657,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** This document as JSON */
+        /** Get this OpenAPI spec as JSON */
         readonly get: operations["getOpenApi"];
         readonly put?: never;
         readonly post?: never;
@@ -1626,39 +1672,39 @@ export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
         /**
-         * @description The store's counter; 0 is the empty store.
+         * @description The store's change counter. An empty store has revision 0.
          * @example 42
          */
         readonly Revision: number;
         /**
-         * @description The revision at which a hold was granted.
+         * @description A fencing token: the revision at which the hold was granted.
          * @example 44
          */
         readonly Fence: number;
         /**
-         * @description The revision at which a waiter joined a queue.
+         * @description Identifies a waiter: the revision at which it joined the queue.
          * @example 46
          */
         readonly Ticket: number;
         /**
-         * @description Never reused.
+         * @description A lease id. Ids are never reused.
          * @example l44
          */
         readonly LeaseId: string;
         /**
-         * @description 1 to 480 bytes of UTF-8, no control characters, no `.` or `..` between slashes.
+         * @description 1 to 480 bytes of UTF-8, without control characters and without `.` or `..` segments.
          * @example payments/db/pool
          */
         readonly Key: string;
         /** @example 3f0c5f1e-6a57-4a43-9d7a-9d1c5f7f4f10 */
         readonly IdempotencyKey: string;
         /**
-         * @description A `StoreId`, a dot, and an index of its log.
+         * @description A `StoreId`, a dot, and a log index.
          * @example 0b8b3a52-6c0e-4f5e-9f57-6a3c1d2e4f50.1042
          */
         readonly Position: string;
         /**
-         * @description A modRevision in quotes; in requests the quotes may be left out.
+         * @description A modRevision in quotes. Requests may omit the quotes.
          * @example "41"
          */
         readonly EntityTag: string;
@@ -1668,54 +1714,55 @@ export interface components {
          */
         readonly Consistency: "linearizable" | "stale";
         /**
-         * @description What the lease has left as this answer is made; count it from when the request was sent, never from when the answer came: the node may have been paused.
-         *     When a long wait leaves nothing that way, renew the lease before using the lock. Less than `ttlMs` on a lease that was there before,
-         *     and in the answer to a repeat, of which it is the one field that is not remembered. 0 when the lease or the hold has ended since. Nodes of older versions leave it out.
+         * @description The lease's remaining time when the response was created. Count it from when you sent the request, never from when the
+         *     response arrived, because the node may have paused. If that leaves no time after a long wait, renew the lease before using
+         *     the lock. It is less than `ttlMs` for an existing lease and in the response to a retry, where it is the only field that is
+         *     recomputed. It is 0 if the lease or hold has since ended. Older nodes omit it.
          */
         readonly GrantRemainingMs: number;
         /**
-         * @description 500 ms to 24 h.
+         * @description A time to live in milliseconds, from 500 ms to 24 hours.
          * @example 15000
          */
         readonly TtlMs: number;
         /**
-         * @description The longest time in the queue; 0 tries once.
+         * @description The maximum time to wait in the queue, in milliseconds. 0 tries once.
          * @default 0
          */
         readonly WaitMs: number;
         /**
-         * @description Who holds, waits or renews, for people; it decides nothing. At most 256 bytes of UTF-8.
+         * @description A descriptive label for the holder, waiter or lease owner. It has no effect on behaviour. At most 256 bytes of UTF-8.
          * @example worker-1
          */
         readonly Owner: string;
-        /** @description Cluster time that was left at the moment of the answer. */
+        /** @description The remaining time when the response was created, in milliseconds of cluster time. */
         readonly RemainingMs: number;
         readonly ConfigItem: {
             readonly key: components["schemas"]["Key"];
             /**
-             * @description Of a JSON content type: the JSON. Of `text/*`: a string. Of anything else: the bytes in base64, and `encoding` says so.
-             *     Absent from lists of keys only.
+             * @description The JSON itself for a JSON content type, a string for `text/*`, and base64 for any other type (see `encoding`). Absent
+             *     when only keys are listed.
              */
             readonly value?: unknown;
             /**
-             * @description Present when `value` is base64.
+             * @description Present if `value` is base64.
              * @constant
              */
             readonly encoding?: "base64";
             /** @example application/json */
             readonly contentType: string;
-            /** @description 1, 2, ... since the key was created. */
+            /** @description The number of writes since the key was created, starting at 1. */
             readonly version: number;
             readonly createRevision: components["schemas"]["Revision"];
             readonly modRevision: components["schemas"]["Revision"];
-            /** @description The key is deleted when this lease ends; null when it has none. */
+            /** @description The lease that the key is attached to, or null. The key is deleted when that lease expires or is revoked. */
             readonly leaseId: components["schemas"]["LeaseId"] | null;
             readonly rollout?: components["schemas"]["Rollout"];
             readonly author: string | null;
             readonly comment: string | null;
             /**
              * Format: date-time
-             * @description By the wall clock of the leader, for people.
+             * @description The time of the write on the leader's wall clock. Informational only.
              */
             readonly updatedAt: string;
         };
@@ -1724,17 +1771,17 @@ export interface components {
         };
         readonly ConfigPage: {
             readonly items: readonly components["schemas"]["ConfigItem"][];
-            /** @description For the next page, also after one with few items or none; null after the last. */
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
         readonly ConfigVersion: components["schemas"]["ConfigEntry"] & {
-            /** @description The revision that replaced or deleted this version; null while it is the newest. */
+            /** @description The revision that replaced or deleted this version, or null for the current version. */
             readonly endRevision: components["schemas"]["Revision"] | null;
         };
         readonly ConfigHistoryPage: {
             readonly items: readonly components["schemas"]["ConfigVersion"][];
-            /** @description For the next page, also after one with few items or none; null after the last. */
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
@@ -1746,20 +1793,20 @@ export interface components {
             readonly modRevision: components["schemas"]["Revision"];
         };
         readonly AddRequest: {
-            /** @description What is added; 1 by default. */
+            /** @description The amount to add. Defaults to 1. */
             readonly by?: number;
-            /** @description The least that the sum may be. */
+            /** @description The minimum allowed sum. */
             readonly min?: number;
-            /** @description The most that the sum may be. */
+            /** @description The maximum allowed sum. */
             readonly max?: number;
-            /** @description `absent` only creates, `exists` only adds to what is there, a number is the modRevision that the key must have. */
+            /** @description The precondition: `absent` to create only, `exists` to update only, or the modRevision that the key must have. */
             readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
             readonly leaseId?: components["schemas"]["LeaseId"];
             readonly comment?: string;
         };
         readonly ConfigAdded: {
             readonly key: components["schemas"]["Key"];
-            /** @description The sum. */
+            /** @description The value after the addition. */
             readonly value: number;
             readonly created: boolean;
             readonly version: number;
@@ -1771,37 +1818,40 @@ export interface components {
             readonly revision: components["schemas"]["Revision"];
         };
         /**
-         * @description What the keys under a prefix ask of their writers. What is left out is not asked for.
+         * @description Rules for writes to the keys under a prefix. An omitted field imposes no rule.
          * @example {
          *       "preconditionRequired": true,
          *       "keysMax": 1000
          *     }
          */
         readonly Policy: {
-            /** @description A write says which version it expects, or, in a transaction, which lock its author holds. */
+            /** @description Every write must state the version that it expects or, in a transaction, a lock that the writer holds. */
             readonly preconditionRequired?: boolean;
-            /** @description A put has a comment, for the history. */
+            /** @description Every put must have a comment for the history. */
             readonly commentRequired?: boolean;
-            /** @description A change is staged by one principal and made by another: `approveChange`. */
+            /** @description One principal must stage each change, and another must approve it with `approveChange`. */
             readonly approvalRequired?: boolean;
-            /** @description Keys that there may be. Deleting always passes. */
+            /** @description The maximum number of keys. Deletes are always allowed. */
             readonly keysMax?: number;
-            /** @description Bytes of all values together. Deleting passes, and a value that becomes no larger. */
+            /** @description The maximum total size of the values, in bytes. Deletes, and writes that do not grow a value, are always allowed. */
             readonly bytesMax?: number;
-            /** @description So many versions stay in the history of a key when they leave the window of old revisions, which all keys have. With `keptMsMax`, versions stay as long as both allow it. */
+            /**
+             * @description How many versions of each key to retain after they leave the store-wide history window. If `keptMsMax` is also set, a
+             *     version is retained only while both allow it.
+             */
             readonly keptVersionsMax?: number;
-            /** @description For so many ms they stay after they left the window. */
+            /** @description How long to retain versions after they leave the history window, in milliseconds. */
             readonly keptMsMax?: number;
         };
         readonly Policies: {
             readonly items: readonly {
-                /** @description What the keys begin with that it is for. */
+                /** @description The prefix that the policy applies to. */
                 readonly prefix: string;
                 readonly policy: components["schemas"]["Policy"];
                 readonly keys: number;
-                /** @description Of all their values. */
+                /** @description The total size of the values under the prefix. */
                 readonly bytes: number;
-                /** @description Keys that were there before the policy are still being counted. */
+                /** @description True while the cluster is still counting the keys that existed before the policy. */
                 readonly counting: boolean;
             }[];
         };
@@ -1810,7 +1860,7 @@ export interface components {
             /** @description Any JSON. */
             readonly value: unknown;
             readonly revision: components["schemas"]["Revision"];
-            /** @description The modRevision of each key that was referred to. */
+            /** @description The modRevision of each referenced key. */
             readonly references: {
                 readonly [key: string]: components["schemas"]["Revision"];
             };
@@ -1821,13 +1871,13 @@ export interface components {
             readonly valid: true;
         };
         readonly SchemaViolation: {
-            /** @description Whose value it is. */
+            /** @description The key whose value is invalid. */
             readonly key: string;
-            /** @description What the keys begin with that the schema is for; `_schemas/` when the value is no schema itself. */
+            /** @description The prefix of the violated schema, or `_schemas/` if the value is itself an invalid schema. */
             readonly prefix: string;
-            /** @description The place in the value as a JSON pointer; empty for all of it. */
+            /** @description A JSON pointer to the invalid part. Empty for the whole value. */
             readonly path: string;
-            /** @description What is wrong there. */
+            /** @description The validation error. */
             readonly message: string;
         };
         readonly LeaseRequest: {
@@ -1845,12 +1895,15 @@ export interface components {
             readonly ttlMs: components["schemas"]["TtlMs"];
             readonly releaseAsked?: components["schemas"]["ReleaseAsked"];
         };
-        /** @description The last time that somebody asked for a lock of this lease; absent while nobody has. It names the fence of the hold, which may have ended since. */
+        /**
+         * @description The latest request to release a lock held under this lease. Absent if there was none. The hold that `fence` names may have
+         *     ended since.
+         */
         readonly ReleaseAsked: {
             readonly name: components["schemas"]["Key"];
             readonly fence: components["schemas"]["Fence"];
             readonly revision: components["schemas"]["Revision"];
-            /** @description Who asks: the principal, where nodes ask for tokens. */
+            /** @description The requester. With authentication on, this is the principal. */
             readonly by: string | null;
             readonly reason: string | null;
         };
@@ -1880,7 +1933,7 @@ export interface components {
             readonly remainingMs: components["schemas"]["RemainingMs"];
             readonly owner: string | null;
             readonly grantRevision: components["schemas"]["Revision"];
-            /** @description The lock whose wait or hold owns this lease; it ends with that. */
+            /** @description The lock whose hold or wait owns this lease. The lease is revoked when that hold or wait ends. */
             readonly ownedByLock: string | null;
             readonly holdings: readonly components["schemas"]["LeaseHolding"][];
         };
@@ -1900,21 +1953,22 @@ export interface components {
         };
         readonly LeasePage: {
             readonly items: readonly components["schemas"]["Lease"][];
-            /** @description For the next page, also after one with few items or none; null after the last. */
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
         /** @description The name of a role or a principal. */
         readonly IdentityName: string;
-        /** @description Names a token; it is no secret. */
+        /** @description A token's id. It is not secret. */
         readonly TokenId: string;
         /** @enum {string} */
         readonly Verb: "read" | "write" | "delete" | "acquire" | "break" | "manage";
         /** @enum {string} */
         readonly ResourceKind: "config" | "lock" | "lease" | "cluster" | "identity" | "audit";
         /**
-         * @description What may be done to what. Only `config` and `lock` take a name or a prefix; without one the grant is for everything of its kind. Leases and
-         *     holds belong to the principal that began them; `read` and `manage` on leases are for those of others.
+         * @description A permission: some actions on one kind of resource. Only `config` and `lock` accept a name or a prefix; without one, the
+         *     grant covers the whole kind. Leases and holds belong to the principal that created them. `read` and `manage` on leases
+         *     give access to other principals' leases.
          */
         readonly Grant: {
             readonly kind: components["schemas"]["ResourceKind"];
@@ -1931,21 +1985,21 @@ export interface components {
         };
         readonly RolePage: {
             readonly items: readonly components["schemas"]["Role"][];
-            /** @description For the next page, also after one with few items or none; null after the last. */
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
         readonly Principal: {
             readonly name: components["schemas"]["IdentityName"];
             readonly roles: readonly components["schemas"]["IdentityName"][];
-            /** @description How many leases it may have, and has. Absent while nobody limits them. */
+            /** @description The principal's lease quota and current usage. Absent if there is no quota. */
             readonly leases?: {
                 readonly max: number;
                 readonly count: number;
             };
         };
         readonly PrincipalLimits: {
-            /** @description Null: as many as there can be. */
+            /** @description The maximum number of leases, or null for no quota. */
             readonly leasesMax: number | null;
         };
         readonly PrincipalRequest: {
@@ -1953,7 +2007,7 @@ export interface components {
         };
         readonly PrincipalPage: {
             readonly items: readonly components["schemas"]["Principal"][];
-            /** @description For the next page, also after one with few items or none; null after the last. */
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
@@ -1963,7 +2017,7 @@ export interface components {
             readonly label: string | null;
             /**
              * Format: date-time
-             * @description Null when it does not expire.
+             * @description The expiry time, or null if the token never expires.
              */
             readonly expiresAt: string | null;
             /** Format: date-time */
@@ -1971,14 +2025,14 @@ export interface components {
         };
         readonly TokenRequest: {
             readonly principal: components["schemas"]["IdentityName"];
-            /** @description How long it counts from now on. Without it the token does not expire. */
+            /** @description How long the token is valid, in milliseconds from now. By default it never expires. */
             readonly expiresInMs?: number;
-            /** @description For people: where it is used. */
+            /** @description A description, such as where the token is used. */
             readonly label?: string;
         };
         readonly TokenCreated: {
             readonly id: components["schemas"]["TokenId"];
-            /** @description For `Authorization: Bearer`. It is not shown again. */
+            /** @description The secret to send as `Authorization: Bearer`. It is never shown again. */
             readonly token: string;
             readonly principal: components["schemas"]["IdentityName"];
             /** Format: date-time */
@@ -1986,7 +2040,7 @@ export interface components {
         };
         readonly TokenPage: {
             readonly items: readonly components["schemas"]["Token"][];
-            /** @description For the next page, also after one with few items or none; null after the last. */
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
@@ -1999,28 +2053,32 @@ export interface components {
             readonly action: components["schemas"]["AuditAction"];
             /** @description The name of the role, principal or lock, or the id of the token, lease, member or store. */
             readonly target: string;
-            /** @description Other names that it is about: the roles that a principal was given, the principal of a token, the store that was saved, the members that approved a recovery, why a lock was broken, whose lease, hold or wait was ended, the lock that owned a revoked lease. */
+            /**
+             * @description Related details, depending on the action: the roles given to a principal, a token's principal, the store that was
+             *     saved, the members that approved a recovery, the reason for breaking a lock, the owner of a lease, hold or wait that
+             *     was ended, or the lock that owned a revoked lease.
+             */
             readonly about: readonly string[];
-            /** @description Who did it. Null when identity was off, or when a node did it by itself. */
+            /** @description The principal that acted. Null if authentication was off, or if a node acted by itself. */
             readonly principal: string | null;
-            /** @description The id of the token that proved it; never the token itself. */
+            /** @description The id of the token that authenticated the request, never its secret. */
             readonly tokenId: string | null;
             /**
-             * @description From where it was asked for. When a node forwarded the request to the leader: what that node says, and then its own address. Only the last one is
-             *     what the leader has seen itself. Null for `holdReleased` and `waitCancelled`.
+             * @description The client's address. For a forwarded request, this is the address that the forwarding node reported, followed by that
+             *     node's address; the leader has verified only the last. Null for `holdReleased` and `waitCancelled`.
              */
             readonly address: string | null;
-            /** @description `Keyhold-Request-Id` of the request. */
+            /** @description The request's `Keyhold-Request-Id`. */
             readonly requestId: string | null;
         };
         readonly AuditPage: {
             readonly items: readonly components["schemas"]["AuditRecord"][];
-            /** @description For the next page, also after one with few items or none; null after the last. */
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
         readonly IdentityWritten: {
-            /** @description There was none of that name before. */
+            /** @description True if the name did not exist before. */
             readonly created: boolean;
         };
         readonly IdentityDeleted: {
@@ -2028,7 +2086,7 @@ export interface components {
             readonly deleted: true;
         };
         readonly Self: {
-            /** @description Null when identity is off. */
+            /** @description The caller's principal, or null if authentication is off. */
             readonly principal: string | null;
             readonly roles: readonly components["schemas"]["IdentityName"][];
             readonly grants: readonly components["schemas"]["Grant"][];
@@ -2039,8 +2097,9 @@ export interface components {
         };
         readonly LockRequest: components["schemas"]["LockRequestWithTtl"] | components["schemas"]["LockRequestWithLease"];
         /**
-         * @description How many may hold the lock at once, this one included. A lock is granted when everybody who holds it allows one more. So 1 is alone; readers
-         *     that say 100 share a lock that a writer has alone; and if all say 3, it is a semaphore.
+         * @description The maximum number of concurrent holders, including this one. The lock is granted only if every current holder's limit
+         *     also allows one more. 1 is exclusive. For a read-write lock, readers send 100 and writers send 1. If every client sends 3,
+         *     the lock is a semaphore with three permits.
          * @default 1
          */
         readonly HolderLimit: number;
@@ -2060,7 +2119,10 @@ export interface components {
             readonly reentryKey?: components["schemas"]["ReentryKey"];
             readonly lockDelayMs?: components["schemas"]["LockDelayMs"];
         };
-        /** @description Names one store: made at random when a cluster begins, and never again, also not for a new cluster on the same addresses. Fences grow within one store, so a resource that is guarded against stale holders keeps the store's id beside the highest fence. */
+        /**
+         * @description A store's random id, generated when the cluster is created. A new cluster at the same addresses gets a different id.
+         *     Fencing tokens increase only within one store, so a fenced resource should keep the store id next to the highest token.
+         */
         readonly StoreId: string;
         readonly LockGranted: {
             readonly name: components["schemas"]["Key"];
@@ -2070,13 +2132,13 @@ export interface components {
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly ttlMs: components["schemas"]["TtlMs"];
             readonly remainingMs?: components["schemas"]["GrantRemainingMs"];
-            /** @description The ticket under which it waited; null when the lock was free. */
+            /** @description The ticket that the request waited with, or null if the lock was free. */
             readonly ticket: components["schemas"]["Ticket"] | null;
         };
         readonly LockQueued: {
             readonly name: components["schemas"]["Key"];
             readonly ticket: components["schemas"]["Ticket"];
-            /** @description The place in the queue, 1 for the next; may count waiters before it whose end is due. */
+            /** @description The position in the queue, where 1 is next. It may include waiters that are about to expire. */
             readonly position: number;
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly ttlMs: components["schemas"]["TtlMs"];
@@ -2105,7 +2167,7 @@ export interface components {
             readonly revision: components["schemas"]["Revision"];
         };
         readonly AskRequest: {
-            /** @description Who asks, for people. Where nodes ask for tokens, the principal counts. */
+            /** @description A label for the requester. With authentication on, the principal is used instead. */
             readonly by?: components["schemas"]["Owner"];
             readonly reason?: string;
         };
@@ -2127,7 +2189,7 @@ export interface components {
             readonly limit: components["schemas"]["HolderLimit"];
             /**
              * Format: date-time
-             * @description By the wall clock of the leader, for people.
+             * @description The time of the write on the leader's wall clock. Informational only.
              */
             readonly grantedAt: string;
         };
@@ -2141,35 +2203,39 @@ export interface components {
         };
         readonly Lock: {
             readonly name: components["schemas"]["Key"];
-            /** @description In grant order; empty when the lock is free. */
+            /** @description The holders, in grant order. Empty if the lock is free. */
             readonly holders: readonly (components["schemas"]["LockHolder"] & {
                 readonly ttlMs: components["schemas"]["TtlMs"];
                 readonly remainingMs: components["schemas"]["RemainingMs"];
                 readonly releaseAsked?: components["schemas"]["ReleaseAsked"];
             })[];
-            /** @description What is left of a lock-delay, in which nobody is granted the lock; absent without one. */
+            /** @description The remaining lock delay, during which the lock is not granted. Absent if there is none. */
             readonly delayMs?: number;
             readonly queueLength: number;
-            /** @description The first waiters in order. */
+            /** @description The first waiters, in queue order. */
             readonly queue: readonly components["schemas"]["LockWaiter"][];
         };
         readonly LockPage: {
             readonly items: readonly components["schemas"]["Lock"][];
-            /** @description For the next page, also after one with few items or none; null after the last. */
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
         /**
-         * @description Names one line of work, and is best random. While a hold of the same principal with this key has the lock, the acquire enters that hold once more, at once: same fence, same lease
-         *     (which is renewed), and `count` one higher. A request that waits already is not entered.
+         * @description Makes the lock reentrant for one unit of work. Use a random value. If the same principal already holds the lock with this
+         *     key, the request re-enters that hold immediately: it gets the same fencing token, renews the same lease, and increments
+         *     `count`. A request that is still waiting cannot be re-entered.
          */
         readonly ReentryKey: string;
-        /** @description When this hold ends without a release, nobody is granted the lock for so many ms. It gives late writes time to drain where a resource cannot compare fences. */
+        /**
+         * @description If this hold ends without being released, the lock is not granted again for this many milliseconds. This lets late writes
+         *     drain when a resource cannot check fencing tokens.
+         */
         readonly LockDelayMs: number;
-        /** @description How often the hold is acquired and not released. Absent unless it was entered again. */
+        /** @description The number of acquisitions that are not yet released. Absent unless the hold was re-entered. */
         readonly HoldCount: number;
         /**
-         * @description Present when it ended with a lease whose time was up, and not with one that somebody ended.
+         * @description Present if the lease expired, as opposed to being revoked.
          * @constant
          */
         readonly Expired: true;
@@ -2195,12 +2261,12 @@ export interface components {
             readonly leaseId: components["schemas"]["LeaseId"];
         };
         /**
-         * @description One of many. A lease that is named more than once has `releaseAsked` only the first time. After the first 32 of an answer, `by` and `reason`
-         *     are null: renew such a lease alone to learn them.
+         * @description The result for one lease. If a request names a lease more than once, only its first result has `releaseAsked`. After the
+         *     first 32 in a response, `by` and `reason` are null; renew that lease alone to get them.
          */
         readonly LeaseRenewal: {
             readonly leaseId: components["schemas"]["LeaseId"];
-            /** @description The time that the lease has from now on; null when it does not exist (any more). */
+            /** @description The lease's new remaining time, or null if the lease does not exist. */
             readonly ttlMs: components["schemas"]["TtlMs"] | null;
             readonly releaseAsked?: components["schemas"]["ReleaseAsked"];
         };
@@ -2216,14 +2282,14 @@ export interface components {
         readonly Election: {
             readonly name: components["schemas"]["Key"];
             readonly leader: components["schemas"]["Participant"] | null;
-            /** @description Other candidates. */
+            /** @description The number of other candidates. */
             readonly waiting: number;
         };
         readonly CampaignRequest: {
             readonly ttlMs?: components["schemas"]["TtlMs"];
             readonly leaseId?: components["schemas"]["LeaseId"];
             readonly value?: components["schemas"]["Owner"];
-            /** @description The longest stay in the queue; by default a day. */
+            /** @description The maximum time to wait in the queue, in milliseconds. Defaults to one day. */
             readonly waitMs?: number;
             readonly lockDelayMs?: components["schemas"]["LockDelayMs"];
         } & ({
@@ -2245,7 +2311,7 @@ export interface components {
             readonly items: readonly (components["schemas"]["Participant"] & {
                 readonly member: string;
             })[];
-            /** @description For the next page, also after one with few items or none; null after the last. */
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
             readonly cursor: string | null;
             readonly revision: components["schemas"]["Revision"];
         };
@@ -2268,20 +2334,20 @@ export interface components {
             readonly parties: number;
             readonly ticket?: components["schemas"]["BarrierTicket"];
         };
-        /** @description Names an arrival, for as long as it waits. */
+        /** @description Identifies an arrival while it waits. */
         readonly BarrierTicket: string;
         readonly BarrierArrival: {
             readonly key: components["schemas"]["Key"];
             readonly passed: boolean;
             readonly round: number;
-            /** @description From 1 to `parties`, in the order of arrival. */
+            /** @description The order of arrival, from 1 to `parties`. */
             readonly position: number;
             readonly ticket: components["schemas"]["BarrierTicket"];
         };
         readonly ValueChange: {
             /** @enum {string} */
             readonly op: "add" | "remove" | "replace";
-            /** @description A JSON pointer; empty for the whole value. */
+            /** @description A JSON pointer. Empty for the whole value. */
             readonly path: string;
             readonly before?: unknown;
             readonly value?: unknown;
@@ -2294,7 +2360,7 @@ export interface components {
         };
         readonly RollbackRequest: {
             readonly toRevision: components["schemas"]["Revision"];
-            /** @description `absent`, `exists`, or the modRevision that the key must have. */
+            /** @description The precondition: `absent`, `exists`, or the modRevision that the key must have. */
             readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
             readonly comment?: string;
         };
@@ -2313,10 +2379,10 @@ export interface components {
         };
         readonly RolloutStep: {
             readonly percent: number;
-            /** @description How long it lasts. Only the last step may leave it out, and then lasts until somebody decides. */
+            /** @description The step's duration in milliseconds. Only the last step may omit it, and then lasts until the rollout is promoted or aborted. */
             readonly forMs?: number;
         };
-        /** @description Clients that have all of these, if there are any, use the new value in every step. */
+        /** @description If not empty, clients with all of these labels get the new value in every step. */
         readonly RolloutLabels: {
             readonly [key: string]: string;
         };
@@ -2335,14 +2401,16 @@ export interface components {
             readonly expect?: components["schemas"]["Revision"];
         };
         /**
-         * @description A value that some clients use instead of that of the key: those with all `labels`, and those whose bucket is below `percent`. A client's bucket is `h * 100 / 2^32`, where `h` is the 32-bit FNV-1a
-         *     hash of the UTF-8 of the key, a line feed and the client's id, mixed by MurmurHash3's `fmix32`. So a client that has the value keeps it while the percentage grows.
+         * @description A new value that some clients use instead of the key's value: those with all `labels`, and those whose bucket is below
+         *     `percent`. To compute a client's bucket, concatenate the key, a line feed and the client's id. Hash the UTF-8 bytes with
+         *     32-bit FNV-1a, and mix the result with MurmurHash3's `fmix32` to get `h`. The bucket is `h * 100 / 2^32`. A client that
+         *     has the new value therefore keeps it as the percentage grows.
          */
         readonly Rollout: {
             readonly value: unknown;
-            /** @description Of the present step. */
+            /** @description The current step's percentage. */
             readonly percent: number;
-            /** @description Its index. */
+            /** @description The current step's index. */
             readonly step: number;
             readonly steps: readonly components["schemas"]["RolloutStep"][];
             readonly labels: components["schemas"]["RolloutLabels"];
@@ -2366,12 +2434,15 @@ export interface components {
         readonly BatchRequest: {
             readonly operations: readonly components["schemas"]["BatchOperation"][];
             /**
-             * @description Whether operations on the same key, lock name or lease wait for each other.
+             * @description Whether operations on the same key, lock or lease run in batch order.
              * @default true
              */
             readonly inOrder?: boolean;
         };
-        /** @description An operation of this document by its `operationId`, with what it takes. `idempotencyKey` and `requestSince` are the headers of these names. */
+        /**
+         * @description An operation from this spec, named by its `operationId`, with its parameters. `idempotencyKey` and `requestSince`
+         *     correspond to the `Idempotency-Key` and `Keyhold-Request-Since` headers.
+         */
         readonly BatchOperation: components["schemas"]["GetConfigOperation"] | components["schemas"]["PutConfigOperation"] | components["schemas"]["DeleteConfigOperation"] | components["schemas"]["AddConfigOperation"] | components["schemas"]["AcquireLockOperation"] | components["schemas"]["ReleaseLockOperation"] | components["schemas"]["VerifyLockOperation"] | components["schemas"]["GrantLeaseOperation"] | components["schemas"]["KeepAliveLeaseOperation"] | components["schemas"]["RevokeLeaseOperation"];
         /** @description Reads a key. */
         readonly GetConfigOperation: {
@@ -2382,21 +2453,21 @@ export interface components {
             readonly consistency?: components["schemas"]["Consistency"];
             readonly minRevision?: components["schemas"]["Revision"];
         };
-        /** @description Writes a key. The value is sent as `getConfig` shows it. */
+        /** @description Writes a key. Send the value in the form that `getConfig` returns. */
         readonly PutConfigOperation: {
             /** @constant */
             readonly operation: "putConfig";
             readonly key: components["schemas"]["Key"];
             /**
-             * @description Of a JSON content type: the JSON, which is kept by its meaning and not byte for byte; numbers keep all of their digits. Of `text/*`: a string. With
-             *     `encoding: base64`: the bytes, whatever the content type.
+             * @description For a JSON content type, the JSON itself. It is reserialized, not stored byte for byte, but numbers keep all their
+             *     digits. For `text/*`, a string. With `encoding: base64`, the bytes, for any content type.
              */
             readonly value: unknown;
             /** @constant */
             readonly encoding?: "base64";
             /** @default application/json */
             readonly contentType?: string;
-            /** @description `absent` only creates, `exists` only overwrites, a number is the modRevision that the key must have. */
+            /** @description The precondition: `absent` to create only, `exists` to overwrite only, or the modRevision that the key must have. */
             readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
             readonly leaseId?: components["schemas"]["LeaseId"];
             readonly comment?: string;
@@ -2408,23 +2479,23 @@ export interface components {
             /** @constant */
             readonly operation: "deleteConfig";
             readonly key: components["schemas"]["Key"];
-            /** @description `exists`, or the modRevision that the key must have; either answers 412 where there is no key. */
+            /** @description The precondition: `exists`, or the modRevision that the key must have. With either, a missing key returns 412. */
             readonly expect?: "exists" | components["schemas"]["Revision"];
             readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
             readonly requestSince?: components["schemas"]["Position"];
         };
-        /** @description Adds to the number that a key has. */
+        /** @description Adds to a counter. */
         readonly AddConfigOperation: {
             /** @constant */
             readonly operation: "addConfig";
             readonly key: components["schemas"]["Key"];
-            /** @description What is added; 1 by default. */
+            /** @description The amount to add. Defaults to 1. */
             readonly by?: number;
-            /** @description The least that the sum may be. */
+            /** @description The minimum allowed sum. */
             readonly min?: number;
-            /** @description The most that the sum may be. */
+            /** @description The maximum allowed sum. */
             readonly max?: number;
-            /** @description `absent` only creates, `exists` only adds to what is there, a number is the modRevision that the key must have. */
+            /** @description The precondition: `absent` to create only, `exists` to update only, or the modRevision that the key must have. */
             readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
             readonly leaseId?: components["schemas"]["LeaseId"];
             readonly comment?: string;
@@ -2432,8 +2503,9 @@ export interface components {
             readonly requestSince?: components["schemas"]["Position"];
         };
         /**
-         * @description Acquires a lock, with either `ttlMs` or `leaseId`. A batch does not wait in queues: with `waitMs` a lock that is taken is answered 202
-         *     at once, with the place in its queue. To wait for the grant, send the same as a request of its own, with the same `idempotencyKey`.
+         * @description Acquires a lock, with either `ttlMs` or `leaseId`. A batch never long polls: with `waitMs`, a taken lock returns 202
+         *     immediately, with the queue position. To wait for the grant, send the operation as a separate request with the same
+         *     `idempotencyKey`.
          */
         readonly AcquireLockOperation: {
             /** @constant */
@@ -2463,7 +2535,7 @@ export interface components {
             readonly idempotencyKey?: components["schemas"]["IdempotencyKey"];
             readonly requestSince?: components["schemas"]["Position"];
         };
-        /** @description Asks whether a fence holds a lock. */
+        /** @description Checks that a fencing token holds a lock. */
         readonly VerifyLockOperation: {
             /** @constant */
             readonly operation: "verifyLock";
@@ -2485,7 +2557,7 @@ export interface components {
             readonly operation: "keepAliveLease";
             readonly leaseId: components["schemas"]["LeaseId"];
         };
-        /** @description Ends a lease. */
+        /** @description Revokes a lease. */
         readonly RevokeLeaseOperation: {
             /** @constant */
             readonly operation: "revokeLease";
@@ -2496,27 +2568,27 @@ export interface components {
         readonly BatchAnswers: {
             readonly answers: readonly components["schemas"]["BatchAnswer"][];
         };
-        /** @description What a request of its own would have been answered. */
+        /** @description The response that the operation would get as a separate request. */
         readonly BatchAnswer: {
             readonly status: number;
-            /** @description The JSON that the operation documents for this status, a problem included. */
+            /** @description The JSON body that the operation documents for this status, which may be a problem. */
             readonly body: unknown;
         };
         readonly TransactionRequest: {
             readonly conditions?: readonly components["schemas"]["TransactionCondition"][];
             readonly writes?: readonly components["schemas"]["TransactionWrite"][];
             readonly reads?: readonly components["schemas"]["Key"][];
-            /** @description What is written when a condition does not hold. */
+            /** @description The writes to apply if a condition does not hold. */
             readonly otherwise?: readonly components["schemas"]["TransactionWrite"][];
         };
-        /** @description Of a key, with one of `expect`, `version` and `value`; or of a lock, which the hold with `fence` must have. */
+        /** @description A condition on a key, with one of `expect`, `version` or `value`; or on a lock, which `fence` must hold. */
         readonly TransactionCondition: {
             readonly key?: components["schemas"]["Key"];
-            /** @description `absent`, `exists`, or the modRevision that the key must have. */
+            /** @description The precondition: `absent`, `exists`, or the modRevision that the key must have. */
             readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
-            /** @description The version that the key must have; 0 when it must not exist. */
+            /** @description The version that the key must have, or 0 if it must not exist. */
             readonly version?: number;
-            /** @description The key must have the very bytes that a write with this `value`, `encoding` and `contentType` stores; JSON is stored without white space there. */
+            /** @description The stored bytes must equal those that a transaction would write for this `value`, `encoding` and `contentType`. Transactions store JSON without whitespace. */
             readonly value?: unknown;
             /** @constant */
             readonly encoding?: "base64";
@@ -2524,10 +2596,10 @@ export interface components {
             readonly lock?: components["schemas"]["Key"];
             readonly fence?: components["schemas"]["Fence"];
         };
-        /** @description A put, with a value as in a batch; or a deletion, which changes nothing where there is no key. */
+        /** @description A put, with its value encoded as in a batch, or a delete. Deleting a missing key changes nothing. */
         readonly TransactionWrite: {
             readonly key: components["schemas"]["Key"];
-            /** @description As in `PutConfigOperation`. */
+            /** @description The value, encoded as in `PutConfigOperation`. */
             readonly value?: unknown;
             /** @constant */
             readonly delete?: true;
@@ -2541,9 +2613,9 @@ export interface components {
         readonly TransactionAnswer: {
             /** @description Whether all conditions held. */
             readonly succeeded: boolean;
-            /** @description The first condition that did not hold, counted from 0. */
+            /** @description The zero-based index of the first condition that did not hold. */
             readonly unmet: number | null;
-            /** @description Present when there were any. Their answers have 1 MiB together, as in a batch. */
+            /** @description The results of `reads`, if the request had any. As in a batch, they may total 1 MiB. */
             readonly reads?: readonly components["schemas"]["BatchAnswer"][];
             readonly revision: components["schemas"]["Revision"];
         };
@@ -2568,11 +2640,11 @@ export interface components {
             readonly clusterId: string;
             readonly clusterVersion: number;
             readonly revision: components["schemas"]["Revision"];
-            /** @description The node that answered. */
+            /** @description The responding node's id. */
             readonly nodeId: string;
         };
         /**
-         * @description A key. Its value is text as it was written, whatever its type; what is no UTF-8 has the encoding `base64`.
+         * @description One key. The value is the stored text, whatever its content type. A value that is not UTF-8 has the encoding `base64`.
          * @example {
          *       "kind": "config",
          *       "key": "payments/db/pool",
@@ -2622,9 +2694,9 @@ export interface components {
         readonly SnapshotEnd: {
             /** @constant */
             readonly kind: "end";
-            /** @description How many lines precede this one, the head included. */
+            /** @description The number of preceding lines, including the header. */
             readonly lines: number;
-            /** @description Of all bytes before this line. */
+            /** @description The SHA-256 of all bytes before this line. */
             readonly sha256: string;
         };
         readonly ClusterNodes: {
@@ -2633,7 +2705,7 @@ export interface components {
                 /** @enum {string} */
                 readonly kind: "voter" | "learner" | "leaving";
                 readonly apiUrl: string;
-                /** @description Null when the node does not answer, or when what answers there is no node of this cluster. */
+                /** @description Null if the node does not respond, or if the server at its address is not a node of this cluster. */
                 readonly status: components["schemas"]["ClusterStatus"] | null;
             }[];
         };
@@ -2679,7 +2751,7 @@ export interface components {
          */
         readonly ClusterStatus: {
             readonly clusterId: string;
-            /** @description Random, made when the cluster began; revisions and fences of two stores are not comparable. */
+            /** @description A random id, generated when the cluster was created. Revisions and fencing tokens from different stores are not comparable. */
             readonly storeId: string;
             readonly nodeId: string;
             /** @enum {string} */
@@ -2693,27 +2765,27 @@ export interface components {
             readonly revision: components["schemas"]["Revision"];
             readonly compactRevision: components["schemas"]["Revision"];
             readonly clusterTimeMs: number;
-            /** @description Commands up to this version may be written; it rises when every member supports the next. */
+            /** @description The highest command version that may be written. It increases once every member supports the next version. */
             readonly clusterVersion: number;
-            /** @description What the state counts for towards its quota, history included; the same on every node. */
+            /** @description The state's size for quota purposes, including history. It is the same on every node. */
             readonly stateBytes: number;
-            /** @description The quota: the smallest of what the members can hold. Beyond it writes are refused with `quota_exceeded`. */
+            /** @description The storage quota: the smallest capacity among the members. Writes beyond it fail with `quota_exceeded`. */
             readonly stateBytesMax: number;
-            /** @description Its disk lost part of the log; until a leader has sent that again it votes for nobody, and answers stale reads with `recovering`. */
+            /** @description True if this node's disk lost part of the log. Until a leader has resent it, the node does not vote, and stale reads fail with `recovering`. */
             readonly quarantined: boolean;
-            /** @description A change of voters is under way: decisions need a majority of the old voters and one of the new. */
+            /** @description True during joint consensus, when decisions need a quorum of both the old and the new voters. */
             readonly joint: boolean;
-            /** @description Ids that were members once; they are refused for ever. */
+            /** @description The ids of former members. They can never be reused. */
             readonly removed: readonly string[];
-            /** @description Snapshots of the whole state that this node is sending to other members. */
+            /** @description The snapshots that this node is sending to other members. */
             readonly snapshotsSending: readonly components["schemas"]["SnapshotProgress"][];
-            /** @description The snapshot that this node is receiving; null when there is none. */
+            /** @description The snapshot that this node is receiving, or null. */
             readonly snapshotReceiving: components["schemas"]["SnapshotProgress"] | null;
             readonly members: readonly components["schemas"]["Member"][];
             readonly pendingProposals: number;
             readonly pendingReads: number;
             readonly watches: number;
-            /** @description Whole days until a certificate of this node expires, negative when it has; null when it has none. */
+            /** @description Whole days until one of this node's certificates expires. Negative if it has expired, and null if the node has no certificate. */
             readonly certificateDaysLeft: number | null;
         };
         readonly Member: {
@@ -2722,29 +2794,29 @@ export interface components {
             readonly kind: "voter" | "learner" | "leaving";
             readonly apiUrl: string;
             readonly peerUrl: string;
-            /** @description Up to which index its log is known to match the leader's; null unless the leader was asked. */
+            /** @description The highest index at which the member's log is known to match the leader's. Null unless the responding node is the leader. */
             readonly matchIndex: number | null;
-            /** @description How many entries of the leader's log it is not known to hold; null unless the leader was asked. */
+            /** @description The number of the leader's entries that the member has not acknowledged. Null unless the responding node is the leader. */
             readonly lagEntries: number | null;
-            /** @description The newest cluster version that it supports; null until it has published one. */
+            /** @description The highest cluster version that the member supports. Null until it has published one. */
             readonly version: number | null;
         };
-        /** @description How much of it the receiver has. */
+        /** @description The progress of a snapshot transfer. */
         readonly SnapshotProgress: {
-            /** @description The node at the other end. */
+            /** @description The sending or receiving peer. */
             readonly peer: string;
             readonly chunks: number;
             readonly bytes: number;
         };
         readonly NodeId: string;
-        /** @description `http://host:port`, without a path; the host in ASCII, an international name as `xn--`. */
+        /** @description `http://host:port`, without a path. The host must be ASCII; write an internationalized name in its `xn--` form. */
         readonly NodeUrl: string;
         readonly AddMemberRequest: {
-            /** @description An id that no member ever had. */
+            /** @description An id that this cluster has never used. */
             readonly id: components["schemas"]["NodeId"];
-            /** @description Where other nodes reach it; https where the nodes have certificates. */
+            /** @description The URL at which other nodes reach it. Use https if the nodes have certificates. */
             readonly peerUrl: components["schemas"]["NodeUrl"];
-            /** @description Where clients reach it. */
+            /** @description The URL at which clients reach it. */
             readonly apiUrl: components["schemas"]["NodeUrl"];
         };
         readonly ReplaceMemberRequest: {
@@ -2752,7 +2824,7 @@ export interface components {
             readonly by: components["schemas"]["NodeId"];
         };
         readonly TransferRequest: {
-            /** @description A voter that was heard within an election timeout; by default the one of these with the longest log. */
+            /** @description A voter that has responded within the election timeout. Defaults to the one with the longest log. */
             readonly to?: components["schemas"]["NodeId"];
         };
         /**
@@ -2772,7 +2844,7 @@ export interface components {
          *     }
          */
         readonly MembershipChanged: {
-            /** @description False when nothing had to be changed. */
+            /** @description False if the membership was already as requested. */
             readonly changed: boolean;
             readonly members: readonly components["schemas"]["Member"][];
         };
@@ -2789,7 +2861,7 @@ export interface components {
         readonly Health: {
             /** @constant */
             readonly status: "ok";
-            /** @description With `verbose`. */
+            /** @description The individual checks, with `verbose`. */
             readonly checks?: readonly components["schemas"]["HealthCheck"][];
         };
         readonly HealthCheck: {
@@ -2800,12 +2872,12 @@ export interface components {
         /** @enum {string} */
         readonly ErrorCode: "invalid_request" | "unauthenticated" | "permission_denied" | "role_not_found" | "principal_not_found" | "token_not_found" | "role_in_use" | "role_fixed" | "last_admin" | "future_revision" | "key_not_found" | "out_of_range" | "lease_not_found" | "ticket_not_found" | "not_found" | "method_not_allowed" | "lock_held" | "already_held" | "wait_timeout" | "wait_cancelled" | "not_holder" | "lease_gone" | "compacted" | "revision_mismatch" | "too_large" | "unsupported_media_type" | "request_mismatch" | "limit_reached" | "schema_violation" | "reference_broken" | "precondition_required" | "approval_required" | "rollout_not_found" | "rollout_unhealthy" | "prefix_full" | "quota_exceeded" | "internal" | "no_leader" | "overloaded" | "shutting_down" | "not_ready" | "outcome_unknown" | "revision_not_reached" | "already_member" | "id_reused" | "too_many_members" | "membership_limit" | "not_member" | "not_learner" | "not_caught_up" | "instance_unknown" | "last_voter" | "change_in_progress" | "transfer_in_progress" | "no_transfer_target" | "transfer_timed_out" | "upgrade_in_progress" | "forward_loop" | "recovering" | "origin_not_allowed" | "rate_limited" | "request_timeout" | "expectation_failed" | "store_changed" | "misdirected_request" | "header_too_large";
         readonly Problem: {
-            /** @description `urn:keyhold:problem:` and the code. */
+            /** @description `urn:keyhold:problem:` followed by the code. */
             readonly type: string;
-            /** @description The same for every problem of a code. */
+            /** @description A short summary that depends only on the code. */
             readonly title: string;
             readonly status: number;
-            /** @description Describes this case, for people. */
+            /** @description A human-readable explanation of this occurrence. Programs should use `code` and the other fields. */
             readonly detail: string;
             readonly code: components["schemas"]["ErrorCode"];
         };
@@ -2815,8 +2887,8 @@ export interface components {
             /** @constant */
             readonly status?: 400;
             /** @constant */
-            readonly title?: "The request is malformed";
-            /** @description Each fault with its place. */
+            readonly title?: "Invalid request";
+            /** @description Each validation error, with its location. */
             readonly errors?: readonly {
                 readonly path: string;
                 readonly message: string;
@@ -2828,8 +2900,8 @@ export interface components {
             /** @constant */
             readonly status?: 400;
             /** @constant */
-            readonly title?: "The revision does not exist yet";
-            /** @description The newest revision. */
+            readonly title?: "Revision is in the future";
+            /** @description The latest revision. */
             readonly revision: components["schemas"]["Revision"];
         };
         readonly KeyNotFoundProblem: components["schemas"]["Problem"] & {
@@ -2838,7 +2910,7 @@ export interface components {
             /** @constant */
             readonly status?: 404;
             /** @constant */
-            readonly title?: "The key does not exist";
+            readonly title?: "Key not found";
         };
         readonly OutOfRangeProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -2846,8 +2918,8 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The sum would be out of its bounds";
-            /** @description What the key has. */
+            readonly title?: "Counter out of range";
+            /** @description The key's current value. */
             readonly value: number;
             readonly min: number;
             readonly max: number;
@@ -2858,7 +2930,7 @@ export interface components {
             /** @constant */
             readonly status?: 404;
             /** @constant */
-            readonly title?: "The lease does not exist or has ended";
+            readonly title?: "Lease not found";
             readonly leaseId: components["schemas"]["LeaseId"];
         };
         readonly TicketNotFoundProblem: components["schemas"]["Problem"] & {
@@ -2867,7 +2939,7 @@ export interface components {
             /** @constant */
             readonly status?: 404;
             /** @constant */
-            readonly title?: "Nobody waits under this ticket";
+            readonly title?: "Ticket not found";
             readonly ticket: components["schemas"]["Ticket"];
         };
         readonly NotFoundProblem: components["schemas"]["Problem"] & {
@@ -2876,7 +2948,7 @@ export interface components {
             /** @constant */
             readonly status?: 404;
             /** @constant */
-            readonly title?: "There is nothing at this path";
+            readonly title?: "Path not found";
         };
         readonly MethodNotAllowedProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -2884,7 +2956,7 @@ export interface components {
             /** @constant */
             readonly status?: 405;
             /** @constant */
-            readonly title?: "The path does not know this verb";
+            readonly title?: "Method not allowed";
             readonly allow: readonly string[];
         };
         readonly LockHeldProblem: components["schemas"]["Problem"] & {
@@ -2893,11 +2965,11 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "Somebody holds the lock";
-            /** @description Which lock, when several were asked for. */
+            readonly title?: "Lock is held";
+            /** @description The lock that is held, if the request named several. */
             readonly name?: string;
             /**
-             * @description The hold has ended, and `remainingMs` are those of its lock-delay.
+             * @description True if the hold has ended and `remainingMs` is its remaining lock delay.
              * @constant
              */
             readonly delayed?: true;
@@ -2912,7 +2984,7 @@ export interface components {
             /** @constant */
             readonly status?: 401;
             /** @constant */
-            readonly title?: "A valid token is needed";
+            readonly title?: "Authentication required";
         };
         readonly PermissionDeniedProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -2920,10 +2992,10 @@ export interface components {
             /** @constant */
             readonly status?: 403;
             /** @constant */
-            readonly title?: "The caller may not do this";
+            readonly title?: "Permission denied";
             readonly verb: components["schemas"]["Verb"];
             readonly kind: components["schemas"]["ResourceKind"];
-            /** @description The name, or the beginning of names, that was asked for, whether or not it exists. */
+            /** @description The requested name or prefix, whether or not it exists. */
             readonly name: string;
         };
         readonly RoleNotFoundProblem: components["schemas"]["Problem"] & {
@@ -2932,7 +3004,7 @@ export interface components {
             /** @constant */
             readonly status?: 404;
             /** @constant */
-            readonly title?: "There is no such role";
+            readonly title?: "Role not found";
         };
         readonly PrincipalNotFoundProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -2940,7 +3012,7 @@ export interface components {
             /** @constant */
             readonly status?: 404;
             /** @constant */
-            readonly title?: "There is no such principal";
+            readonly title?: "Principal not found";
         };
         readonly TokenNotFoundProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -2948,7 +3020,7 @@ export interface components {
             /** @constant */
             readonly status?: 404;
             /** @constant */
-            readonly title?: "There is no such token";
+            readonly title?: "Token not found";
         };
         readonly RoleInUseProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -2956,7 +3028,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "A principal still has the role";
+            readonly title?: "Role is in use";
             readonly principal: components["schemas"]["IdentityName"];
         };
         readonly RoleFixedProblem: components["schemas"]["Problem"] & {
@@ -2965,7 +3037,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The role is built in";
+            readonly title?: "Built-in role cannot be changed";
         };
         readonly LastAdminProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -2973,7 +3045,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "Nobody could manage identity any more";
+            readonly title?: "Cannot remove the last administrator";
         };
         readonly AlreadyHeldProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -2981,7 +3053,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "This lease holds the lock or waits for it";
+            readonly title?: "Lease already holds or awaits the lock";
             readonly leaseId: components["schemas"]["LeaseId"];
         };
         readonly WaitTimeoutProblem: components["schemas"]["Problem"] & {
@@ -2990,7 +3062,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The wait ended before the lock was free";
+            readonly title?: "Timed out waiting for the lock";
             readonly ticket: components["schemas"]["Ticket"];
         };
         readonly WaitCancelledProblem: components["schemas"]["Problem"] & {
@@ -2999,7 +3071,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "Somebody took the waiter out of the queue";
+            readonly title?: "Wait was cancelled";
             readonly ticket: components["schemas"]["Ticket"];
         };
         readonly NotHolderProblem: components["schemas"]["Problem"] & {
@@ -3008,8 +3080,8 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "This fence does not hold the lock";
-            /** @description The fence that holds the lock instead; null when it is free. */
+            readonly title?: "Not the lock holder";
+            /** @description The current holder's fencing token, or null if the lock is free. */
             readonly holderFence: components["schemas"]["Fence"] | null;
         };
         readonly LeaseGoneProblem: components["schemas"]["Problem"] & {
@@ -3018,7 +3090,7 @@ export interface components {
             /** @constant */
             readonly status?: 410;
             /** @constant */
-            readonly title?: "The lease ended while its owner waited";
+            readonly title?: "Lease ended while waiting for the lock";
             readonly leaseId: components["schemas"]["LeaseId"];
         };
         readonly CompactedProblem: components["schemas"]["Problem"] & {
@@ -3027,8 +3099,8 @@ export interface components {
             /** @constant */
             readonly status?: 410;
             /** @constant */
-            readonly title?: "The revision is no longer kept";
-            /** @description The oldest revision that is kept. */
+            readonly title?: "Revision has been compacted";
+            /** @description The oldest revision that can still be read. */
             readonly compactRevision: components["schemas"]["Revision"];
         };
         readonly RevisionMismatchProblem: components["schemas"]["Problem"] & {
@@ -3037,8 +3109,8 @@ export interface components {
             /** @constant */
             readonly status?: 412;
             /** @constant */
-            readonly title?: "The key has another revision";
-            /** @description The key's modRevision; null when it does not exist. */
+            readonly title?: "Revision does not match";
+            /** @description The key's current modRevision, or null if the key does not exist. */
             readonly actual: components["schemas"]["Revision"] | null;
         };
         readonly TooLargeProblem: components["schemas"]["Problem"] & {
@@ -3047,7 +3119,7 @@ export interface components {
             /** @constant */
             readonly status?: 413;
             /** @constant */
-            readonly title?: "The body is too large";
+            readonly title?: "Request is too large";
             readonly bytesMax: number;
         };
         readonly UnsupportedMediaTypeProblem: components["schemas"]["Problem"] & {
@@ -3056,7 +3128,7 @@ export interface components {
             /** @constant */
             readonly status?: 415;
             /** @constant */
-            readonly title?: "The content type or encoding is not accepted here";
+            readonly title?: "Unsupported content type or encoding";
         };
         readonly RequestMismatchProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3064,7 +3136,7 @@ export interface components {
             /** @constant */
             readonly status?: 422;
             /** @constant */
-            readonly title?: "The Idempotency-Key named another request before";
+            readonly title?: "Idempotency-Key was used for a different request";
         };
         readonly SchemaViolationProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3072,8 +3144,8 @@ export interface components {
             /** @constant */
             readonly status?: 422;
             /** @constant */
-            readonly title?: "A value is not what its schema takes";
-            /** @description The first ones. There are none in the answer to a repeated request that was refused before. */
+            readonly title?: "Schema validation failed";
+            /** @description The first violations. Empty in the response to a retry of a rejected request. */
             readonly violations: readonly components["schemas"]["SchemaViolation"][];
         };
         readonly ReferenceBrokenProblem: components["schemas"]["Problem"] & {
@@ -3082,10 +3154,10 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "A reference cannot be resolved";
-            /** @description Whose value has the reference. */
+            readonly title?: "Reference cannot be resolved";
+            /** @description The key whose value contains the reference. */
             readonly key: string;
-            /** @description The key that it names. */
+            /** @description The referenced key. */
             readonly reference: string;
         };
         readonly PreconditionRequiredProblem: components["schemas"]["Problem"] & {
@@ -3094,7 +3166,7 @@ export interface components {
             /** @constant */
             readonly status?: 428;
             /** @constant */
-            readonly title?: "The write must say what it expects";
+            readonly title?: "Precondition required";
         };
         readonly ApprovalRequiredProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3102,7 +3174,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The change takes a second principal";
+            readonly title?: "Approval required";
             readonly prefix: string;
         };
         readonly RolloutNotFoundProblem: components["schemas"]["Problem"] & {
@@ -3111,7 +3183,7 @@ export interface components {
             /** @constant */
             readonly status?: 404;
             /** @constant */
-            readonly title?: "The key has no rollout";
+            readonly title?: "Rollout not found";
         };
         readonly RolloutUnhealthyProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3119,7 +3191,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The health key is not true";
+            readonly title?: "Rollout health check failed";
             readonly healthKey: string;
         };
         readonly PrefixFullProblem: components["schemas"]["Problem"] & {
@@ -3128,8 +3200,8 @@ export interface components {
             /** @constant */
             readonly status?: 507;
             /** @constant */
-            readonly title?: "The policy of the prefix leaves no room";
-            /** @description What the keys begin with that the policy is for. */
+            readonly title?: "Prefix quota exceeded";
+            /** @description The prefix that the policy applies to. */
             readonly prefix: string;
             /** @enum {string} */
             readonly unit: "keys" | "bytes";
@@ -3142,7 +3214,7 @@ export interface components {
             /** @constant */
             readonly status?: 429;
             /** @constant */
-            readonly title?: "A limit of the store or the node is reached";
+            readonly title?: "Limit reached";
             /** @enum {string} */
             readonly limit: "leases" | "leasesPerPrincipal" | "queueLength" | "holdingsPerLease" | "holdCount" | "rollouts" | "waitersPerNode" | "roles" | "principals" | "tokens" | "waitersPerPrincipal" | "watchesPerPrincipal" | "watchesPerNode";
             readonly max: number;
@@ -3154,10 +3226,10 @@ export interface components {
             /** @constant */
             readonly status?: 507;
             /** @constant */
-            readonly title?: "The store is full";
-            /** @description Bytes that the state counts for. */
+            readonly title?: "Storage quota exceeded";
+            /** @description The state's current size, in bytes. */
             readonly used: number;
-            /** @description What the smallest member can hold. */
+            /** @description The quota in bytes: the smallest capacity among the members. */
             readonly limit: number;
         };
         readonly InternalProblem: components["schemas"]["Problem"] & {
@@ -3166,7 +3238,7 @@ export interface components {
             /** @constant */
             readonly status?: 500;
             /** @constant */
-            readonly title?: "The node failed";
+            readonly title?: "Internal server error";
         };
         readonly NoLeaderProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3174,7 +3246,7 @@ export interface components {
             /** @constant */
             readonly status?: 503;
             /** @constant */
-            readonly title?: "No leader could be reached";
+            readonly title?: "No leader available";
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
         readonly OverloadedProblem: components["schemas"]["Problem"] & {
@@ -3183,8 +3255,8 @@ export interface components {
             /** @constant */
             readonly status?: 503;
             /** @constant */
-            readonly title?: "A queue of the node is full";
-            /** @description Which bound of the node is reached. `schemaRestMs`: not a queue, but a schema that was not done with a value in time, and rests. */
+            readonly title?: "Node is overloaded";
+            /** @description The limit that was reached. `schemaRestMs` is not a queue: it means that a schema took too long to validate a value and is temporarily suspended. */
             readonly limit: string;
             readonly max: number;
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
@@ -3195,7 +3267,7 @@ export interface components {
             /** @constant */
             readonly status?: 503;
             /** @constant */
-            readonly title?: "The node is shutting down";
+            readonly title?: "Node is shutting down";
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
         readonly RecoveringProblem: components["schemas"]["Problem"] & {
@@ -3204,7 +3276,7 @@ export interface components {
             /** @constant */
             readonly status?: 503;
             /** @constant */
-            readonly title?: "The node has not got its data back yet";
+            readonly title?: "Node is recovering lost data";
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
         readonly OriginNotAllowedProblem: components["schemas"]["Problem"] & {
@@ -3213,7 +3285,7 @@ export interface components {
             /** @constant */
             readonly status?: 403;
             /** @constant */
-            readonly title?: "The page may not use this node";
+            readonly title?: "Origin not allowed";
         };
         readonly RateLimitedProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3221,7 +3293,7 @@ export interface components {
             /** @constant */
             readonly status?: 429;
             /** @constant */
-            readonly title?: "The principal asks for too much at once";
+            readonly title?: "Rate limit exceeded";
             /** @enum {string} */
             readonly limit: "requestsPerSecond" | "bytesPerSecond";
             readonly max: number;
@@ -3233,7 +3305,7 @@ export interface components {
             /** @constant */
             readonly status?: 408;
             /** @constant */
-            readonly title?: "The request did not arrive in time";
+            readonly title?: "Request timed out";
         };
         readonly ExpectationFailedProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3241,7 +3313,7 @@ export interface components {
             /** @constant */
             readonly status?: 417;
             /** @constant */
-            readonly title?: "The expectation cannot be met";
+            readonly title?: "Expectation failed";
         };
         readonly StoreChangedProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3249,7 +3321,7 @@ export interface components {
             /** @constant */
             readonly status?: 412;
             /** @constant */
-            readonly title?: "The store is another one";
+            readonly title?: "Store has changed";
         };
         readonly MisdirectedRequestProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3257,7 +3329,7 @@ export interface components {
             /** @constant */
             readonly status?: 421;
             /** @constant */
-            readonly title?: "The request is for another host";
+            readonly title?: "Host not allowed";
         };
         readonly HeaderTooLargeProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3265,7 +3337,7 @@ export interface components {
             /** @constant */
             readonly status?: 431;
             /** @constant */
-            readonly title?: "The head of the request is too large";
+            readonly title?: "Request headers are too large";
         };
         readonly NotReadyProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3273,9 +3345,9 @@ export interface components {
             /** @constant */
             readonly status?: 503;
             /** @constant */
-            readonly title?: "The node should not get traffic";
+            readonly title?: "Node is not ready";
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
-            /** @description With `verbose`. */
+            /** @description The individual checks, with `verbose`. */
             readonly checks?: readonly components["schemas"]["HealthCheck"][];
         };
         readonly OutcomeUnknownProblem: components["schemas"]["Problem"] & {
@@ -3284,9 +3356,10 @@ export interface components {
             /** @constant */
             readonly status?: 504;
             /** @constant */
-            readonly title?: "The write may or may not happen";
+            readonly title?: "Write outcome is unknown";
             /**
-             * @description Nothing was done now, and no repeat under this `Idempotency-Key` and `Keyhold-Request-Since` will be carried out or answered with an outcome; an earlier attempt may have been carried out.
+             * @description This attempt did nothing, but an earlier one may have run. No retry with this `Idempotency-Key` and
+             *     `Keyhold-Request-Since` will run or return the outcome.
              * @constant
              */
             readonly forgotten?: true;
@@ -3297,7 +3370,7 @@ export interface components {
             /** @constant */
             readonly status?: 504;
             /** @constant */
-            readonly title?: "The node did not reach the revision in time";
+            readonly title?: "Timed out waiting for the revision";
             readonly wanted: components["schemas"]["Revision"];
             readonly actual: components["schemas"]["Revision"];
         };
@@ -3307,7 +3380,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The id or the address is a member's";
+            readonly title?: "Id or address is already a member's";
         };
         readonly IdReusedProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3315,7 +3388,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The id was a member once";
+            readonly title?: "Member id was used before";
         };
         readonly TooManyMembersProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3323,7 +3396,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The cluster has as many members as it can have";
+            readonly title?: "Too many members";
             readonly max: number;
         };
         readonly MembershipLimitProblem: components["schemas"]["Problem"] & {
@@ -3332,7 +3405,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The cluster remembers as many ids as it can";
+            readonly title?: "Too many member ids";
             readonly max: number;
         };
         readonly NotMemberProblem: components["schemas"]["Problem"] & {
@@ -3341,7 +3414,7 @@ export interface components {
             /** @constant */
             readonly status?: 404;
             /** @constant */
-            readonly title?: "No member has this id";
+            readonly title?: "Member not found";
         };
         readonly NotLearnerProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3349,7 +3422,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The member is no learner";
+            readonly title?: "Member is not a learner";
         };
         readonly NotCaughtUpProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3357,7 +3430,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The learner is behind";
+            readonly title?: "Learner has not caught up";
             readonly lagEntries: number;
         };
         readonly InstanceUnknownProblem: components["schemas"]["Problem"] & {
@@ -3366,7 +3439,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The learner has not said which data folder it runs on";
+            readonly title?: "Learner has not registered its data directory";
         };
         readonly LastVoterProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3374,7 +3447,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The last voter cannot leave";
+            readonly title?: "Cannot remove the last voter";
         };
         readonly ChangeInProgressProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3382,7 +3455,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "Another change is under way";
+            readonly title?: "Membership change in progress";
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
         readonly TransferInProgressProblem: components["schemas"]["Problem"] & {
@@ -3391,7 +3464,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "Leadership is being handed over";
+            readonly title?: "Leadership transfer in progress";
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
         readonly NoTransferTargetProblem: components["schemas"]["Problem"] & {
@@ -3400,7 +3473,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "Nobody can take the leadership";
+            readonly title?: "No voter can take over leadership";
         };
         readonly TransferTimedOutProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3408,7 +3481,7 @@ export interface components {
             /** @constant */
             readonly status?: 409;
             /** @constant */
-            readonly title?: "The leadership was not taken in time";
+            readonly title?: "Leadership transfer timed out";
         };
         readonly UpgradeInProgressProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3416,8 +3489,8 @@ export interface components {
             /** @constant */
             readonly status?: 503;
             /** @constant */
-            readonly title?: "The cluster is being upgraded";
-            /** @description The cluster version that this write needs. */
+            readonly title?: "Cluster upgrade in progress";
+            /** @description The cluster version that this write requires. */
             readonly needs: number;
             readonly clusterVersion: number;
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
@@ -3428,28 +3501,28 @@ export interface components {
             /** @constant */
             readonly status?: 508;
             /** @constant */
-            readonly title?: "The request was forwarded already";
+            readonly title?: "Request was already forwarded";
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
-        /** @description When to try again at the earliest; Retry-After is the same in whole seconds, rounded up. */
+        /** @description The minimum delay before a retry, in milliseconds. `Retry-After` has the same delay, rounded up to seconds. */
         readonly RetryAfterMs: number;
-        /** @description Chosen by the client; unique among the watches of its socket. */
+        /** @description An id that the client chooses. It must be unique among the socket's watches. */
         readonly WatchId: string;
-        /** @description An empty `prefix` selects everything of the kind. */
+        /** @description What to watch. An empty `prefix` selects every resource of the kind. */
         readonly WatchTarget: {
             /** @enum {string} */
             readonly kind: "config" | "lock" | "lease";
             /** @description A key, a lock name or a lease id. */
             readonly key: string;
             readonly events?: components["schemas"]["EventFilter"];
-            /** @description Changes of config come with the version that they ended. */
+            /** @description Include the previous version in each config change. */
             readonly previous?: boolean;
         } | {
             /** @enum {string} */
             readonly kind: "config" | "lock" | "lease";
             readonly prefix: string;
             readonly events?: components["schemas"]["EventFilter"];
-            /** @description Changes of config come with the version that they ended. */
+            /** @description Include the previous version in each config change. */
             readonly previous?: boolean;
         } | {
             /** @enum {string} */
@@ -3460,9 +3533,12 @@ export interface components {
             readonly kind: "member";
             readonly events?: components["schemas"]["EventFilter"];
         };
-        /** @description Only events of these kinds. A snapshot is not filtered. */
+        /** @description Send only events of these kinds. Snapshots are not filtered. */
         readonly EventFilter: readonly ("configPut" | "configDeleted" | "lockGranted" | "lockUpdated" | "lockReleased" | "lockReleaseAsked" | "lockQueued" | "lockDequeued" | "leaseGranted" | "leaseEnded" | "memberAdded" | "memberPromoted" | "memberRemoved")[];
-        /** @description For targets with `previous`: the version that the change ended, null when there was none. Once those of a revision have 1 MiB, the others are `omitted`; read them at the revision before. */
+        /**
+         * @description For targets with `previous`: the version that this change replaced, or null if there was none. Once a revision's previous
+         *     versions total 1 MiB, the rest are `omitted`; read them at the preceding revision.
+         */
         readonly PreviousVersion: components["schemas"]["ConfigEntry"] | null | "omitted";
         readonly Hello: {
             readonly storeId: string;
@@ -3471,30 +3547,33 @@ export interface components {
             readonly revision: components["schemas"]["Revision"];
             readonly compactRevision: components["schemas"]["Revision"];
             readonly limits: {
-                /** @description Open watches of one socket. */
+                /** @description The maximum number of open watches per socket. */
                 readonly watchesMax: number;
-                /** @description Targets of one watch. */
+                /** @description The maximum number of targets per watch. */
                 readonly targetsMax: number;
-                /** @description Messages of one watch that are sent ahead of what was acknowledged. */
+                /** @description The maximum number of unacknowledged messages per watch. */
                 readonly unackedMax: number;
-                /** @description A message ends after the revision with which its values pass this size. */
+                /** @description The target message size. A message ends after the revision that takes its values past this size. */
                 readonly messageBytesMax: number;
-                /** @description A watch that is sent nothing else is sent `watch:progress` this often. */
+                /** @description The interval between `watch:progress` messages on an idle watch. */
                 readonly progressMs: number;
             };
         };
         readonly WatchOpen: {
             readonly watchId: components["schemas"]["WatchId"];
             readonly targets: readonly components["schemas"]["WatchTarget"][];
-            /** @description `snapshot`: the present, then changes. `now`: changes from now on. A revision: the first one of interest, at most one beyond the present. */
+            /**
+             * @description Where to start. `snapshot` sends the current state, then changes. `now` sends only new changes. A revision sends
+             *     changes from that revision on; it may be at most the current revision plus one.
+             */
             readonly from: ("snapshot" | "now") | {
                 readonly revision: components["schemas"]["Revision"];
             };
-            /** @description A revision that is larger than `messageBytesMax` comes in several messages, between its events. */
+            /** @description Split a revision larger than `messageBytesMax` into several messages, at event boundaries. */
             readonly fragments?: boolean;
-            /** @description The store that `from.revision` belongs to; with that of another store the watch is refused with `store_changed`. */
+            /** @description The store that `from.revision` belongs to. A different store rejects the watch with `store_changed`. */
             readonly storeId?: string;
-            /** @description For how many ms the client waits for the answer. A node that has not reached `from.revision` waits for it until a little earlier, and for 5 s at most. */
+            /** @description The client's timeout in milliseconds. A node that has not reached `from.revision` waits until slightly before this timeout, and at most 5 s. */
             readonly timeoutMs?: number;
         };
         readonly WatchOpenAck: {
@@ -3507,7 +3586,7 @@ export interface components {
             readonly ok: false;
             readonly error: components["schemas"]["WatchError"];
         };
-        /** @description A part of the present of the targets, all parts at one revision. There is none when nothing matches. */
+        /** @description One part of the targets' current state. All parts are at the same revision. No part is sent if nothing matches. */
         readonly WatchSnapshot: {
             readonly watchId: components["schemas"]["WatchId"];
             readonly ack?: components["schemas"]["WatchAsksAck"];
@@ -3517,12 +3596,12 @@ export interface components {
             readonly leases: readonly components["schemas"]["Lease"][];
         };
         /**
-         * @description When this is there, the client sends one `watch:ack` as soon as it has handled the message, and with it all before it. A node
-         *     sends a bounded amount ahead of that, and asks at every few small messages or at each large one.
+         * @description If present, the client must send one `watch:ack` after handling this message and all earlier ones. The node limits how
+         *     much it sends ahead, and requests an acknowledgement every few small messages or with each large one.
          * @constant
          */
         readonly WatchAsksAck: true;
-        /** @description Sent exactly once, also when nothing matched. Everything up to `revision` was sent; what follows are new changes. */
+        /** @description Sent exactly once, even if nothing matched. Everything up to `revision` has been sent, and new changes follow. */
         readonly WatchSynced: {
             readonly watchId: components["schemas"]["WatchId"];
             readonly revision: components["schemas"]["Revision"];
@@ -3532,13 +3611,13 @@ export interface components {
             readonly ack?: components["schemas"]["WatchAsksAck"];
             readonly batches: readonly components["schemas"]["WatchBatch"][];
         };
-        /** @description All matching changes of one revision, in order. Split only for a watch with `fragments`. */
+        /** @description All matching changes in one revision, in order. A batch is split only if the watch set `fragments`. */
         readonly WatchBatch: {
             readonly revision: components["schemas"]["Revision"];
-            /** @description Unix time of the leader, for people. */
+            /** @description The leader's wall clock, in Unix milliseconds. Informational only. */
             readonly wallTimeMs: number;
             /**
-             * @description The next message of this watch has more events of the same revision.
+             * @description True if the watch's next message has more events from the same revision.
              * @constant
              */
             readonly more?: true;
@@ -3579,10 +3658,10 @@ export interface components {
             /** @enum {string} */
             readonly reason: "released" | "broken" | "leaseEnded";
             readonly expired?: components["schemas"]["Expired"];
-            /** @description Why it was broken. */
+            /** @description The reason that the lock was broken. */
             readonly comment?: string;
         };
-        /** @description A hold goes on with another owner, or was entered or left once more. */
+        /** @description A hold's owner changed, or a reentrant hold was entered or released once. */
         readonly LockUpdatedEvent: {
             /** @constant */
             readonly kind: "lockUpdated";
@@ -3592,7 +3671,7 @@ export interface components {
             readonly owner: string | null;
             readonly count: number;
         };
-        /** @description Somebody asked the holder to let go; the hold goes on. */
+        /** @description A client asked the holder to release the lock. The hold continues. */
         readonly LockReleaseAskedEvent: components["schemas"]["LockAskedMessage"] & {
             /** @constant */
             readonly kind: "lockReleaseAsked";
@@ -3645,51 +3724,60 @@ export interface components {
             readonly kind: "memberRemoved";
             readonly id: string;
         };
-        /** @description The client has handled the next message that had `ack`, and all before it, and may be sent as much again. */
+        /**
+         * @description Acknowledges the oldest unacknowledged message that had `ack`, and all messages before it. The node may then send that
+         *     much more.
+         */
         readonly WatchAck: {
             readonly watchId: components["schemas"]["WatchId"];
         };
-        /** @description All changes up to `revision` were sent; it is sent in order with the events. */
+        /** @description All changes up to `revision` have been sent. This message is ordered with the events. */
         readonly WatchProgress: {
             readonly watchId: components["schemas"]["WatchId"];
             readonly revision: components["schemas"]["Revision"];
         };
         /** @enum {string} */
         readonly WatchErrorCode: "invalid_request" | "unauthenticated" | "permission_denied" | "limit_reached" | "rate_limited" | "compacted" | "future_revision" | "store_changed" | "slow_consumer" | "shutting_down" | "recovering" | "internal";
-        /** @description The watch has ended or, as an answer to `watch:open`, was not opened. */
+        /** @description The watch has ended. In response to `watch:open`, the watch was not opened. */
         readonly WatchError: {
             readonly watchId: components["schemas"]["WatchId"];
             readonly code: components["schemas"]["WatchErrorCode"];
             readonly detail: string;
-            /** @description With `compacted`. */
+            /** @description With `compacted`: the oldest revision that can still be read. */
             readonly compactRevision?: components["schemas"]["Revision"];
-            /** @description With `future_revision`: the newest revision. */
+            /** @description With `future_revision`: the latest revision. */
             readonly revision?: components["schemas"]["Revision"];
-            /** @description With `store_changed`: the store of this node. */
+            /** @description With `store_changed`: this node's store id. */
             readonly storeId?: string;
-            /** @description With `limit_reached` and `rate_limited`. */
+            /** @description With `limit_reached` or `rate_limited`: the limit that was reached. */
             readonly limit?: string;
-            /** @description With `limit_reached` and `rate_limited`. */
+            /** @description With `limit_reached` or `rate_limited`: the limit that was reached. */
             readonly max?: number;
-            /** @description With `rate_limited`. */
+            /** @description With `rate_limited`: the minimum delay before a retry. */
             readonly retryAfterMs?: number;
         };
         readonly WatchClose: {
             readonly watchId: components["schemas"]["WatchId"];
         };
-        /** @description Nothing more is sent under this watchId. A `watch:open` that was not answered yet is answered `invalid_request` before. Closing an unknown watch is no error. */
+        /**
+         * @description No more messages are sent for this watchId. A pending `watch:open` first fails with `invalid_request`. Closing an unknown
+         *     watch is not an error.
+         */
         readonly WatchCloseAck: {
             /** @constant */
             readonly ok: true;
         };
-        /** @description Renews the leases, and over Socket.IO asks the node to send `lock:granted` and `lock:lost` of these leases to this socket, for as long as its caller has some right to their locks. */
+        /**
+         * @description Renews the leases. Over Socket.IO, it also subscribes the socket to `lock:granted` and `lock:lost` for these leases, as
+         *     long as the caller has some permission on their locks.
+         */
         readonly LeaseKeepalive: {
             readonly leaseIds: readonly components["schemas"]["LeaseId"][];
         };
         readonly LeaseKeepaliveAck: {
             /** @constant */
             readonly ok: true;
-            /** @description In the order of the request. */
+            /** @description The results, in request order. */
             readonly renewals: readonly components["schemas"]["LeaseRenewal"][];
         } | {
             /** @constant */
@@ -3697,8 +3785,9 @@ export interface components {
             readonly error: components["schemas"]["Problem"];
         };
         /**
-         * @description `acquireLock`, or a campaign, over Socket.IO. It is acknowledged when the wait is over, however long that takes; until then the node renews a lease of its own, as long as the socket lives. After a
-         *     lost connection, the same message with the same `idempotencyKey` goes on waiting in the same place, on any node.
+         * @description `acquireLock` or a campaign, over Socket.IO. The node acknowledges it when the wait ends, however long that takes. Until
+         *     then, the node renews the request's own lease while the socket is open. After a disconnect, send the same message with the
+         *     same `idempotencyKey` to any node to keep the queue position.
          */
         readonly LockAcquireMessage: {
             readonly name: components["schemas"]["Key"];
@@ -3734,7 +3823,7 @@ export interface components {
             readonly requestSince?: components["schemas"]["Position"];
             readonly storeId?: components["schemas"]["StoreId"];
         };
-        /** @description What the same operation answers over REST. */
+        /** @description The response that the same operation returns over REST. */
         readonly LockAck: {
             /** @constant */
             readonly ok: true;
@@ -3744,7 +3833,7 @@ export interface components {
             readonly ok: false;
             readonly error: components["schemas"]["Problem"];
         };
-        /** @description A wait under a lease that this socket keeps alive was granted. */
+        /** @description The lock was granted to a waiter whose lease this socket renews. */
         readonly LockGrantedMessage: {
             readonly name: components["schemas"]["Key"];
             readonly fence: components["schemas"]["Fence"];
@@ -3753,7 +3842,7 @@ export interface components {
             readonly ttlMs: components["schemas"]["TtlMs"];
             readonly ticket: components["schemas"]["Ticket"] | null;
         };
-        /** @description Somebody asked for a lock that is held under a lease which this socket keeps alive. */
+        /** @description A client asked for the release of a lock whose lease this socket renews. */
         readonly LockAskedMessage: {
             readonly name: components["schemas"]["Key"];
             readonly fence: components["schemas"]["Fence"];
@@ -3761,7 +3850,7 @@ export interface components {
             readonly by: string | null;
             readonly reason: string | null;
         };
-        /** @description A hold under a lease that this socket keeps alive ended, other than by its release. */
+        /** @description A hold whose lease this socket renews has ended without being released. */
         readonly LockLostMessage: {
             readonly name: components["schemas"]["Key"];
             readonly fence: components["schemas"]["Fence"];
@@ -3771,7 +3860,7 @@ export interface components {
         };
     };
     responses: {
-        /** @description `unauthenticated`: the node asks for an identity, and there is no token, or none that counts. */
+        /** @description `unauthenticated`: the node requires authentication, and the token is missing or invalid. */
         readonly Unauthenticated: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -3983,7 +4072,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["NotFoundProblem"];
             };
         };
-        /** @description `method_not_allowed`: the path exists, but not with this method. */
+        /** @description `method_not_allowed`: the path does not support this method. */
         readonly MethodNotAllowed: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -3992,7 +4081,7 @@ export interface components {
                 readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
                 readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
                 readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
-                /** @description The methods of the path. */
+                /** @description The methods that the path supports. */
                 readonly Allow: string;
                 readonly [name: string]: unknown;
             };
@@ -4009,7 +4098,7 @@ export interface components {
                 readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
                 readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
                 readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
-                /** @description With `lock_held`: whole seconds until the hold ends, unless it is renewed or released. */
+                /** @description With `lock_held`: the seconds until the hold expires, unless it is renewed or released. */
                 readonly "Retry-After"?: number;
                 readonly [name: string]: unknown;
             };
@@ -4062,7 +4151,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["CompactedProblem"];
             };
         };
-        /** @description `revision_mismatch`; the answer has an ETag when the key exists. */
+        /** @description `revision_mismatch`: the precondition failed. The response has an ETag if the key exists. */
         readonly RevisionMismatch: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4071,7 +4160,7 @@ export interface components {
                 readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
                 readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
                 readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
-                /** @description The ETag that the key has. */
+                /** @description The key's current ETag. */
                 readonly ETag?: components["schemas"]["EntityTag"];
                 readonly [name: string]: unknown;
             };
@@ -4244,7 +4333,10 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["PreconditionRequiredProblem"];
             };
         };
-        /** @description `quota_exceeded`, `prefix_full`: nothing was written. Deletes, releases, renewals and puts that make their key no larger are never refused for lack of room. */
+        /**
+         * @description `quota_exceeded`, `prefix_full`: nothing was written. Quotas never block deletes, releases, renewals, or puts that do not
+         *     grow their key.
+         */
         readonly NoRoom: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4305,7 +4397,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["LimitReachedProblem"];
             };
         };
-        /** @description `quota_exceeded`: nothing was written. Deletes, releases, renewals and puts that make their key no larger are never refused for lack of room. */
+        /** @description `quota_exceeded`: nothing was written. Quotas never block deletes, releases, renewals, or puts that do not grow their key. */
         readonly QuotaExceeded: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4320,7 +4412,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["QuotaExceededProblem"];
             };
         };
-        /** @description `invalid_request`: not HTTP/1.1 as this server reads it, or without one Host header. */
+        /** @description `invalid_request`: the request is not valid HTTP/1.1, or does not have exactly one Host header. */
         readonly Malformed: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4335,7 +4427,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["InvalidRequestProblem"];
             };
         };
-        /** @description `origin_not_allowed`: sent by a page of another origin. */
+        /** @description `origin_not_allowed`: the request came from a web page whose origin is not allowed. */
         readonly OriginNotAllowed: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4350,7 +4442,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["OriginNotAllowedProblem"];
             };
         };
-        /** @description `store_changed`: `Keyhold-Store` names another store than that of this node. Nothing was done. */
+        /** @description `store_changed`: `Keyhold-Store` names a different store. Nothing was done. */
         readonly StoreChanged: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4365,7 +4457,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["StoreChangedProblem"];
             };
         };
-        /** @description `request_timeout`: the head or the body did not arrive in time; the connection is closed. */
+        /** @description `request_timeout`: the headers or the body did not arrive in time. The connection is closed. */
         readonly RequestTimeout: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4380,7 +4472,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["RequestTimeoutProblem"];
             };
         };
-        /** @description `expectation_failed`: `Expect` asks for something else than `100-continue`. */
+        /** @description `expectation_failed`: `Expect` has a value other than `100-continue`. */
         readonly ExpectationFailed: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4395,7 +4487,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["ExpectationFailedProblem"];
             };
         };
-        /** @description `misdirected_request`: `Host` is not a name of this node. */
+        /** @description `misdirected_request`: `Host` is not an allowed name for this node. */
         readonly MisdirectedRequest: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4410,7 +4502,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["MisdirectedRequestProblem"];
             };
         };
-        /** @description `header_too_large`: more than 16 KiB or 100 headers; the connection is closed. */
+        /** @description `header_too_large`: the request has more than 100 headers or 16 KiB of them. The connection is closed. */
         readonly HeaderTooLarge: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4425,7 +4517,10 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["HeaderTooLargeProblem"];
             };
         };
-        /** @description `rate_limited`: the principal has used up what it may use each second on this node. Nothing was done. Renewals and releases are refused for it only when they name no lease, hold or wait that the caller has. */
+        /**
+         * @description `rate_limited`: the principal has exceeded its rate limit on this node. Nothing was done. Renewals and releases are
+         *     exempt, unless they name no lease, hold or wait of the caller.
+         */
         readonly RateLimited: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4441,7 +4536,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["RateLimitedProblem"];
             };
         };
-        /** @description `overloaded`: the node has as many connections as it takes. */
+        /** @description `overloaded`: the node has reached its connection limit. */
         readonly TooManyConnections: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4488,7 +4583,10 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["InternalProblem"];
             };
         };
-        /** @description `no_leader`, `overloaded`, `shutting_down`; `recovering`: this node lost data and does not have it back yet; another one can answer. */
+        /**
+         * @description `no_leader`, `overloaded`, `shutting_down`, or `recovering` (this node lost data and has not recovered it yet; try another
+         *     node).
+         */
         readonly Unavailable: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4636,7 +4734,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["NotMemberProblem"];
             };
         };
-        /** @description `forward_loop`: another node forwarded the request to this one as the leader, which it is not (any more). */
+        /** @description `forward_loop`: another node forwarded the request here, but this node is not the leader. */
         readonly ForwardLoop: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4700,9 +4798,9 @@ export interface components {
         };
     };
     parameters: {
-        /** @description The key. Slashes raw or as `%2F`. */
+        /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
         readonly Key: components["schemas"]["Key"];
-        /** @description The lock's name. Slashes raw or as `%2F`. */
+        /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
         readonly LockName: components["schemas"]["Key"];
         /**
          * @description The key, with `-` in its place in the path: `/v1/config/-?key=a//b`. Use this form behind a proxy if the key has empty segments, a
@@ -4714,26 +4812,32 @@ export interface components {
          *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
          */
         readonly LockNameInQuery: components["schemas"]["Key"];
-        /** @description The member. */
+        /** @description The member's id. */
         readonly MemberId: components["schemas"]["NodeId"];
-        /** @description The lease. */
+        /** @description The lease's id. */
         readonly LeaseIdInPath: components["schemas"]["LeaseId"];
-        /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
+        /** @description How long to long poll, in milliseconds. It may differ between retries with the same `Idempotency-Key`. */
         readonly HoldMs: number;
-        /** @description With `fence`, the write counts only while that hold has this lock; else 409 `not_holder`. It takes the right to read the lock. */
+        /**
+         * @description Together with `fence`, makes the write conditional on that hold still having this lock. Otherwise the response is 409
+         *     `not_holder`. Requires read permission on the lock.
+         */
         readonly GuardLock: components["schemas"]["Key"];
-        /** @description See `lock`. */
+        /** @description The fencing token of the hold on `lock`. */
         readonly GuardFence: components["schemas"]["Fence"];
-        /** @description Only names that start with it; an empty prefix selects all. */
+        /** @description Only names with this prefix. An empty prefix selects all names. */
         readonly Prefix: string;
         /**
-         * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-         *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+         * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+         *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
          */
         readonly Limit: number;
-        /** @description The cursor that the previous page returned; opaque. */
+        /** @description The opaque pagination cursor from the previous page. */
         readonly Cursor: string;
-        /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+        /**
+         * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+         *     node has applied.
+         */
         readonly Consistency: components["schemas"]["Consistency"];
         /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
         readonly MinRevision: components["schemas"]["Revision"];
@@ -4748,50 +4852,62 @@ export interface components {
          */
         readonly IfNoneMatch: string;
         /**
-         * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-         *     different request under it answers 422. Each principal has names of its own.
+         * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+         *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
          */
         readonly IdempotencyKey: components["schemas"]["IdempotencyKey"];
         /**
-         * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-         *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+         * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+         *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+         *     with `forgotten`.
          */
         readonly RequestSince: components["schemas"]["Position"];
         /**
-         * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-         *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+         * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+         *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+         *     for its own.
          */
         readonly Store: components["schemas"]["StoreId"];
         /**
-         * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-         *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-         *     own settings say (5 s by default).
+         * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+         *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+         *     the default and the maximum.
          */
         readonly Timeout: number;
-        /** @description Also list the single checks. The value does not matter, and may be left out. */
+        /** @description Include the individual checks. The parameter's value is ignored and may be omitted. */
         readonly Verbose: string;
     };
     requestBodies: never;
     headers: {
-        /** @description The revision that the answering node had reached. For a GET of one key, lock or lease it is the one at which that was read, so a watch from the next revision misses nothing. After a write it can be later than the revision of the write, which the body has. */
+        /**
+         * @description The revision that the responding node had reached. For a GET of one key, lock or lease, it is the revision of the read, so
+         *     a watch from the next revision misses nothing. After a write, it may be later than the write's own revision, which is in
+         *     the body.
+         */
         readonly "Keyhold-Revision": components["schemas"]["Revision"];
-        /** @description The Raft term of the answering node. */
+        /** @description The responding node's Raft term. */
         readonly "Keyhold-Term": number;
-        /** @description The node that answered. */
+        /** @description The responding node's id. */
         readonly "Keyhold-Served-By": string;
-        /** @description Where clients reach the leader, when that is another node than the one that answered. A write sent there is not passed on from node to node, and so takes less time. */
+        /**
+         * @description The leader's API URL, if the responding node is not the leader. Writes sent there are faster, because they need no
+         *     forwarding.
+         */
         readonly "Keyhold-Leader": string;
-        /** @description A random name of this store, which another store never has. Revisions and fences of two stores are not comparable. */
+        /** @description The store's random, unique id. Revisions and fencing tokens from different stores are not comparable. */
         readonly "Keyhold-Store": components["schemas"]["StoreId"];
-        /** @description The store and the last applied index of the answering node, for `Keyhold-Request-Since`. */
+        /** @description The store id and the responding node's last applied index, for use in `Keyhold-Request-Since`. */
         readonly "Keyhold-Position": components["schemas"]["Position"];
-        /** @description How the read was done. */
+        /** @description The consistency level of the read. */
         readonly "Keyhold-Consistency": components["schemas"]["Consistency"];
-        /** @description On stale reads: how long ago the node last heard a leader; 0 on the leader. What it shows may be that old, and older while it catches up. Absent when it has heard no leader since it started. */
+        /**
+         * @description For stale reads, the time since the node last heard from a leader (0 on the leader). The data may be that old, or older
+         *     while the node catches up. Absent if the node has had no contact with a leader since it started.
+         */
         readonly "Keyhold-Staleness-Ms": number;
-        /** @description The key's modRevision in quotes. */
+        /** @description The key's modRevision, in quotes. */
         readonly ETag: components["schemas"]["EntityTag"];
-        /** @description Seconds, at least 1. */
+        /** @description The delay in seconds, at least 1. */
         readonly "Retry-After": number;
     };
     pathItems: never;
@@ -5150,29 +5266,32 @@ export interface operations {
     readonly listConfig: {
         readonly parameters: {
             readonly query?: {
-                /** @description Only names that start with it; an empty prefix selects all. */
+                /** @description Only names with this prefix. An empty prefix selects all names. */
                 readonly prefix?: components["parameters"]["Prefix"];
                 /**
-                 * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-                 *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
                  */
                 readonly limit?: components["parameters"]["Limit"];
-                /** @description The cursor that the previous page returned; opaque. */
+                /** @description The opaque pagination cursor from the previous page. */
                 readonly cursor?: components["parameters"]["Cursor"];
-                /** @description Leave the values out. */
+                /** @description Omit the values. */
                 readonly keysOnly?: boolean;
-                /** @description List the keys as they were at this revision. A cursor has its own. */
+                /** @description List the keys as of this revision. A cursor carries its own revision. */
                 readonly revision?: components["schemas"]["Revision"];
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -5181,7 +5300,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description One page. */
+            /** @description One page of results. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -5237,22 +5356,28 @@ export interface operations {
                  *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
                  */
                 readonly key?: components["parameters"]["KeyInQuery"];
-                /** @description The bytes of the value instead of the entry. */
+                /** @description Return the value's bytes instead of the entry. */
                 readonly raw?: boolean;
-                /** @description Read the key as it was at this revision. */
+                /** @description Read the key as of this revision. */
                 readonly revision?: components["schemas"]["Revision"];
-                /** @description A long poll. For up to so many ms the answer is held back while it would be 304, or, without `If-None-Match`, 404. Not with `revision`. */
+                /**
+                 * @description Long poll for up to this many milliseconds. The node waits while the response would be 304, or 404 if the request has
+                 *     no `If-None-Match`. Cannot be combined with `revision`.
+                 */
                 readonly waitMs?: number;
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
                 /**
@@ -5267,14 +5392,14 @@ export interface operations {
                 readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The entry, or with `raw` its bytes. */
+            /** @description The entry, or the value's bytes with `raw`. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -5309,7 +5434,7 @@ export interface operations {
                     readonly "*/*": unknown;
                 };
             };
-            /** @description The key still has the ETag that was asked for. */
+            /** @description The key matches `If-None-Match`. */
             readonly 304: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -5345,13 +5470,16 @@ export interface operations {
                  *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
                  */
                 readonly key?: components["parameters"]["KeyInQuery"];
-                /** @description Delete the key when this lease ends. */
+                /** @description Delete the key when this lease expires or is revoked. */
                 readonly lease?: components["schemas"]["LeaseId"];
-                /** @description Set a schema whatever the values are that are there. They stay, and must keep it when they are written again. */
+                /** @description Set a schema even if existing values violate it. Those values stay, but must conform when they are next written. */
                 readonly force?: boolean;
-                /** @description With `fence`, the write counts only while that hold has this lock; else 409 `not_holder`. It takes the right to read the lock. */
+                /**
+                 * @description Together with `fence`, makes the write conditional on that hold still having this lock. Otherwise the response is 409
+                 *     `not_holder`. Requires read permission on the lock.
+                 */
                 readonly lock?: components["parameters"]["GuardLock"];
-                /** @description See `lock`. */
+                /** @description The fencing token of the hold on `lock`. */
                 readonly fence?: components["parameters"]["GuardFence"];
             };
             readonly header?: {
@@ -5365,32 +5493,37 @@ export interface operations {
                  *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
                  */
                 readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
-                /** @description The reason for the change, for people. UTF-8, percent-encoded where a header cannot carry it (and `%` itself as `%25`). */
+                /**
+                 * @description The reason for the change, shown in the history. UTF-8; percent-encode `%` itself and any character that a header
+                 *     cannot carry.
+                 */
                 readonly "Keyhold-Comment"?: string;
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -5482,9 +5615,12 @@ export interface operations {
                  *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
                  */
                 readonly key?: components["parameters"]["KeyInQuery"];
-                /** @description With `fence`, the write counts only while that hold has this lock; else 409 `not_holder`. It takes the right to read the lock. */
+                /**
+                 * @description Together with `fence`, makes the write conditional on that hold still having this lock. Otherwise the response is 409
+                 *     `not_holder`. Requires read permission on the lock.
+                 */
                 readonly lock?: components["parameters"]["GuardLock"];
-                /** @description See `lock`. */
+                /** @description The fencing token of the hold on `lock`. */
                 readonly fence?: components["parameters"]["GuardFence"];
             };
             readonly header?: {
@@ -5499,36 +5635,38 @@ export interface operations {
                  */
                 readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The key is gone. */
+            /** @description The key was deleted. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -5582,32 +5720,34 @@ export interface operations {
                  *     Comparison is weak. A write cannot combine this header with `If-Match`, and with an `Idempotency-Key` it accepts only `*`.
                  */
                 readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
-                /** @description As in a `PUT`. */
+                /** @description The reason for the change, encoded as for `PUT`. */
                 readonly "Keyhold-Comment"?: string;
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -5668,25 +5808,28 @@ export interface operations {
     readonly listLeases: {
         readonly parameters: {
             readonly query?: {
-                /** @description Only those with this owner. */
+                /** @description List only the leases with this owner. */
                 readonly owner?: components["schemas"]["Owner"];
                 /**
-                 * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-                 *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
                  */
                 readonly limit?: components["parameters"]["Limit"];
-                /** @description The cursor that the previous page returned; opaque. */
+                /** @description The opaque pagination cursor from the previous page. */
                 readonly cursor?: components["parameters"]["Cursor"];
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -5695,7 +5838,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description One page. */
+            /** @description One page of results. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -5746,19 +5889,20 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -5777,7 +5921,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The lease was granted; its TTL counts from now. */
+            /** @description The lease was granted, and its TTL has started. */
             readonly 201: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -5816,28 +5960,31 @@ export interface operations {
     readonly getLease: {
         readonly parameters: {
             readonly query?: {
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lease. */
+                /** @description The lease's id. */
                 readonly id: components["parameters"]["LeaseIdInPath"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The lease and what is attached to it. */
+            /** @description The lease, with its attached locks and keys. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -5867,36 +6014,38 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lease. */
+                /** @description The lease's id. */
                 readonly id: components["parameters"]["LeaseIdInPath"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The lease has ended. */
+            /** @description The lease was revoked. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -5931,26 +6080,27 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lease. */
+                /** @description The lease's id. */
                 readonly id: components["parameters"]["LeaseIdInPath"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description Renewed. */
+            /** @description The lease was renewed. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -5982,25 +6132,28 @@ export interface operations {
     readonly listLocks: {
         readonly parameters: {
             readonly query?: {
-                /** @description Only names that start with it; an empty prefix selects all. */
+                /** @description Only names with this prefix. An empty prefix selects all names. */
                 readonly prefix?: components["parameters"]["Prefix"];
                 /**
-                 * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-                 *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
                  */
                 readonly limit?: components["parameters"]["Limit"];
-                /** @description The cursor that the previous page returned; opaque. */
+                /** @description The opaque pagination cursor from the previous page. */
                 readonly cursor?: components["parameters"]["Cursor"];
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -6009,7 +6162,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description One page. */
+            /** @description One page of results. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6066,28 +6219,31 @@ export interface operations {
                  *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
                  */
                 readonly name?: components["parameters"]["LockNameInQuery"];
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description Who holds it and who waits. */
+            /** @description The lock's holders and waiters. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6147,34 +6303,36 @@ export interface operations {
                  *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
                  */
                 readonly name?: components["parameters"]["LockNameInQuery"];
-                /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
+                /** @description How long to long poll, in milliseconds. It may differ between retries with the same `Idempotency-Key`. */
                 readonly holdMs?: components["parameters"]["HoldMs"];
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -6185,7 +6343,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The lock is held. The fence is the revision of the grant; for one name it only ever increases. */
+            /** @description The lock is held. `fence` is the fencing token: the revision of the grant, which only increases for a given name. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6211,7 +6369,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["LockGranted"];
                 };
             };
-            /** @description Still in the queue. */
+            /** @description The request is still in the queue. */
             readonly 202: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6264,29 +6422,31 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -6303,7 +6463,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description Released. */
+            /** @description The hold was released. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6348,19 +6508,20 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -6376,7 +6537,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description It held the lock when it was asked. */
+            /** @description The fencing token held the lock at the time of the read. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6424,38 +6585,40 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
-                /** @description The ticket that a 202 returned, or that the lock's queue shows. */
+                /** @description The ticket from a 202 response, or from the lock's queue. */
                 readonly ticket: components["schemas"]["Ticket"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The waiter has left the queue. */
+            /** @description The waiter was removed from the queue. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6495,36 +6658,37 @@ export interface operations {
                  *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
                  */
                 readonly name?: components["parameters"]["LockNameInQuery"];
-                /** @description Why. The audit trail records it, and watchers get it as the `comment` of the release. */
+                /** @description Why the lock is being broken. The audit log records it, and watchers receive it as the release's `comment`. */
                 readonly reason?: string;
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The hold with this fence has ended. */
+            /** @description The hold with this fencing token was released. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6567,29 +6731,31 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -6606,7 +6772,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The holds with these fences are told. */
+            /** @description The holders with these fencing tokens will be notified. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6648,14 +6814,15 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -6697,7 +6864,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The answers, in the order of the operations. */
+            /** @description The results, in the order of the operations. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6726,10 +6893,10 @@ export interface operations {
                      *           "status": 404,
                      *           "body": {
                      *             "type": "urn:keyhold:problem:key_not_found",
-                     *             "title": "The key does not exist",
+                     *             "title": "Key not found",
                      *             "status": 404,
                      *             "code": "key_not_found",
-                     *             "detail": "There is no such key at the revision that was read."
+                     *             "detail": "The key does not exist."
                      *           }
                      *         },
                      *         {
@@ -6785,29 +6952,31 @@ export interface operations {
                  */
                 readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -6824,7 +6993,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The sum, which is the value of the key now. */
+            /** @description The sum, which is now the key's value. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6850,7 +7019,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["ConfigAdded"];
                 };
             };
-            /** @description The key was created, with `by` as its value. */
+            /** @description The key was created with the value `by`. */
             readonly 201: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6903,14 +7072,14 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -6927,7 +7096,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description No schema speaks against it. */
+            /** @description The value satisfies every schema. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -6961,16 +7130,19 @@ export interface operations {
     readonly getPolicies: {
         readonly parameters: {
             readonly query?: {
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -6979,7 +7151,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description All of them. */
+            /** @description The policies. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7027,30 +7199,33 @@ export interface operations {
                  *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
                  */
                 readonly key?: components["parameters"]["KeyInQuery"];
-                /** @description Read everything as it was at this revision. */
+                /** @description Read all keys as of this revision. */
                 readonly revision?: components["schemas"]["Revision"];
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The value without references. */
+            /** @description The value, with its references resolved. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7100,34 +7275,37 @@ export interface operations {
                  */
                 readonly key?: components["parameters"]["KeyInQuery"];
                 /**
-                 * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-                 *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
                  */
                 readonly limit?: components["parameters"]["Limit"];
-                /** @description The cursor that the previous page returned; opaque. */
+                /** @description The opaque pagination cursor from the previous page. */
                 readonly cursor?: components["parameters"]["Cursor"];
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description One page. */
+            /** @description One page of results. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7193,33 +7371,37 @@ export interface operations {
     readonly streamChanges: {
         readonly parameters: {
             readonly query?: {
-                /** @description Only names that start with it; an empty prefix selects all. */
+                /** @description Only names with this prefix. An empty prefix selects all names. */
                 readonly prefix?: components["parameters"]["Prefix"];
-                /** @description What is watched. Members and the audit trail have no names, so `prefix` says nothing there. */
+                /** @description What to watch. Members and the audit log have no names, so `prefix` does not apply to them. */
                 readonly kind?: "config" | "lock" | "lease" | "election" | "group" | "member" | "audit";
-                /** @description One name instead of a prefix. An election and a group need it. */
+                /** @description Watch one name instead of a prefix. Required for an election or a group. */
                 readonly key?: components["schemas"]["Key"];
-                /** @description Only these kinds of events, with commas between them. */
+                /** @description A comma-separated list of the event kinds to send. */
                 readonly events?: string;
-                /** @description Changes of config come with the version that they ended. */
+                /** @description Include the previous version in each config change. */
                 readonly previous?: boolean;
-                /** @description The first revision of interest; by default the next one. `Last-Event-ID` comes before it. */
+                /** @description The first revision to send. Defaults to the next revision. `Last-Event-ID` takes precedence. */
                 readonly from?: components["schemas"]["Revision"];
-                /** @description End when nothing came for so long. 0 gives what is there already. By default the stream has no end. */
+                /**
+                 * @description Close the stream after this many milliseconds without a change. 0 returns only the changes that are already committed.
+                 *     By default, the stream stays open.
+                 */
                 readonly waitMs?: number;
             };
             readonly header?: {
-                /** @description The revision of the last event that was received. */
+                /** @description The `id` of the last event that the client received. */
                 readonly "Last-Event-ID"?: components["schemas"]["Revision"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -7228,7 +7410,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The events, until the client has heard enough. */
+            /** @description The event stream. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7262,24 +7444,26 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -7316,7 +7500,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description Which of the two lists was carried out. `unmet` is the first condition that did not hold. */
+            /** @description Which list of writes was applied. `unmet` is the first condition that did not hold. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7359,24 +7543,26 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -7398,7 +7584,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description All are held. */
+            /** @description All locks are held. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7451,14 +7637,15 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -7479,7 +7666,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description In the order of the request. */
+            /** @description The results, in request order. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7525,28 +7712,31 @@ export interface operations {
                  *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
                  */
                 readonly name?: components["parameters"]["LockNameInQuery"];
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The leader; null while there is none. */
+            /** @description The leader, or null if there is none. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7591,34 +7781,36 @@ export interface operations {
                  *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
                  */
                 readonly name?: components["parameters"]["LockNameInQuery"];
-                /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
+                /** @description How long to long poll, in milliseconds. It may differ between retries with the same `Idempotency-Key`. */
                 readonly holdMs?: components["parameters"]["HoldMs"];
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -7635,7 +7827,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description This candidate leads. */
+            /** @description This candidate is the leader. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7661,7 +7853,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["LockGranted"];
                 };
             };
-            /** @description Another one still does. */
+            /** @description Another candidate is still the leader. */
             readonly 202: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7714,29 +7906,31 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -7754,7 +7948,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description Proclaimed. */
+            /** @description The value was updated. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7800,29 +7994,31 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -7839,7 +8035,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description Resigned. */
+            /** @description The leader has resigned. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7882,34 +8078,37 @@ export interface operations {
                  */
                 readonly name?: components["parameters"]["LockNameInQuery"];
                 /**
-                 * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-                 *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
                  */
                 readonly limit?: components["parameters"]["Limit"];
-                /** @description The cursor that the previous page returned; opaque. */
+                /** @description The opaque pagination cursor from the previous page. */
                 readonly cursor?: components["parameters"]["Cursor"];
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description One page of members in the order of names. */
+            /** @description One page of members, ordered by name. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -7960,29 +8159,31 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -8000,7 +8201,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The hold that is the membership. */
+            /** @description The hold that represents the membership. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8052,29 +8253,31 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The lock's name. Slashes raw or as `%2F`. */
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
                 readonly name: components["parameters"]["LockName"];
             };
             readonly cookie?: never;
@@ -8092,7 +8295,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The member is gone. */
+            /** @description The member has left. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8134,34 +8337,36 @@ export interface operations {
                  *     leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
                  */
                 readonly key?: components["parameters"]["KeyInQuery"];
-                /** @description How long the answer may be held back. It may differ between repeats under one `Idempotency-Key`. */
+                /** @description How long to long poll, in milliseconds. It may differ between retries with the same `Idempotency-Key`. */
                 readonly holdMs?: components["parameters"]["HoldMs"];
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -8177,7 +8382,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description All have arrived. */
+            /** @description All parties have arrived. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8201,7 +8406,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["BarrierArrival"];
                 };
             };
-            /** @description Some are missing. */
+            /** @description Some parties have not arrived yet. */
             readonly 202: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8249,30 +8454,33 @@ export interface operations {
                 readonly key?: components["parameters"]["KeyInQuery"];
                 /** @description The earlier revision. */
                 readonly from: components["schemas"]["Revision"];
-                /** @description The later one; by default the newest. */
+                /** @description The later revision. Defaults to the latest. */
                 readonly to?: components["schemas"]["Revision"];
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description `from` and `to` are the modRevisions of the two versions; null where the key did not exist. */
+            /** @description The difference. `from` and `to` are the modRevisions of the two versions, or null where the key did not exist. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8335,29 +8543,31 @@ export interface operations {
                  */
                 readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -8373,7 +8583,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The key has the old value. */
+            /** @description The old value was restored. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8398,7 +8608,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["ConfigWritten"];
                 };
             };
-            /** @description It had been deleted. */
+            /** @description The key had been deleted, and was recreated. */
             readonly 201: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8445,24 +8655,26 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -8482,7 +8694,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description What was done; `revision` is null in a dry run. */
+            /** @description The keys that were restored and deleted. `revision` is null in a dry run. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8546,29 +8758,31 @@ export interface operations {
                  */
                 readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -8595,7 +8809,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The first step has begun. */
+            /** @description The first step has started. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8658,29 +8872,31 @@ export interface operations {
                  */
                 readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -8692,7 +8908,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description Promoted. */
+            /** @description The rollout was promoted. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8753,29 +8969,31 @@ export interface operations {
                  */
                 readonly "If-None-Match"?: components["parameters"]["IfNoneMatch"];
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -8787,7 +9005,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description Aborted. */
+            /** @description The rollout was aborted. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8836,29 +9054,31 @@ export interface operations {
             };
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The key. Slashes raw or as `%2F`. */
+                /** @description The key, with slashes raw or as `%2F`. Send `-` if the key is in the query string. */
                 readonly key: components["parameters"]["Key"];
             };
             readonly cookie?: never;
@@ -8874,7 +9094,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The change is made. */
+            /** @description The change was applied. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8914,18 +9134,21 @@ export interface operations {
     readonly dumpConfig: {
         readonly parameters: {
             readonly query?: {
-                /** @description Only names that start with it; an empty prefix selects all. */
+                /** @description Only names with this prefix. An empty prefix selects all names. */
                 readonly prefix?: components["parameters"]["Prefix"];
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
                 /** @description Wait until this node has reached this revision, for example to read your own writes with `stale`. */
                 readonly minRevision?: components["parameters"]["MinRevision"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -8934,7 +9157,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The lines. */
+            /** @description The entries, one per line. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -8970,14 +9193,15 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description The store that this request is for, as `storeId` or the header of the same name told it. Any other one does nothing and answers
-                 *     412 `store_changed`, so that a fence, a lease or a revision of a past cluster is not taken for one of its own.
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
                  */
                 readonly "Keyhold-Store"?: components["parameters"]["Store"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -8995,7 +9219,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description Compaction has begun. */
+            /** @description Compaction has started. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9034,7 +9258,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The node's view. */
+            /** @description This node's view of the cluster. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9064,7 +9288,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description All members, in the order of their ids. */
+            /** @description All members, ordered by id. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9102,9 +9326,9 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -9124,7 +9348,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description It is a learner already. */
+            /** @description The node was already a learner. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9139,7 +9363,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["MembershipChanged"];
                 };
             };
-            /** @description It is a learner now. */
+            /** @description The node was added as a learner. */
             readonly 201: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9171,21 +9395,21 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The member. */
+                /** @description The member's id. */
                 readonly id: components["parameters"]["MemberId"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description It is not a member. */
+            /** @description The node is no longer a member. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9216,21 +9440,21 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The member. */
+                /** @description The member's id. */
                 readonly id: components["parameters"]["MemberId"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description It is a voter. */
+            /** @description The node is a voter. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9261,14 +9485,14 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The member. */
+                /** @description The member's id. */
                 readonly id: components["parameters"]["MemberId"];
             };
             readonly cookie?: never;
@@ -9284,7 +9508,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description It was replaced. */
+            /** @description The voter was replaced. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9317,9 +9541,9 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -9337,7 +9561,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description Another node leads. */
+            /** @description The target is the leader. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9367,14 +9591,17 @@ export interface operations {
     readonly getSnapshot: {
         readonly parameters: {
             readonly query?: {
-                /** @description A `linearizable` read sees every write that was acknowledged before the request was sent; a `stale` one sees what this node has applied. */
+                /**
+                 * @description A `linearizable` read sees every write that was acknowledged before the request was sent. A `stale` read sees what this
+                 *     node has applied.
+                 */
                 readonly consistency?: components["parameters"]["Consistency"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -9383,7 +9610,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The store. */
+            /** @description The snapshot. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9412,9 +9639,9 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -9423,7 +9650,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The caller. */
+            /** @description The caller's identity. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9473,20 +9700,20 @@ export interface operations {
     readonly getPermission: {
         readonly parameters: {
             readonly query: {
-                /** @description What is to be done. */
+                /** @description The action. */
                 readonly verb: components["schemas"]["Verb"];
-                /** @description To what. */
+                /** @description The kind of resource. */
                 readonly kind: components["schemas"]["ResourceKind"];
                 /** @description One key or lock. */
                 readonly name?: components["schemas"]["Key"];
-                /** @description All keys or locks that begin with it. */
+                /** @description All keys or locks with this prefix. */
                 readonly prefix?: string;
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -9495,7 +9722,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The answer. */
+            /** @description Whether the action is allowed. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9527,18 +9754,18 @@ export interface operations {
         readonly parameters: {
             readonly query?: {
                 /**
-                 * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-                 *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
                  */
                 readonly limit?: components["parameters"]["Limit"];
-                /** @description The cursor that the previous page returned; opaque. */
+                /** @description The opaque pagination cursor from the previous page. */
                 readonly cursor?: components["parameters"]["Cursor"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -9547,7 +9774,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description One page. */
+            /** @description One page of results. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9597,24 +9824,25 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The role. */
+                /** @description The role's name. */
                 readonly role: components["schemas"]["IdentityName"];
             };
             readonly cookie?: never;
@@ -9646,7 +9874,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description It is in force. */
+            /** @description The change is in effect. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9684,31 +9912,32 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The role. */
+                /** @description The role's name. */
                 readonly role: components["schemas"]["IdentityName"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description It is gone. */
+            /** @description The deletion is in effect. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9743,18 +9972,18 @@ export interface operations {
         readonly parameters: {
             readonly query?: {
                 /**
-                 * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-                 *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
                  */
                 readonly limit?: components["parameters"]["Limit"];
-                /** @description The cursor that the previous page returned; opaque. */
+                /** @description The opaque pagination cursor from the previous page. */
                 readonly cursor?: components["parameters"]["Cursor"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -9763,7 +9992,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description One page. */
+            /** @description One page of results. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9806,24 +10035,25 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The principal. */
+                /** @description The principal's name. */
                 readonly principal: components["schemas"]["IdentityName"];
             };
             readonly cookie?: never;
@@ -9841,7 +10071,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description It is in force. */
+            /** @description The change is in effect. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9880,31 +10110,32 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The principal. */
+                /** @description The principal's name. */
                 readonly principal: components["schemas"]["IdentityName"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description It is gone. */
+            /** @description The deletion is in effect. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -9940,24 +10171,25 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The principal. */
+                /** @description The principal's name. */
                 readonly principal: components["schemas"]["IdentityName"];
             };
             readonly cookie?: never;
@@ -9973,7 +10205,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description It is in force. */
+            /** @description The change is in effect. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -10009,18 +10241,18 @@ export interface operations {
         readonly parameters: {
             readonly query?: {
                 /**
-                 * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-                 *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
                  */
                 readonly limit?: components["parameters"]["Limit"];
-                /** @description The cursor that the previous page returned; opaque. */
+                /** @description The opaque pagination cursor from the previous page. */
                 readonly cursor?: components["parameters"]["Cursor"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -10029,7 +10261,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description One page. */
+            /** @description One page of results. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -10073,19 +10305,20 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -10105,7 +10338,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The token. */
+            /** @description The new token. */
             readonly 201: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -10146,31 +10379,32 @@ export interface operations {
             readonly query?: never;
             readonly header?: {
                 /**
-                 * @description Names the request; best a random UUID. Every repeat under the same name has the outcome of the first attempt, on every node; a
-                 *     different request under it answers 422. Each principal has names of its own.
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
                  */
                 readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
                 /**
-                 * @description A `Keyhold-Position` that was seen before the first attempt under this `Idempotency-Key`; the same in every repeat. A request
-                 *     that may have been carried out and forgotten since then is refused with 504 `outcome_unknown` and `forgotten`.
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
                  */
                 readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
             readonly path: {
-                /** @description The id of the token; never the token itself. */
+                /** @description The token's id, never its secret. */
                 readonly token: components["schemas"]["TokenId"];
             };
             readonly cookie?: never;
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description It is gone. */
+            /** @description The deletion is in effect. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -10204,25 +10438,25 @@ export interface operations {
     readonly listAudit: {
         readonly parameters: {
             readonly query?: {
-                /** @description Only what this one did. */
+                /** @description Only records of this principal's actions. */
                 readonly principal?: components["schemas"]["IdentityName"];
-                /** @description Only this. */
+                /** @description Only records of this action. */
                 readonly action?: components["schemas"]["AuditAction"];
-                /** @description Only records with higher numbers. */
+                /** @description Only records with a higher number. */
                 readonly after?: number;
                 /**
-                 * @description The most items of a page. The work for a page is bounded as well (rows looked at, and about 1 MiB of keys and values), so a
-                 *     page may hold fewer items, or none, although more follow. Only a null cursor says that a list is over.
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
                  */
                 readonly limit?: components["parameters"]["Limit"];
-                /** @description The cursor that the previous page returned; opaque. */
+                /** @description The opaque pagination cursor from the previous page. */
                 readonly cursor?: components["parameters"]["Cursor"];
             };
             readonly header?: {
                 /**
-                 * @description For how many ms the client waits for the answer (besides the `holdMs` of an `acquire`, or the `waitMs` of a long poll). The node answers a little earlier, with what is
-                 *     known then, so that the client learns for example that nothing was written. Without it, and at most, the node takes as long as its
-                 *     own settings say (5 s by default).
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
                  */
                 readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
             };
@@ -10231,7 +10465,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description One page. */
+            /** @description One page of results. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -10279,7 +10513,7 @@ export interface operations {
     readonly getLiveness: {
         readonly parameters: {
             readonly query?: {
-                /** @description Also list the single checks. The value does not matter, and may be left out. */
+                /** @description Include the individual checks. The parameter's value is ignored and may be omitted. */
                 readonly verbose?: components["parameters"]["Verbose"];
             };
             readonly header?: never;
@@ -10288,7 +10522,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The process serves requests. */
+            /** @description The process is serving requests. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -10313,7 +10547,7 @@ export interface operations {
     readonly getReadiness: {
         readonly parameters: {
             readonly query?: {
-                /** @description Also list the single checks. The value does not matter, and may be left out. */
+                /** @description Include the individual checks. The parameter's value is ignored and may be omitted. */
                 readonly verbose?: components["parameters"]["Verbose"];
             };
             readonly header?: never;
@@ -10322,7 +10556,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description Ready. */
+            /** @description The node is ready. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -10361,7 +10595,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description The text exposition format. */
+            /** @description The metrics, in the Prometheus text format. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -10389,7 +10623,7 @@ export interface operations {
         };
         readonly requestBody?: never;
         readonly responses: {
-            /** @description OpenAPI 3.1. */
+            /** @description An OpenAPI 3.1 document. */
             readonly 200: {
                 headers: {
                     readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];

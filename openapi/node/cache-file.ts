@@ -6,8 +6,8 @@ import { dirname } from "node:path";
 import type { LiveCache } from "../client/live-cache.ts";
 
 /**
- * The file at `path`, as the cache of one `config.live`. It is replaced as a whole, and only its owner can read it. Its folder is made when
- * it is missing. Two copies, or two processes, need a file each.
+ * Creates a cache for one `config.live`, in the file at `path`. The file is replaced atomically and is readable only by its
+ * owner. Missing directories are created. Each live config and each process needs its own file.
  *
  * @example
  * ```ts

@@ -6,34 +6,34 @@
 import { err, ok, type Result } from "../client/result.ts";
 import { write } from "../client/unknown-options.ts";
 
-/** What a script takes; bytes as a Buffer. */
+/** An argument to a script. Pass bytes as a Buffer. */
 export type RedisArgument = string | number | Uint8Array;
 
-/** What is needed of a Redis client: `eval`, as ioredis has it. */
+/** The part of a Redis client that is used: `eval`, with the signature that ioredis has. */
 export type RedisScripts = {
   eval(script: string, keyCount: number, ...keysAndArguments: RedisArgument[]): Promise<unknown>;
 };
 
-/** What proves a hold: a `Hold` of `locks.acquire`, or the same fields handed over from another process. */
+/** A `Hold` from `locks.acquire`, or the same fields received from another process. */
 export type FenceProof = { readonly name: string; readonly fence: number; readonly storeId: string };
 
-/** Why nothing was written, or may have been. */
+/** The errors of a fenced write. */
 export type FencedError =
-  /** A later holder of the lock has written already: this one lost it. Nothing was written. */
+  /** A later holder has already written, so this hold has lost the lock. Nothing was written. */
   | { readonly code: "stale_fence"; readonly detail: string; readonly seen: number }
   /**
-   * The fence is of another store than the one seen before: the cluster was restored or made again, and its fences cannot be compared.
-   * Nothing was written. `claim` with `adoptStore` goes on with the new one.
+   * The fencing token comes from a different store, because the cluster was restored or recreated, and cannot be compared.
+   * Nothing was written. Call `claim` with `adoptStore` to switch to the new store.
    */
   | { readonly code: "store_changed"; readonly detail: string; readonly seen: string }
-  /** Redis failed or did not answer. The write may have happened; `cause` is the client's error. */
+  /** Redis failed or did not respond. The write may have taken effect; `cause` is the client's error. */
   | { readonly code: "redis_failed"; readonly detail: string; readonly cause: unknown };
 
-/** How fences are kept. */
+/** Options of `fencedRedis`. */
 export type FencedRedisOptions = {
   /**
-   * Where the newest fence of a lock is kept; default `keyhold:fence:NAME`. In a Redis Cluster it must be in the slot of the keys that
-   * are written with it, for example `{orders}:fence`.
+   * Returns the Redis key that stores a lock's highest fencing token. Default: `keyhold:fence:NAME`. In Redis Cluster, it must be
+   * in the same hash slot as the keys that you write, for example `{orders}:fence`.
    */
   readonly fenceKey?: (lock: string) => string;
 };
@@ -41,11 +41,14 @@ export type FencedRedisOptions = {
 /** Options of `set`. */
 export type FencedSetOptions = { readonly ttlMs?: number };
 
-/** Writes to Redis that need the newest fence. Every method settles with a result, and never rejects. */
+/**
+ * Redis writes that are guarded by a fencing token. Each fails with `stale_fence` if Redis has seen a higher token. Failures are
+ * returned as results; only an unsupported option rejects.
+ */
 export type FencedRedis = {
   /**
-   * Shows Redis the fence before anything is written: from then on earlier holders are refused, whatever they write. With
-   * `adoptStore`, a fence of another store than before is accepted, and those of the old one are refused.
+   * Records the fencing token in Redis without writing data, so that earlier holders are rejected from now on. With `adoptStore`,
+   * it accepts a token from a different store, and rejects the old store's tokens afterwards.
    *
    * @example
    * ```ts
@@ -58,7 +61,7 @@ export type FencedRedis = {
    */
   claim(hold: FenceProof, options?: { readonly adoptStore?: boolean }): Promise<Result<void, FencedError>>;
   /**
-   * Sets `key`, for `ttlMs` (1 or more) or for good.
+   * Sets `key`. It expires after `ttlMs` (at least 1), or never by default.
    *
    * @example
    * ```ts
@@ -71,7 +74,7 @@ export type FencedRedis = {
    */
   set(hold: FenceProof, key: string, value: string | number, options?: FencedSetOptions): Promise<Result<void, FencedError>>;
   /**
-   * Deletes keys; returns how many there were.
+   * Deletes keys, and returns how many existed.
    *
    * @example
    * ```ts
@@ -84,7 +87,7 @@ export type FencedRedis = {
    */
   del(hold: FenceProof, ...keys: readonly string[]): Promise<Result<number, FencedError>>;
   /**
-   * Sets fields of a hash; returns how many are new.
+   * Sets fields of a hash, and returns how many were new.
    *
    * @example
    * ```ts
@@ -96,8 +99,8 @@ export type FencedRedis = {
    */
   hset(hold: FenceProof, key: string, fields: Readonly<Record<string, string | number>>): Promise<Result<number, FencedError>>;
   /**
-   * Runs a Lua script of yours in the same step as the comparison. It sees `KEYS` and `ARGV` as always. When it fails half way, what
-   * it has written stays, as always in Redis.
+   * Runs your Lua script atomically with the fencing check. It sees `KEYS` and `ARGV` as usual. As always in Redis, a script that
+   * fails midway keeps the writes that it has made.
    *
    * @example
    * ```ts
@@ -117,8 +120,8 @@ export type FencedRedis = {
 };
 
 /**
- * Guards a Redis that a Keyhold lock protects. The newest fence of each lock is kept in Redis itself, for ever, beside the data: where
- * Redis loses one (a flush, an eviction, a failover to a replica that lags), it loses the other, and earlier fences pass again.
+ * Wraps a Redis client so that Redis checks fencing tokens. Each lock's highest token is stored permanently in Redis, next to the
+ * data. If Redis loses it (through a flush, an eviction or a failover to a lagging replica), earlier tokens are accepted again.
  *
  * @example
  * ```ts
@@ -146,7 +149,7 @@ export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {
       const answer = await redis.eval(guarded(step.script), keys.length, ...keys, ...proof, ...step.arguments);
       return read<Value>(answer, hold);
     } catch (cause) {
-      const detail = `Redis did not confirm the write, which may have happened: ${String(cause)}`;
+      const detail = `Redis did not confirm the write, which may have taken effect: ${String(cause)}`;
       return err({ code: "redis_failed", detail, cause });
     }
   };
@@ -203,12 +206,12 @@ function read<Value>(answer: unknown, hold: FenceProof): Result<Value, FencedErr
   if (kind === "written") return ok((value ?? undefined) as Value);
   if (kind === "stale_fence") {
     const seen = Number(value);
-    const detail = `${hold.name} has been held under fence ${seen} since, so nothing is written under ${hold.fence}`;
+    const detail = `Nothing was written: fence ${hold.fence} is stale, because Redis has seen fence ${seen} for ${hold.name}`;
     return err({ code: "stale_fence", detail, seen });
   }
   if (kind === "store_changed") {
-    const detail = `the fences of ${hold.name} were of store ${String(value)} before; claim with adoptStore goes on with ${hold.storeId}`;
+    const detail = `Redis has fences for ${hold.name} from store ${String(value)}. To switch to store ${hold.storeId}, call claim with adoptStore`;
     return err({ code: "store_changed", detail, seen: String(value) });
   }
-  return err({ code: "redis_failed", detail: "Redis answered something unknown", cause: answer });
+  return err({ code: "redis_failed", detail: "Redis returned an unexpected reply", cause: answer });
 }

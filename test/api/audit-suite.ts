@@ -111,7 +111,7 @@ export function describeAudit(): void {
       await sendAs(api().on, `khk_none_${"x".repeat(43)}`, { method: "GET", path: "/v1/config/k" });
     };
     for (let i = 0; i < 3; i++) await tryAll();
-    const logged = api().on.logged.filter(({ message }) => message === "access was refused");
+    const logged = api().on.logged.filter(({ message }) => message === "access denied");
     const shown = logged.map(({ level, fields }) => ({ level, ...fields }));
     const common = { level: "warn", address: "127.0.0.1", suppressed: 0, requestId: expect.any(String) };
     expect(shown).toEqual([

@@ -112,6 +112,6 @@ test("a patch makes no value that a put could not have written", async () => {
   const numbers = `[${Array(30_000).fill("1e400")}]`;
   await put("grown", {});
   expect(await outcomeOf(patch("grown", `{"a":${numbers}}`))).toBe(200);
-  expect((await patch("grown", `{"b":${numbers}}`)).body["detail"]).toMatch(/^A put of the patched value .* 50000 items/);
+  expect((await patch("grown", `{"b":${numbers}}`)).body["detail"]).toMatch(/ 50000 items/);
   expect(await outcomeOf(patch("grown", `{"a":null,"b":${numbers}}`))).toBe(200);
 });

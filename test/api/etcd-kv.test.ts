@@ -120,8 +120,14 @@ describe("what cannot be is refused with the code and the text that clients know
     ["/kv/put", '{"value":"<x>"}', 400, 3, "etcdserver: key is not provided"],
     ["/kv/put", "", 400, 3, "etcdserver: key is not provided"],
     ["/kv/put", '{"key":"Zm9"}', 400, 3, "key is not base64."],
-    ["/kv/put", '{"key":"/w=="}', 400, 3, "Keys are UTF-8 here, and this one is not."],
-    ["/kv/put", '{"key":"<a/../b>"}', 400, 3, "A key holds no `.` or `..` segment: clients and proxies fold them away."],
+    ["/kv/put", '{"key":"/w=="}', 400, 3, "The key must be valid UTF-8."],
+    [
+      "/kv/put",
+      '{"key":"<a/../b>"}',
+      400,
+      3,
+      "A key or lock name must not contain a `.` or `..` segment, because clients and proxies resolve them.",
+    ],
     ["/kv/put", '{"key":"<x>","lease":"77"}', 404, 5, "etcdserver: requested lease not found"],
     ["/kv/put", '{"key":"<x>","lease":7587862094434113123}', 404, 5, "etcdserver: requested lease not found"],
     ["/kv/put", '{"key":"<x>","lease":1.5}', 400, 3, "lease is not a 64-bit integer."],
@@ -152,10 +158,16 @@ describe("what cannot be is refused with the code and the text that clients know
       '{"success":[{"request_txn":{}}]}',
       501,
       12,
-      "An operation of a transaction is a put, a range or a deletion, and no other transaction.",
+      "Each operation in a transaction must be a put, a range or a delete. Nested transactions are not supported.",
     ],
     ["/kv/txn", '{"compare":5}', 400, 3, "compare is not a list of at most 64."],
-    ["/kv/txn", '{"compare":[{"key":"<x>","range_end":"<y>"}]}', 501, 12, "A transaction compares single keys, not ranges."],
+    [
+      "/kv/txn",
+      '{"compare":[{"key":"<x>","range_end":"<y>"}]}',
+      501,
+      12,
+      "Range comparisons are not supported in a transaction. Compare single keys.",
+    ],
     ["/kv/compaction", '{"revision":"99"}', 400, 11, "etcdserver: mvcc: required revision is a future revision"],
     ["/kv/compaction", "{}", 400, 11, "etcdserver: mvcc: required revision has been compacted"],
     ["/auth/authenticate", '{"name":"a","password":"b"}', 400, 9, "etcdserver: authentication is not enabled"],
@@ -207,7 +219,7 @@ test("a range of more keys than a transaction writes is not deleted, and not in 
   const range = { key: "<many/>", range_end: "<many0>" };
   expect((await callEtcd(api, "/kv/deleterange", range)).body).toMatchObject({
     code: 3,
-    error: "At most 64 keys are deleted together, and this range has 80.",
+    error: expect.stringMatching(/80 keys.* 64/),
   });
   expect((await callEtcd(api, "/kv/range", { ...range, count_only: true })).body).toMatchObject({ count: "80" });
 });
@@ -304,7 +316,7 @@ test("only puts and transactions may be large: other requests stay in memory whi
   const taken: string[] = [];
   for (const path of [...Object.keys(gatewayCalls), "/auth/authenticate"]) {
     const response = await fetch(`${api.url}/v3${path}`, { method: "POST", body: encoded(JSON.stringify(padded)) });
-    if (!(await response.text()).includes("has at most 16384 bytes")) taken.push(path);
+    if (!(await response.text()).includes("16384 bytes")) taken.push(path);
   }
   expect(taken).toEqual(["/kv/put", "/kv/txn"]);
 });

@@ -47,7 +47,10 @@ test("a lease lasts a second at least, and a day at most; its id is the cluster'
   expect((await callEtcd(api, "/lease/grant", { TTL: 86_400 })).body).toMatchObject({ TTL: "86400" });
   const tooLong = { status: 400, body: { code: 11, error: "etcdserver: too large lease TTL" } };
   expect(await callEtcd(api, "/lease/grant", { TTL: 86_401 })).toMatchObject(tooLong);
-  const named = { status: 400, body: { code: 3, error: "The cluster gives leases their ids: leave ID out." } };
+  const named = {
+    status: 400,
+    body: { code: 3, error: "Client-chosen lease ids are not supported. Omit ID, and the cluster assigns one." },
+  };
   expect(await callEtcd(api, "/lease/grant", { TTL: 10, ID: "78" })).toMatchObject(named);
 });
 

@@ -131,10 +131,10 @@ test("what names no lock, no lease or no hold is refused", async () => {
   const refused: readonly (readonly [path: string, request: object, status: number, error: string])[] = [
     ["/lock/lock", {}, 400, "etcdserver: key is not provided"],
     ["/lock/lock", { name: "<l>", lease: "77" }, 404, "etcdserver: requested lease not found"],
-    ["/lock/unlock", { key: "<l>" }, 400, "This is no key that a lock or an election gave."],
-    ["/election/resign", {}, 400, "This is no key that a lock or an election gave."],
-    ["/election/campaign", { name: "<e>", value: "/w==" }, 400, "The value of a leader is UTF-8 of at most 256 bytes."],
-    ["/election/proclaim", {}, 400, "This is no key that a lock or an election gave."],
+    ["/lock/unlock", { key: "<l>" }, 400, "This key was not returned by a lock or campaign request."],
+    ["/election/resign", {}, 400, "This key was not returned by a lock or campaign request."],
+    ["/election/campaign", { name: "<e>", value: "/w==" }, 400, "A leader's value must be valid UTF-8 of at most 256 bytes."],
+    ["/election/proclaim", {}, 400, "This key was not returned by a lock or campaign request."],
   ];
   for (const [path, request, status, error] of refused)
     expect(await callEtcd(api, path, request)).toMatchObject({ status, body: { error } });

@@ -82,7 +82,7 @@ test("a watch that cannot be read ends, and the log says why", async () => {
   const messages = listenEtcd(api, "/watch", { create_request: { key: "<w/a>" } });
   expect((await messages.next()).value).toMatchObject({ result: { created: true } });
   expect((await messages.next()).done).toBe(true);
-  expect(api.logged).toContainEqual(expect.objectContaining({ level: "error", message: "a stream of messages failed" }));
+  expect(api.logged).toContainEqual(expect.objectContaining({ level: "error", message: "etcd API stream failed" }));
 });
 
 test("what is no watch is refused", async () => {

@@ -162,7 +162,7 @@ export function describeFailures(api: () => TestApi): void {
     expect(told).toEqual([
       {
         level: "warn",
-        message: expect.stringContaining("the store is full"),
+        message: expect.stringContaining("quota"),
         fields: expect.objectContaining({ used: expect.any(Number) }),
       },
     ]);

@@ -159,7 +159,7 @@ export function describeHostile(api: () => TestApi): void {
         `GET /livez HTTP/1.1\r\nHost: ${hostOf(api())}\r\nX-Large: ${"a".repeat(20_000)}\r\n\r\n`,
       );
       expect(answer).toMatch(/^HTTP\/1\.1 431 /);
-      expect(answer).toContain("The head of a request has at most 16384 bytes.");
+      expect(answer).toContain("16384 bytes");
       expect(answer).toMatch(/keyhold-served-by: n1/i);
     });
 

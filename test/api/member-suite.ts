@@ -73,7 +73,7 @@ export function describeMembers(api: () => TestApi): void {
       expect((await ask({ ...add, body: learner("n1") })).body).toMatchObject({ code: "already_member", status: 409 });
       const stolen = { id: "n5", peerUrl: "http://n1.test:7101", apiUrl: "http://n5.test:7001" };
       const answer = await ask({ ...add, body: stolen });
-      expect(answer.body).toMatchObject({ code: "already_member", detail: "n1 has this address." });
+      expect(answer.body).toMatchObject({ code: "already_member", detail: expect.stringContaining("n1") });
     });
 
     test("has an id and addresses that can be used", async () => {

@@ -51,16 +51,16 @@ export function describeReferences(api: () => TestApi): void {
     expect(await reasonOf("lost")).toBe('"refs/lost" refers to "refs/none", which does not exist.');
     for (const name of ["", "x".repeat(3_000), "a\u0001b"]) {
       await put("misnamed", to(name));
-      expect(await reasonOf("misnamed")).toContain("is no key");
+      expect(await reasonOf("misnamed")).toContain("not a valid key");
     }
     await put("a", { b: to("refs/b") });
     await put("b", { a: to("refs/a") });
     expect(await reasonOf("a")).toBe('"refs/b" refers to "refs/a", which leads back to it.');
     for (let i = 0; i < 10; i++) await put(`chain${i}`, to(`refs/chain${i + 1}`));
-    expect(await reasonOf("chain0")).toContain("more than 8 references away");
+    expect(await reasonOf("chain0")).toContain("more than 8 references");
     await put("leaf", "x");
     await put("many", { list: Array.from({ length: 257 }, () => to("refs/leaf")) });
-    expect(await reasonOf("many")).toContain("one reference too many: at most 256");
+    expect(await reasonOf("many")).toContain("256 references");
     await put("large", { text: "x".repeat(600_000) });
     await put("twice", [to("refs/large"), to("refs/large")]);
     expect(await reasonOf("twice")).toContain("more than 1048576 bytes");

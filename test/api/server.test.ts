@@ -117,7 +117,7 @@ test("a head that does not arrive in time ends its connection", async () => {
       });
       socket.on("close", () => resolve(received));
     });
-    expect(text).toContain("The request did not arrive in time.");
+    expect(text).toContain("The client did not finish sending the request in time.");
   } finally {
     await api.stop();
   }

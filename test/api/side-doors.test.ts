@@ -46,7 +46,7 @@ test("diffs that wait for a revision keep no other diff waiting", async () => {
   expect(await Promise.all(waiting)).toMatchObject([{ body: { to: 2 } }, { body: { to: 2 } }]);
 });
 
-const refusals = () => api.on.logged.filter(({ message }) => message === "access was refused").map(({ fields }) => fields);
+const refusals = () => api.on.logged.filter(({ message }) => message === "access denied").map(({ fields }) => fields);
 
 test("who claims a new address each time is logged once all the same", async () => {
   for (const claimed of ["a", "b, c"])

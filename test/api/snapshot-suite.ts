@@ -72,7 +72,7 @@ export function describeSnapshots(api: () => TestApi): void {
       };
       await expect(sendRaw(other, "GET", "/v1/snapshot")).rejects.toThrow("aborted");
       expect(closed).toBe(1);
-      expect(other.logged.find(({ message }) => message === "an answer was broken off")?.fields).toMatchObject({
+      expect(other.logged.find(({ message }) => message === "response aborted")?.fields).toMatchObject({
         why: expect.stringContaining("compacted"),
       });
     } finally {

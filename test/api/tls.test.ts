@@ -60,7 +60,7 @@ describe("an API with a certificate", () => {
     // Not outcome_unknown: nothing left the client.
     expect(written).toMatchObject({
       ok: false,
-      error: { code: "unreachable", detail: expect.stringContaining("its certificate is refused (UNABLE_TO_VERIFY") },
+      error: { code: "unreachable", detail: expect.stringContaining("UNABLE_TO_VERIFY") },
     });
   });
 
@@ -86,8 +86,8 @@ describe("an API with a certificate", () => {
 
   test("tells a client without TLS what to write", async () => {
     const told = await ask(api, {}, "http");
-    expect(told).toMatchObject({ status: 400, text: expect.stringContaining("write https:// instead of http://") });
-    expect(api.logged.map(({ message }) => message)).toContain("a client did not come in by TLS");
+    expect(told).toMatchObject({ status: 400, text: expect.stringContaining("https:// instead of http://") });
+    expect(api.logged.map(({ message }) => message)).toContain("client TLS handshake failed");
   });
 
   test("answers a handshake whose beginning comes in pieces", async () => {

@@ -123,7 +123,7 @@ test("a name that looks like a prefix is granted as one name, which is said", as
 
 test("no log holds a token, or a value, at any level", () => {
   const logged = dev.stdout + dev.stderr;
-  expect(logged).toContain("identity was changed");
+  expect(logged).toContain("identity changed");
   expect(logged.match(/khk_[0-9a-z]+_[\w-]{43}/g)).toBe(null);
   expect(logged).not.toContain("only-in-a-value");
 });

@@ -246,7 +246,7 @@ test("a call that is given up does not end the others, and the last one ends the
   callers[0].abort();
   expect(await given).toMatchObject({
     ok: false,
-    error: { code: "aborted", detail: "aborted; the write may or may not happen" },
+    error: { code: "aborted", detail: "aborted; the write may or may not take effect" },
   });
   expect(asked[0]?.signal.aborted).toBe(false);
   callers[1].abort();

@@ -3,7 +3,7 @@
  */
 import { context, type Span, type SpanOptions, SpanStatusCode, type Tracer } from "@opentelemetry/api";
 import { afterEach, expect, test } from "vitest";
-import { type CallEnd, type CallSetback, type ClientHooks, createClient } from "../../openapi/client/index.ts";
+import { type CallEnd, type CallSetback, type ClientHooks, createClient, type RetryEvent } from "../../openapi/client/index.ts";
 import { traced } from "../../openapi/examples/traces.ts";
 import { type FakeNode, json, problem, startFakeNode } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
@@ -24,12 +24,14 @@ const written = json(200, { key: "k", created: false, version: 4, createRevision
 
 test("a hook is told of each call, how it ended, and of what went wrong on the way", async () => {
   const told: (readonly [string, CallEnd])[] = [];
+  const retries: RetryEvent[] = [];
   const setbacks: CallSetback[] = [];
   const hooks: ClientHooks = {
     call:
       ({ operation }) =>
       (end) =>
         told.push([operation, end]),
+    retry: (event) => retries.push(event),
     setback: (setback) => setbacks.push(setback),
   };
   const { node, client } = await connect(hooks, ({ method }, count) => {
@@ -40,14 +42,21 @@ test("a hook is told of each call, how it ended, and of what went wrong on the w
   await client.config.get("k");
   await expect(client.config.get("k", { timeoutMs: -1 })).rejects.toThrow(TypeError);
   expect(told).toEqual([
-    ["putConfig", { code: null, detail: null, durationMs: expect.any(Number), setbacks: 1 }],
-    ["getConfig", { code: "key_not_found", detail: "key_not_found", durationMs: expect.any(Number), setbacks: 0 }],
+    ["putConfig", { code: null, detail: null, durationMs: expect.any(Number), retries: 1, setbacks: 1 }],
+    ["getConfig", { code: "key_not_found", detail: "key_not_found", durationMs: expect.any(Number), retries: 0, setbacks: 0 }],
     [
       "getConfig",
-      { code: "invalid_request", detail: expect.stringContaining("timeoutMs"), durationMs: expect.any(Number), setbacks: 0 },
+      {
+        code: "invalid_request",
+        detail: expect.stringContaining("timeoutMs"),
+        durationMs: expect.any(Number),
+        retries: 0,
+        setbacks: 0,
+      },
     ],
   ]);
-  expect(setbacks).toEqual([{ operation: "putConfig", endpoint: node.url, detail: "no_leader" }]);
+  expect(setbacks).toEqual(retries);
+  expect(retries).toEqual([{ operation: "putConfig", endpoint: node.url, detail: "no_leader" }]);
 });
 
 test("a hook that throws does so in a turn of its own, and the call goes on", async () => {

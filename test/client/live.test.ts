@@ -182,7 +182,8 @@ describe("a schema", () => {
     put(41, { theme: "light", size: 11 });
     await until("the good half", () => live.value?.theme === "light");
     expect(live.value?.size).toBe(4);
-    expect(live.status.refused).toEqual([{ name: "size", detail: expect.stringMatching(/^size: /) }]);
+    expect(live.status.refused).toEqual(live.status.rejected);
+    expect(live.status.rejected).toEqual([{ name: "size", detail: expect.stringMatching(/^size: /) }]);
     put(42, { size: 5 });
     await until("the repaired value", () => live.value?.size === 5);
     expect(live.status.refused).toEqual([]);

@@ -207,7 +207,7 @@ describe("what is said when no answer came", () => {
     expect(result.ok ? undefined : result.error).toEqual({
       code: "bad_response",
       status: 404,
-      detail: `${second?.url} answered 404 without a problem document`,
+      detail: expect.stringContaining(`${second?.url} returned HTTP 404`),
     });
   });
 });
@@ -297,7 +297,7 @@ test("the URL of one node is enough", async () => {
   const client = createClient(node.url);
   opened.push(client, node);
   expect(await client.config.get("k")).toMatchObject({ ok: true });
-  expect(() => createClient("127.0.0.1:7001")).toThrow("endpoint 127.0.0.1:7001 is not a http(s) URL");
+  expect(() => createClient("127.0.0.1:7001")).toThrow("endpoint 127.0.0.1:7001 is not an http(s) URL");
 });
 
 test("JavaScript that gives no list of endpoints is told what is needed", () => {
@@ -323,7 +323,7 @@ describe("arguments that make no request", () => {
       const node = await startFakeNode(() => json(200, {}));
       const client = createClient({ endpoints: [node.url] });
       opened.push(client, node);
-      const detail = expect.stringMatching(/^the arguments make no request: /);
+      const detail = expect.stringMatching(/^invalid arguments: /);
       expect(await call(client)).toMatchObject({ ok: false, error: { code: "invalid_request", status: 400, detail } });
       expect(node.asked).toEqual([]);
     });

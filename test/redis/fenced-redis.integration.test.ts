@@ -105,7 +105,7 @@ function exercise(open: () => Promise<{ readonly redis: Redis; readonly close: (
     expect(failed).toMatchObject({ ok: false, error: { code: "redis_failed" } });
     const gone = { eval: () => Promise.reject(new Error("Connection is closed.")) };
     expect(await fencedRedis(gone).set(first, "text", "x")).toMatchObject({
-      error: { code: "redis_failed", detail: expect.stringContaining("may have happened") },
+      error: { code: "redis_failed", detail: expect.stringContaining("may have taken effect") },
     });
   });
 

@@ -49,7 +49,7 @@ export function compileOperationCheck(contract: Contract): OperationCheck {
     const name =
       typeof operation === "object" && operation !== null && "operation" in operation ? operation.operation : undefined;
     const check = typeof name === "string" ? checks.get(name) : undefined;
-    if (check === undefined) return err(invalidRequest(`\`operation\` is one of ${names}.`, "body/operation"));
+    if (check === undefined) return err(invalidRequest(`\`operation\` must be one of ${names}.`, "body/operation"));
     const checked = check(operation);
     if (!checked.ok) return err(invalidByContract(checked.error));
     const fault = nameFaultIn(checked.value);

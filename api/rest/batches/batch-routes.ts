@@ -32,7 +32,7 @@ export function bindBatchRoute(router: Router, context: ApiContext): void {
       carriedOut += batch.value.operations.length;
       return runBatch(batch.value, { exchange, context, check });
     },
-    { isBulk: true, rawBody: { bytesMax: batchBytesMax, what: "A batch", wayOut: "Send it in parts." } },
+    { isBulk: true, rawBody: { bytesMax: batchBytesMax, what: "The batch", wayOut: "Split it into smaller batches." } },
   );
 }
 
@@ -45,14 +45,16 @@ function readBatch({ request, bytes }: Exchange<"runBatch">): Result<Batch, Prob
   const parsed = parseParts(bytes, nestingAroundValues);
   if (!parsed.ok) return parsed;
   const { value: body, isUnicode } = parsed.value;
-  if (typeof body !== "object" || body === null || Array.isArray(body)) return refuse("The body is an object with `operations`.");
+  if (typeof body !== "object" || body === null || Array.isArray(body))
+    return refuse("The body must be an object with `operations`.");
   const { operations, inOrder = true, ...others } = body as Record<string, unknown>;
-  if (!isUnicode && holdsLoneSurrogate(others)) return refuse("The body holds half a surrogate pair.");
+  if (!isUnicode && holdsLoneSurrogate(others))
+    return refuse("The body contains an unpaired surrogate, which is not valid Unicode.");
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) return refuse(`${JSON.stringify(unknown.slice(0, 40))} is not a known property.`, `body/${unknown}`);
-  if (typeof inOrder !== "boolean") return refuse("`inOrder` is true or false.", "body/inOrder");
+  if (typeof inOrder !== "boolean") return refuse("`inOrder` must be true or false.", "body/inOrder");
   if (!Array.isArray(operations) || operations.length === 0 || operations.length > batchOperationsMax)
-    return refuse(`\`operations\` is an array of 1 to ${batchOperationsMax} operations.`, "body/operations");
+    return refuse(`\`operations\` must be an array of 1 to ${batchOperationsMax} operations.`, "body/operations");
   return ok({ operations, inOrder, isUnicode });
 }
 
@@ -60,7 +62,7 @@ function refuse(detail: string, path = "body"): Result<never, Problem> {
   return err(invalidRequest(detail, path.slice(0, 200)));
 }
 
-const notUnicode = invalidRequest("The operation holds half a surrogate pair.", "body");
+const notUnicode = invalidRequest("The operation contains an unpaired surrogate, which is not valid Unicode.", "body");
 
 type Run = { readonly exchange: Exchange<"runBatch">; readonly context: ApiContext; readonly check: OperationCheck };
 
@@ -126,7 +128,7 @@ export class BatchAnswers {
       this.#readCharacters += text.length;
       return text;
     } catch (error) {
-      this.#context.logger.error({ err: error, method: "POST", route: operation.operation }, "an operation of a batch failed");
+      this.#context.logger.error({ err: error, method: "POST", route: operation.operation }, "batch operation failed");
       this.#context.onInternalError(error);
       return this.text(err(internalProblem()));
     }

@@ -21,7 +21,11 @@ import { BatchAnswers } from "./batch-routes.ts";
 
 /** A value may nest as deep as in a request of its own; around it are three more arrays and objects. */
 const nestingAroundValues = 3;
-const size = { bytesMax: batchBytesMax, what: "A transaction", wayOut: "Keep large data in a blob store and its address here." };
+const size = {
+  bytesMax: batchBytesMax,
+  what: "The transaction",
+  wayOut: "Store large data in a blob store, and keep its address here.",
+};
 
 /** Binds the operation on transactions. */
 export function bindTransactionRoute(router: Router, context: ApiContext): void {
@@ -93,14 +97,17 @@ function conditionOf(condition: Schemas["TransactionCondition"], context: ApiCon
   const { key, expect, version, value, lock, fence } = condition;
   const compared = [expect, version, value].filter((one) => one !== undefined).length;
   const isOfBoth = (key !== undefined || compared > 0) && (lock ?? fence) !== undefined;
-  if (isOfBoth) return err(invalidRequest("A condition on a key and one on a lock are two conditions.", "body"));
+  if (isOfBoth) return err(invalidRequest("A condition cannot name both a key and a lock. Use two conditions.", "body"));
   if (lock !== undefined && fence !== undefined) {
     const name = keyOf(lock, "body/lock");
     return name.ok ? ok({ kind: "fence", name: lock, fence: toFence(fence) }) : name;
   }
   if (key === undefined || compared !== 1)
     return err(
-      invalidRequest("A condition has `key` and one of `expect`, `version` and `value`; or `lock` and `fence`.", "body"),
+      invalidRequest(
+        "A condition must have either `key` with one of `expect`, `version` or `value`, or `lock` with `fence`.",
+        "body",
+      ),
     );
   const named = keyOf(key, "body/key");
   if (!named.ok) return named;
@@ -120,7 +127,7 @@ function writesOf(
     const { key } = write;
     const fault = keyFault(key);
     if (fault !== null) return err(invalidRequest(fault, "body/key"));
-    if (keys.has(key)) return err(invalidRequest("A transaction writes each key once.", "body/key"));
+    if (keys.has(key)) return err(invalidRequest("A transaction must not write the same key twice.", "body/key"));
     keys.add(key);
     if (write.delete === true) return ok({ kind: "delete", key });
     const version = versionOf({ ...write, value: write.value }, context);

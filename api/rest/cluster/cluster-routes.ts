@@ -95,7 +95,7 @@ function make(
       return end.refusal.kind === "notLeader" ? err(end.refusal) : ok(err(refusalProblem(end.refusal, about)));
     if (end.kind === "unchanged") return ok(json(changedShape(false, context.service.status())));
     if (end.kind !== "made") return ok(err(changeProblem(end)));
-    context.logger.info({ change }, "the membership was changed");
+    context.logger.info({ change }, "membership changed");
     return ok(json(changedShape(true, context.service.status()), { status }));
   });
 }

@@ -6,6 +6,7 @@ import {
   type CommandBody,
   digestOf,
   type Grant,
+  labelBytesMax,
   labelFault,
   nameBytesMax,
   type Page,
@@ -109,14 +110,15 @@ type Change = Extract<
 async function change(body: Change, exchange: Changing, context: ApiContext): Promise<Answer> {
   const changed = await context.service.execute<Change["kind"]>(body, optionsOf(exchange, context));
   if (!changed.ok) return refuse(changed.error, context);
-  context.logger.info({ change: body.kind, by: nameOf(exchange) }, "identity was changed");
+  context.logger.info({ change: body.kind, by: nameOf(exchange) }, "identity changed");
   const isGone = body.kind === "roleDelete" || body.kind === "principalDelete" || body.kind === "tokenRevoke";
   return json(isGone ? { deleted: true } : changed.value);
 }
 
 async function createToken(exchange: Exchange<"createToken">, context: ApiContext): Promise<Answer> {
   const { principal, expiresInMs, label = null } = exchange.body;
-  if (label !== null && labelFault(label) !== null) return err(invalidRequest("The label is too long.", "body/label"));
+  if (label !== null && labelFault(label) !== null)
+    return err(invalidRequest(`The label exceeds the limit of ${labelBytesMax} bytes of UTF-8.`, "body/label"));
   const { newId, newSecret, clock } = context.ports;
   const options = optionsOf(exchange, context);
   const { requestId } = options;
@@ -132,12 +134,12 @@ async function createToken(exchange: Exchange<"createToken">, context: ApiContex
   if (!created.ok) return refuse(created.error, context);
   // By chance there is a token with this id.
   if (!created.value.created) return createToken(exchange, context);
-  context.logger.info({ change: body.kind, id, principal, by: nameOf(exchange) }, "identity was changed");
+  context.logger.info({ change: body.kind, id, principal, by: nameOf(exchange) }, "identity changed");
   return json({ id, token: tokenText(id, secret), principal, expiresAt: timeText(expiresAtMs) }, { status: 201 });
 }
 
 function tokenIsOut(id: string): Problem {
-  const detail = `Nothing was created now. If the first request under this Idempotency-Key created a token, that is ${id}, and its secret cannot be shown again: revoke it, and create another one under a new key.`;
+  const detail = `No token was created by this attempt. If the first request with this Idempotency-Key created one, its id is ${id}, and its secret cannot be shown again. Revoke it, and create another with a new key.`;
   return { code: "request_mismatch", detail };
 }
 
@@ -165,12 +167,12 @@ type Scope = { readonly exact: string } | { readonly prefix: string };
 /** The scope of a grant or a question; only keys and locks have names. */
 function scopeOf({ kind, exact, prefix }: Pick<Schemas["Grant"], "kind" | "exact" | "prefix">): Result<Scope, Problem> {
   if (exact !== undefined && prefix !== undefined)
-    return err(invalidRequest("One name and a prefix exclude each other.", "prefix"));
+    return err(invalidRequest("Give either a name or a prefix, not both.", "prefix"));
   const isNamed = kind === "config" || kind === "lock";
   if (!isNamed && (exact !== undefined || (prefix ?? "") !== ""))
-    return err(invalidRequest(`Rights on ${kind} are for everything of its kind: leave out the name.`, "kind"));
+    return err(invalidRequest(`Permissions on ${kind} cannot be limited to a name or a prefix. Omit it.`, "kind"));
   // The document bounds characters, and the state machine bytes.
   if (Buffer.byteLength(exact ?? prefix ?? "") > nameBytesMax)
-    return err(invalidRequest(`A name or a prefix has at most ${nameBytesMax} bytes of UTF-8.`, "prefix"));
+    return err(invalidRequest(`The name or prefix exceeds the limit of ${nameBytesMax} bytes of UTF-8.`, "prefix"));
   return ok(exact === undefined ? { prefix: prefix ?? "" } : { exact });
 }

@@ -36,7 +36,7 @@ export async function answerAtLeader(
   if (sender !== undefined) return err(forwardLoop({ nodeId, sender: String(sender), leaderId }));
   const leader = members.find((member) => member.id === leaderId);
   if (leader === undefined || leader.address.apiUrl === "")
-    return err(noLeaderProblem("The cluster has no leader that this node can reach. Nothing was changed."));
+    return err(noLeaderProblem("This node cannot reach a leader. Nothing was changed."));
   const hop = { nodeId, url: leader.address.apiUrl, timeoutMs: answerAfterMs(limitMs, limitMs) };
   return forward(exchange, { ...hop, leaderId: leader.id }, context);
 }
@@ -67,8 +67,8 @@ async function forward({ request, body }: Forwardable, hop: Hop, context: ApiCon
     bytes,
   });
   if (asked.ok) return ok(asked.value);
-  if (!asked.error.left) return err(noLeaderProblem(`The leader ${hop.leaderId} does not answer at ${hop.url}.`));
+  if (!asked.error.left) return err(noLeaderProblem(`The leader ${hop.leaderId} is not reachable at ${hop.url}.`));
   return err(
-    outcomeUnknownProblem(`The leader ${hop.leaderId} did not answer in time. Look at GET /v1/cluster before you repeat it.`),
+    outcomeUnknownProblem(`The leader ${hop.leaderId} did not respond in time. Check GET /v1/cluster before you retry.`),
   );
 }

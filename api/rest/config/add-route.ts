@@ -2,7 +2,7 @@
  * This file answers POST /v1/add/{key}: a key whose value is a number, and counts.
  */
 import { err, ok } from "../../../src/base/result.ts";
-import { commentFault, type Precondition, type WriteOptions } from "../../../src/node/service.ts";
+import { commentBytesMax, commentFault, type Precondition, type WriteOptions } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
@@ -28,7 +28,8 @@ export async function add(
   context: ApiContext,
 ): Promise<Answer> {
   const { key, precondition, by = 1, min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER, comment = null } = asked;
-  if (comment !== null && commentFault(comment) !== null) return err(invalidRequest("The comment is too long.", "body/comment"));
+  if (comment !== null && commentFault(comment) !== null)
+    return err(invalidRequest(`The comment exceeds the limit of ${commentBytesMax} bytes of UTF-8.`, "body/comment"));
   const leaseId = asked.leaseId === undefined ? ok(null) : leaseIdOf(asked.leaseId);
   if (!leaseId.ok) return leaseId;
   const added = await context.service.execute<"configAdd">(

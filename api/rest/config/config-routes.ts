@@ -61,8 +61,8 @@ export function bindConfigRoutes(router: Router, context: ApiContext): void {
 
 /** The size of a value at most, and what to say of a larger one. */
 export function valueSize({ limits }: ApiContext): { readonly bytesMax: number; readonly what: string; readonly wayOut: string } {
-  const wayOut = "Keep large data in a blob store and its address here.";
-  return { bytesMax: limits.valueBytesMax, what: "A value", wayOut };
+  const wayOut = "Store large data in a blob store, and keep its address here.";
+  return { bytesMax: limits.valueBytesMax, what: "The value", wayOut };
 }
 
 async function getConfig(exchange: Exchange<"getConfig">, context: ApiContext): Promise<Answer> {
@@ -92,7 +92,8 @@ function headerOf(contentType: string): string {
 /** A long poll: reads again after each change of the key, until the client would be told something new. */
 async function pollConfig(exchange: Exchange<"getConfig">, context: ApiContext): Promise<Answer> {
   const { path, query, headers } = exchange;
-  if (query.revision !== undefined) return err(invalidRequest("A key at a revision never changes.", "query/waitMs"));
+  if (query.revision !== undefined)
+    return err(invalidRequest("waitMs cannot be combined with revision, because a past version never changes.", "query/waitMs"));
   const leftMs = timeLeft(query.waitMs ?? 0, context);
   for (;;) {
     const reached = context.service.position().revision;
@@ -121,7 +122,7 @@ function guardOf({
   readonly fence?: number;
 }): Result<{ readonly guard: Guard } | undefined, Problem> {
   if (lock === undefined && fence === undefined) return ok(undefined);
-  if (lock === undefined || fence === undefined) return err(invalidRequest("`lock` and `fence` go together.", "query/lock"));
+  if (lock === undefined || fence === undefined) return err(invalidRequest("Send `lock` and `fence` together.", "query/lock"));
   const name = keyOf(lock, "query/lock");
   return name.ok ? ok({ guard: { name: lock, fence: toFence(fence) } }) : name;
 }
@@ -279,7 +280,7 @@ async function getConfigHistory(exchange: Exchange<"getConfigHistory">, context:
   const bytesMax = context.limits.pageBytesMax;
   const before = cursor.value?.revision ?? null;
   if (cursor.value !== null && (cursor.value.after !== path.key || before === null))
-    return err(invalidRequest("The cursor is one of another key.", "query/cursor"));
+    return err(invalidRequest("The cursor belongs to the history of a different key.", "query/cursor"));
   const page = await context.service.read(
     { kind: "configHistory", key: path.key, before, limit: pageLimitOf(query), bytesMax },
     options,
@@ -327,15 +328,17 @@ export function checkValue(header: string | undefined, bytes: Buffer): Result<st
   const contentType = header?.trim() ?? "application/octet-stream";
   // The grammar is ASCII, so characters are bytes.
   if (!contentTypeGrammar.test(contentType) || contentType.length > labelBytesMax)
-    return err(unsupportedMediaType(`The Content-Type is not a media type of at most ${labelBytesMax} characters.`));
+    return err(unsupportedMediaType(`Content-Type must be a valid media type of at most ${labelBytesMax} characters.`));
   if (formTypes.has(mediaTypeOf(contentType))) {
     return err(
-      unsupportedMediaType("A form is not a value: send the type of the value, for example Content-Type: application/json."),
+      unsupportedMediaType(
+        "Form data cannot be stored as a value. Send the value's own type, for example Content-Type: application/json.",
+      ),
     );
   }
   const kind = valueKindOf(contentType);
   if (kind !== "bytes" && !isUtf8Charset(contentType)) {
-    return err(unsupportedMediaType("JSON and text are UTF-8 here: name that charset, or none."));
+    return err(unsupportedMediaType("JSON and text values must be UTF-8. Specify charset=utf-8, or omit the charset."));
   }
   switch (kind) {
     case "json": {
@@ -343,7 +346,14 @@ export function checkValue(header: string | undefined, bytes: Buffer): Result<st
       return parsed.ok ? ok(contentType) : parsed;
     }
     case "text":
-      return isUtf8(bytes) ? ok(contentType) : err(invalidRequest("Text values are UTF-8, and this body is not.", "body"));
+      return isUtf8(bytes)
+        ? ok(contentType)
+        : err(
+            invalidRequest(
+              "The body is not valid UTF-8, which a text value must be. Use application/octet-stream for other data.",
+              "body",
+            ),
+          );
     case "bytes":
       return ok(contentType);
     default:
@@ -362,5 +372,7 @@ export function decodeComment(header: string | undefined): Result<string | null,
       // Refused below.
     }
   }
-  return err(invalidRequest("Keyhold-Comment is not percent-encoded UTF-8 (a bare % is written %25).", "header/Keyhold-Comment"));
+  return err(
+    invalidRequest("Keyhold-Comment must be percent-encoded UTF-8. Write a literal % as %25.", "header/Keyhold-Comment"),
+  );
 }

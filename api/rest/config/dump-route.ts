@@ -36,7 +36,7 @@ function linesOf(snapshot: WatchSnapshot, bytesMax: number): BodyParts {
     next() {
       if (ended) return ok(null);
       const page = snapshot.next({ bytesMax });
-      if (!page.ok) return err("history was compacted, or a right was taken away, before the client had read the dump");
+      if (!page.ok) return err("history was compacted, or a permission was revoked, before the client had read the dump");
       // In JSON a line can end only between its parts, where a space means the same.
       const lines = page.value.config.map((entry) => configEntryJson(entry).replaceAll(/[\r\n]/g, " "));
       count += lines.length;

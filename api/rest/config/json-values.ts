@@ -3,7 +3,7 @@
  */
 import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { commentFault } from "../../../src/node/service.ts";
+import { commentBytesMax, commentFault } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
@@ -26,7 +26,8 @@ export function versionOf(asked: JsonVersion, context: ApiContext): Result<Omit<
   if (!value.ok) return value;
   const size = valueSize(context);
   if (value.value.length > size.bytesMax) return err(tooLarge(size));
-  if (comment !== null && commentFault(comment) !== null) return err(invalidRequest("The comment is too long.", "body/comment"));
+  if (comment !== null && commentFault(comment) !== null)
+    return err(invalidRequest(`The comment exceeds the limit of ${commentBytesMax} bytes of UTF-8.`, "body/comment"));
   const leaseId = asked.leaseId === undefined ? ok(null) : leaseIdOf(asked.leaseId);
   if (!leaseId.ok) return leaseId;
   return ok({ key, value: value.value, contentType, leaseId: leaseId.value, comment });
@@ -45,7 +46,12 @@ function plainBytes(value: unknown, contentType: string): Result<Buffer, Problem
   const kind = valueKindOf(contentType);
   if (kind === "json") return ok(jsonBytes(value));
   if (kind === "text" && typeof value === "string") return ok(Buffer.from(value));
-  return err(invalidRequest(`A value of type ${contentType} is ${kind === "text" ? "a string" : "in base64"}.`, "body/value"));
+  return err(
+    invalidRequest(
+      `A value of type ${contentType} must be ${kind === "text" ? "a string" : "sent with encoding base64"}.`,
+      "body/value",
+    ),
+  );
 }
 
 function jsonBytes(value: unknown): Buffer {
@@ -54,5 +60,5 @@ function jsonBytes(value: unknown): Buffer {
 
 function base64Bytes(value: unknown): Result<Buffer, Problem> {
   const isBase64 = typeof value === "string" && value.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(value);
-  return isBase64 ? ok(Buffer.from(value, "base64")) : err(invalidRequest("The value is not base64.", "body/value"));
+  return isBase64 ? ok(Buffer.from(value, "base64")) : err(invalidRequest("The value is not valid base64.", "body/value"));
 }

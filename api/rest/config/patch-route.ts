@@ -51,7 +51,9 @@ async function patchConfig(
   const { leftMs } = pace;
   const { asked, path, headers, bytes, caller, request, response } = exchange;
   if (!patchTypes.has(mediaTypeOf(request.headers["content-type"] ?? "")))
-    return err(unsupportedMediaType("A patch is a JSON merge patch: send it with Content-Type: application/merge-patch+json."));
+    return err(
+      unsupportedMediaType("The body must be a JSON merge patch. Send it with Content-Type: application/merge-patch+json."),
+    );
   const isJson = await checkInTurn(bytes, pace);
   if (!isJson.ok) return isJson;
   const comment = decodeComment(headers["Keyhold-Comment"]);
@@ -112,7 +114,7 @@ async function confirmUnchanged(
 }
 
 const nameWithoutVersion = invalidRequest(
-  "A repeat is merged with the version that the first attempt met: with an Idempotency-Key, send its ETag in If-Match.",
+  "A patch with an Idempotency-Key requires the key's ETag in If-Match, so that a retry merges with the same version.",
   "header/Idempotency-Key",
 );
 

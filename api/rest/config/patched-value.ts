@@ -23,7 +23,7 @@ export async function mergedInto(
   pace: Pace,
 ): Promise<Result<Uint8Array | null, Problem>> {
   if (valueKindOf(contentType) !== "json")
-    return err(invalidRequest(`The value is ${contentType}, and only JSON can be patched.`, "path/key"));
+    return err(invalidRequest(`Only JSON values can be patched, but this value is ${contentType}.`, "path/key"));
   const bytes = value.byteLength + patch.length;
   const takeTurn = () => pace.bulkTurns({ bytes, timeoutMs: pace.leftMs() });
   const isLarge = bytes > plainBytesMax;
@@ -42,7 +42,7 @@ export async function mergedInto(
   const checked = await checkInTurn(merged.value, pace);
   if (checked.ok) return merged;
   if (checked.error.code !== "invalid_request") return checked;
-  return err(invalidRequest(`A put of the patched value would be refused: ${checked.error.detail}`, "body"));
+  return err(invalidRequest(`The patched value is invalid: ${checked.error.detail}`, "body"));
 }
 
 /** Whether `bytes` are JSON that a put could write. Keeps nothing of what it parses, for many patches may wait. */

@@ -47,7 +47,12 @@ async function rollback(exchange: Exchange<"rollbackPrefix">, context: ApiContex
   const { prefix, dryRun = false } = body;
   const write = writeOptionsOf(exchange);
   if (write.requestId !== null && body.fromRevision === undefined && !dryRun)
-    return err(invalidRequest("With an Idempotency-Key, send the `fromRevision` of a dry run.", "body/fromRevision"));
+    return err(
+      invalidRequest(
+        "A prefix rollback with an Idempotency-Key requires `fromRevision`. Take it from a dry run.",
+        "body/fromRevision",
+      ),
+    );
   const comment = rollbackComment(body);
   if (!comment.ok) return comment;
   const named = prefix === "" ? ok(prefix) : keyOf(prefix, "body/prefix");
@@ -117,9 +122,9 @@ async function differences(
 const fieldBytes = 2 * nameBytesMax + commentBytesMax + labelBytesMax + 60;
 
 const tooMuch = tooLarge({
-  what: `A rollback changes at most ${transactionWritesMax} keys and`,
+  what: `The rollback changes more than ${transactionWritesMax} keys or`,
   bytesMax: batchBytesMax,
-  wayOut: "Roll back longer prefixes one after the other.",
+  wayOut: "Roll back narrower prefixes one at a time.",
 });
 
 function walk(

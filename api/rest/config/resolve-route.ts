@@ -81,7 +81,8 @@ class Resolution {
     if (from !== undefined) this.references.set(key, modRevision);
     const { valueBytesMax } = this.#context.limits;
     this.#bytes += value.byteLength;
-    if (this.#bytes > valueBytesMax) return broken(from ?? key, key, `makes more than ${valueBytesMax} bytes of it`);
+    if (this.#bytes > valueBytesMax)
+      return broken(from ?? key, key, `makes the resolved value larger than ${valueBytesMax} bytes`);
     const text = Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString();
     const kind = valueKindOf(contentType);
     if (kind === "text") return ok(text);
@@ -91,12 +92,11 @@ class Resolution {
     const top = { value: exactJson.parse(text) };
     for (const reference of referencesIn(top)) {
       // Nothing can have such a name, and the state is not asked for it.
-      if (nameFault(reference.key) !== null) return broken(key, reference.key.slice(0, nameBytesMax), "is no key");
+      if (nameFault(reference.key) !== null) return broken(key, reference.key.slice(0, nameBytesMax), "is not a valid key");
       const step = [...way, key];
-      if (step.includes(reference.key)) return broken(key, reference.key, "leads back to it");
-      if (step.length > stepsMax) return broken(key, reference.key, `is more than ${stepsMax} references away`);
-      if (++this.#followed > referencesMax)
-        return broken(key, reference.key, `is one reference too many: at most ${referencesMax}`);
+      if (step.includes(reference.key)) return broken(key, reference.key, "creates a reference cycle");
+      if (step.length > stepsMax) return broken(key, reference.key, `is more than ${stepsMax} references deep`);
+      if (++this.#followed > referencesMax) return broken(key, reference.key, `exceeds the limit of ${referencesMax} references`);
       const inner = await this.valueOf(reference.key, step);
       if (!inner.ok) return inner;
       reference.holder[reference.name] = inner.value;

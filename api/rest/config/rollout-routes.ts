@@ -37,7 +37,9 @@ export function bindRolloutRoutes(router: Router, context: ApiContext): void {
 async function start(exchange: Exchange<"startRollout">, context: ApiContext): Promise<Answer> {
   const [{ key }, { body }] = [exchange.path, exchange];
   if (isReserved(key))
-    return err(invalidRequest("Schemas, policies and staged changes are the same for all clients.", "path/key"));
+    return err(
+      invalidRequest("Schemas, policies and staged changes cannot be rolled out gradually. Write them directly.", "path/key"),
+    );
   const plan = planOf(body, context);
   if (!plan.ok) return plan;
   const comment = commentOf(body.comment);
@@ -64,13 +66,19 @@ function planOf(body: BodyOf<"startRollout">, { limits }: ApiContext): Result<Om
   const value = Buffer.from(exactJson.stringify(body.value));
   const bytesMax = Math.min(rolloutBytesMax, limits.valueBytesMax);
   if (value.length > bytesMax)
-    return err(tooLarge({ what: "The value of a rollout", bytesMax, wayOut: "Roll out the name of a key that has it." }));
+    return err(
+      tooLarge({
+        what: "The rollout value",
+        bytesMax,
+        wayOut: "Store the data under another key, and roll out that key's name.",
+      }),
+    );
   const steps = body.steps.map(({ percent, forMs = null }) => ({ percent, forMs }));
   if (hasUnreachableStep(steps))
-    return err(invalidRequest("Only the last step may be without `forMs`: those after it would never begin.", "body/steps"));
+    return err(invalidRequest("Only the last step may omit `forMs`. Later steps would never start.", "body/steps"));
   const labels = Object.entries(body.labels ?? {});
   if (labels.flat().some((text) => labelFault(text) !== null))
-    return err(invalidRequest(`Names and values of labels are Unicode of at most ${labelBytesMax} bytes.`, "body/labels"));
+    return err(invalidRequest(`Label names and values must be valid Unicode of at most ${labelBytesMax} bytes.`, "body/labels"));
   const healthKey = body.healthKey === undefined ? ok(null) : keyOf(body.healthKey, "body/healthKey");
   return healthKey.ok ? ok({ value, steps, labels, healthKey: healthKey.value }) : healthKey;
 }

@@ -36,7 +36,9 @@ export async function openAuditStream(watch: AuditWatch, context: ApiContext): P
   const last = newest.value.items[0]?.number ?? 0;
   const after = from === undefined ? last : Math.max(0, from - 1);
   if (after > last)
-    return err(invalidRequest(`The trail ends with record ${last}. That of a restored store begins with 1 again.`, "query/from"));
+    return err(
+      invalidRequest(`The audit log ends at record ${last}. After a restore, record numbers start again at 1.`, "query/from"),
+    );
   return ok(new AuditStream({ ...watch, after }, context));
 }
 

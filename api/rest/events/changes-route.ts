@@ -35,7 +35,7 @@ export function bindChangesRoute(router: Router, context: ApiContext): void {
 }
 
 const noTarget = invalidRequest(
-  "An election or a group takes a `key` and nothing else; others take a `key` or a `prefix`, and in `events` the kinds of `EventFilter`.",
+  "Invalid watch target. An election or a group takes only `key`. Other kinds take either `key` or `prefix`, and `events` must list kinds from `EventFilter`.",
   "query/kind",
 );
 

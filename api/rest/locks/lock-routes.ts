@@ -8,6 +8,7 @@ import { extended } from "../../../src/base/extended.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   type CommandBody,
+  commentBytesMax,
   commentFault,
   type ReadOptions,
   termsOf,
@@ -200,7 +201,8 @@ async function askForRelease(exchange: Exchange<"askForRelease">, context: ApiCo
   const by = ownerOf(exchange.body.by);
   if (!by.ok) return by;
   const { reason = null } = exchange.body;
-  if (reason !== null && commentFault(reason) !== null) return err(invalidRequest("The reason is too long.", "body/reason"));
+  if (reason !== null && commentFault(reason) !== null)
+    return err(invalidRequest(`The reason exceeds the limit of ${commentBytesMax} bytes of UTF-8.`, "body/reason"));
   const asked = await context.service.execute<"lockAsk">(
     { kind: "lockAsk", name, by: by.value, reason },
     writeOptionsOf(exchange),
