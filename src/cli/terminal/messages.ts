@@ -53,6 +53,9 @@ const wayOut: Readonly<Record<string, string>> = {
 /** The same for errors that share their code with others, and are known by words of their detail. */
 const wayOutByWords = [
   ["certificate is refused", "name the CA that signed it: --ca"],
+  ["certificate verification failed", "name the CA that signed it: --ca"],
+  ["requires a comment on every write", "give one with -m"],
+  // The wording of nodes older than 0.2.0.
   ["asks each write for a comment", "give one with -m"],
 ] as const;
 
