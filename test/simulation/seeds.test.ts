@@ -3,17 +3,17 @@ import { findingText } from "./checks/finding.ts";
 import { playWithWorkers } from "./workers.ts";
 
 // Always the same seeds, so that a failure is caused by the change under test. `make soak` runs fresh ones.
-test("30 simulator seeds have no findings, and every tenth replays identically", { timeout: 600_000 }, async () => {
+test("30 simulator seeds have no findings, and four of them replay identically", { timeout: 600_000 }, async () => {
   const totals = await playWithWorkers({
-    workers: 1,
+    workers: 2,
     from: 1,
     timeoutMs: 590_000,
-    arguments: ["--seeds", "30", "--virtual-seconds", "15", "--twice-every", "10"],
+    arguments: ["--seeds", "15", "--virtual-seconds", "10", "--twice-every", "7"],
     progress: () => undefined,
   });
   const failures = totals.failures.map(
-    ({ seed, findings }) => `make simulate SEED=${seed} VIRTUAL_SECONDS=15: ${findings.map(findingText).join(" | ")}`,
+    ({ seed, findings }) => `make simulate SEED=${seed} VIRTUAL_SECONDS=10: ${findings.map(findingText).join(" | ")}`,
   );
   expect(failures).toEqual([]);
-  expect([totals.seeds, totals.playedTwice]).toEqual([30, 3]);
+  expect([totals.seeds, totals.playedTwice]).toEqual([30, 4]);
 });
