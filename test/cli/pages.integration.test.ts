@@ -1,41 +1,58 @@
 /**
- * This file runs the examples of the documentation, in the order of its pages, on a cluster of `keyhold dev`, and compares what comes
- * out with what the pages show. The marks of the blocks are described in test/docs/pages.ts.
+ * Runs the marked examples of every Markdown page and compares their output with the page. Each page gets a new cluster and an
+ * empty directory. test/docs/pages.ts describes the marks.
  */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { freeBasePort } from "../cluster/ports.ts";
 import { keyholdMain } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
-import { type Block, blocksOf, outputPattern, root, runnablePages } from "../docs/pages.ts";
+import { allPages, type Block, blocksOf, outputPattern, root } from "../docs/pages.ts";
 
-const readyMsMax = 60_000;
-const blockMsMax = 60_000;
-const outputMsMax = 60_000;
-/** Within the checkout, so that programs find the packages that a reader's programs find. */
-const programs = join(root, "dist/pages");
+const timeoutMs = 60_000;
+/** Inside the checkout, so that the examples find express, zod and `npx keyhold`. */
+const scratch = join(root, "dist/pages");
+const tsconfig = join(scratch, "tsconfig.json");
+const runnablePages = allPages().filter((page) => blocksOf(page).some(({ kind }) => kind === "run"));
 
-let data = "";
-let basePort = 0;
-let cluster: Running | undefined;
+beforeAll(() => {
+  rmSync(scratch, { recursive: true, force: true });
+  mkdirSync(join(scratch, "bin"), { recursive: true });
+  writeFileSync(join(scratch, "bin/keyhold"), `#!/bin/sh\nexec "${process.execPath}" "${keyholdMain}" "$@"\n`, { mode: 0o755 });
+  const compilerOptions = {
+    strict: true,
+    noEmit: true,
+    skipLibCheck: true,
+    allowImportingTsExtensions: true,
+    module: "nodenext",
+    target: "es2022",
+    lib: ["esnext", "dom"],
+    types: ["node"],
+    // The SDK's source, which saves a build. The packed SDK has its own tests.
+    paths: {
+      "@keyhold/client": [join(root, "openapi/client/index.ts")],
+      "@keyhold/client/node": [join(root, "openapi/node/cache-file.ts")],
+    },
+  };
+  writeFileSync(tsconfig, JSON.stringify({ compilerOptions, include: ["typed"] }));
+});
 
-/** A process, and what it has printed so far. */
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+
+/** A child process and its output so far. */
 class Running {
   output = "";
   errors = "";
-  /** Whether it has ended and everything it printed is here: its exit can be heard of before its last words. */
+  /** True once all output has arrived, which can be after the `exit` event. */
   isClosed = false;
   readonly child: ChildProcess;
 
-  constructor(command: string, args: readonly string[]) {
-    const endpoints = [1, 2, 3].map((node) => `http://127.0.0.1:${basePort + node}`).join();
-    // The command finds the nodes of `make run` by itself; here they have other ports.
-    const env = { ...process.env, KEYHOLD_ENDPOINTS: endpoints };
-    this.child = spawn(command, args, { cwd: root, env, stdio: ["pipe", "pipe", "pipe"] });
+  constructor(command: string, args: readonly string[], options: { cwd: string; env: NodeJS.ProcessEnv }) {
+    this.child = spawn(command, args, options);
     this.child.stdout?.on("data", (chunk: Buffer) => {
       this.output += chunk.toString().replaceAll("\r", "");
     });
@@ -47,56 +64,66 @@ class Running {
     });
   }
 
-  get hasEnded(): boolean {
+  get hasExited(): boolean {
     return this.child.exitCode !== null || this.child.signalCode !== null;
   }
 
   async stop(): Promise<void> {
-    if (this.hasEnded) return;
-    const ended = once(this.child, "exit");
+    if (this.hasExited) return;
+    const exited = once(this.child, "exit");
     this.child.kill("SIGTERM");
-    await ended;
+    await exited;
   }
 }
 
-beforeAll(async () => {
-  mkdirSync(programs, { recursive: true });
-  data = mkdtempSync(join(tmpdir(), "keyhold-pages-"));
-  basePort = await freeBasePort(3);
-  const args = [keyholdMain, "dev", "--data-dir", data, "--base-port", String(basePort)];
-  const dev = new Running(process.execPath, args);
-  cluster = dev;
-  await until("the cluster is ready", readyMsMax, () => {
-    if (dev.hasEnded) throw new Error(dev.errors);
-    return dev.output.includes("Keyhold is ready: 3 nodes") ? true : undefined;
-  });
-}, 2 * readyMsMax);
-
-afterAll(async () => {
-  await cluster?.stop();
-  rmSync(data, { recursive: true, force: true });
-  rmSync(programs, { recursive: true, force: true });
-});
-
-/** The pages name the ports of `make run`; the cluster of the test has others. */
-const withPorts = (text: string) => text.replaceAll(/\b700([1-3])\b/g, (_, digit) => String(basePort + Number(digit)));
-
-/** The shell and the programs of one page. */
+/** The cluster, the shell and the programs of one page. */
 class PageRun {
-  readonly #shell = new Running("bash", ["--noprofile", "--norc"]);
+  readonly #directory = mkdtempSync(join(scratch, "page-"));
+  readonly #data = mkdtempSync(join(tmpdir(), "keyhold-pages-"));
   readonly #programs = new Map<string, Running>();
-  #blocks = 0;
+  readonly #basePort: number;
+  readonly #cluster: Running;
+  readonly #shell: Running;
 
-  /** What a block printed. Settles when it has ended; rejects when one of its commands failed. */
+  constructor(basePort: number, blocks: readonly Block[]) {
+    this.#basePort = basePort;
+    const text = blocks.map((block) => block.text).join("");
+    // One node starts faster, and is enough for a page that names no other.
+    const nodes = /\b700[23]\b/.test(text) ? "3" : "1";
+    const args = [keyholdMain, "dev", "--nodes", nodes, "--data-dir", this.#data, "--base-port", String(basePort)];
+    this.#cluster = this.#spawn(process.execPath, args, { KEYHOLD_ETCD_FACE: String(text.includes("/v3/")) });
+    this.#shell = this.#spawn("bash", ["--noprofile", "--norc"], {
+      KEYHOLD_ENDPOINTS: `http://127.0.0.1:${basePort + 1}`,
+      PATH: `${join(scratch, "bin")}${delimiter}${process.env["PATH"]}`,
+      XDG_CONFIG_HOME: this.#directory,
+    });
+  }
+
+  #spawn(command: string, args: readonly string[], env: NodeJS.ProcessEnv): Running {
+    return new Running(command, args, { cwd: this.#directory, env: { ...process.env, NO_COLOR: "1", ...env } });
+  }
+
+  /** Replaces the pages' ports with free ones: 7001 to 7003 are nodes, and 3000 is the reader's own server. */
+  withPorts(text: string): string {
+    return text.replaceAll(/\b(?:700([1-3])|3000)\b/g, (_, node) => String(this.#basePort + Number(node ?? 4)));
+  }
+
+  async ready(): Promise<void> {
+    await until("the cluster is ready", timeoutMs, () => {
+      if (this.#cluster.hasExited) throw new Error(this.#cluster.errors);
+      return this.#cluster.output.includes("Keyhold is ready") ? true : undefined;
+    });
+  }
+
+  /** Runs a shell block and returns its output. Fails if one of its commands does. */
   async shell({ place, text }: Block): Promise<string> {
-    this.#blocks += 1;
-    const file = join(programs, `block-${this.#blocks}.sh`);
-    writeFileSync(file, `trap 'echo "FAILED: $BASH_COMMAND"' ERR\n${withPorts(text)}`);
-    const marker = `end of block ${this.#blocks}`;
+    const file = join(this.#data, "block.sh");
+    writeFileSync(file, `trap 'echo "FAILED: $BASH_COMMAND"' ERR\n${this.withPorts(text)}`);
+    const marker = `end of ${place}`;
     const begin = this.#shell.output.length;
-    this.#shell.child.stdin?.write(`source ${file} </dev/null; printf '\\n%s\\n' '${marker}'\n`);
-    const printed = await until(`${place} has ended`, blockMsMax, () => {
-      if (this.#shell.hasEnded) throw new Error(`${place} ended the shell: ${this.#shell.errors}`);
+    this.#shell.child.stdin?.write(`source "${file}" </dev/null; printf '\\n%s\\n' '${marker}'\n`);
+    const printed = await until(`${place} has finished`, timeoutMs, () => {
+      if (this.#shell.hasExited) throw new Error(`${place} exited the shell: ${this.#shell.errors}`);
       const end = this.#shell.output.indexOf(`\n${marker}\n`, begin);
       return end < 0 ? undefined : this.#shell.output.slice(begin, end);
     });
@@ -105,81 +132,67 @@ class PageRun {
   }
 
   start({ name, language, text }: Block): void {
-    const file = join(programs, name);
-    writeFileSync(file, withPorts(text));
-    const args = language === "ts" ? ["--import", "tsx", file] : [file];
-    this.#programs.set(name, new Running(process.execPath, args));
+    writeFileSync(join(this.#directory, name), this.withPorts(text));
+    const args = language === "ts" ? ["--import", "tsx", name] : [name];
+    this.#programs.set(name, this.#spawn(process.execPath, args, { TSX_TSCONFIG_PATH: tsconfig }));
   }
 
-  /** Settles when the program has printed what the block shows, after all that was compared before. */
-  async told({ place, name, text }: Block): Promise<void> {
+  /** Waits until the program's next output matches the block, and consumes it. */
+  async expectOutput({ place, name, text }: Block): Promise<void> {
     const program = this.#programs.get(name);
-    if (program === undefined) throw new Error(`${place}: ${name} does not run`);
-    const pattern = new RegExp(`^${outputPattern(text)}\\n`);
-    const found = await until(`${place}: ${name} prints this`, outputMsMax, () =>
+    if (program === undefined) throw new Error(`${place}: ${name} was not started`);
+    const pattern = new RegExp(`^${outputPattern(this.withPorts(text))}\\n`);
+    const found = await until(`${place}: ${name} prints this`, timeoutMs, () =>
       program.isClosed ? (pattern.exec(program.output)?.[0] ?? "") : pattern.exec(program.output)?.[0],
     ).catch(() => "");
     if (found === "") throw new Error(`${place}: ${name} printed ${program.output}${program.errors}`);
     program.output = program.output.slice(found.length);
   }
 
-  /** A program that has ended by itself did so in order, and printed nothing that the page does not show. */
-  checkEnded(): void {
-    for (const [name, { hasEnded, child, output, errors }] of this.#programs) {
-      if (hasEnded) expect([name, child.exitCode, output, errors]).toEqual([name, 0, "", ""]);
+  /** A program that has exited must have succeeded, and printed only what the page shows. */
+  checkExited(): void {
+    for (const [name, { hasExited, child, output, errors }] of this.#programs) {
+      if (hasExited) expect([name, child.exitCode, output, errors]).toEqual([name, 0, "", ""]);
     }
   }
 
   async stop(): Promise<void> {
     await Promise.all([this.#shell, ...this.#programs.values()].map((running) => running.stop()));
+    await this.#cluster.stop();
+    rmSync(this.#data, { recursive: true, force: true });
   }
 }
 
-test.each(runnablePages)("%s prints what it shows", { timeout: 240_000 }, async (page) => {
-  const run = new PageRun();
+test("the README is among the pages with runnable examples", () => {
+  expect(runnablePages).toContain("README.md");
+});
+
+test.each(runnablePages)("the examples of %s print what the page shows", async (page) => {
+  const blocks = blocksOf(page).filter(({ kind }) => kind !== "check");
+  const run = new PageRun(await freeBasePort(4), blocks);
   let printed = "";
   try {
-    for (const block of blocksOf(page)) {
+    await run.ready();
+    for (const block of blocks) {
       if (block.kind === "run" && block.language === "sh") printed = await run.shell(block);
       else if (block.kind === "run") run.start(block);
-      else if (block.name === "" || block.name === "unordered") compare(block, printed);
-      else await run.told(block);
+      else if (block.name !== "") await run.expectOutput(block);
+      else expect(printed.trimEnd(), block.place).toMatch(new RegExp(`^${outputPattern(run.withPorts(block.text))}$`));
     }
-    run.checkEnded();
+    run.checkExited();
   } finally {
     await run.stop();
   }
 });
 
-function compare({ place, name, text }: Block, printed: string): void {
-  const shown = withPorts(text).trimEnd();
-  if (name === "") {
-    expect(printed.trimEnd(), place).toMatch(new RegExp(`^${outputPattern(shown)}$`));
-    return;
+test("the TypeScript examples have no type errors", () => {
+  const typed = join(scratch, "typed");
+  mkdirSync(typed);
+  writeFileSync(join(typed, "client.d.ts"), 'declare const client: import("@keyhold/client").KeyholdClient;\n');
+  for (const { place, kind, language, text } of allPages().flatMap(blocksOf)) {
+    if (kind !== "output" && language === "ts") writeFileSync(join(typed, `${place.replaceAll(/\W/g, "-")}.mts`), text);
   }
-  const found = printed.trimEnd().split("\n");
-  for (const line of shown.split("\n")) {
-    const index = found.findIndex((other) => new RegExp(`^${outputPattern(line)}$`).test(other));
-    expect(index, `${place}: no line is ${line}\n${found.join("\n")}`).toBeGreaterThanOrEqual(0);
-    found.splice(index, 1);
-  }
-  expect(found, place).toEqual([]);
-}
-
-test("the programs of the pages have no type errors", { timeout: 120_000 }, () => {
-  const files = runnablePages.flatMap((page) =>
-    blocksOf(page).filter(({ kind, language }) => kind === "run" && language === "ts"),
-  );
-  const paths = files.map(({ name, text }) => {
-    const path = join(programs, `typed-${name}`);
-    writeFileSync(path, text);
-    return path;
-  });
-  const flags =
-    "--noEmit --ignoreConfig --strict --skipLibCheck --module nodenext --target es2022 --lib esnext,dom --types node".split(" ");
-  const { status, stdout } = spawnSync(join(root, "node_modules/.bin/tsc"), [...flags, ...paths], {
-    cwd: root,
-    encoding: "utf8",
-  });
-  expect({ status, said: stdout }).toEqual({ status: 0, said: "" });
+  const tsc = join(root, "node_modules/typescript-native/bin/tsc");
+  const { status, stdout } = spawnSync(process.execPath, [tsc, "-p", tsconfig], { encoding: "utf8" });
+  expect({ status, stdout }).toEqual({ status: 0, stdout: "" });
 });

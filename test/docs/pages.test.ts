@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
 import { expect, test } from "vitest";
-import { allPages, anchorsOf, blocksOf, linksOf, root, runnablePages } from "./pages.ts";
+import { allPages, anchorsOf, blocksOf, linksOf, root } from "./pages.ts";
 
 const pages = allPages();
 
@@ -24,15 +24,20 @@ function leadsSomewhere(page: string, link: string): boolean {
 }
 
 test("an output follows what prints it: a shell block, or a program that the page has started", () => {
-  for (const page of runnablePages) {
+  for (const page of pages) {
     const started = new Set<string>();
     let last = "";
     for (const { place, kind, language, name } of blocksOf(page)) {
       if (kind === "run" && language !== "sh") started.add(name);
-      const follows = name === "" || name === "unordered" ? last === "run sh" : started.has(name);
+      const follows = name === "" ? last === "run sh" : started.has(name);
       if (kind === "output") expect(follows, place).toBe(true);
-      else expect(language === "sh" ? name === "" : /^[a-z-]+\.(mjs|ts)$/.test(name), place).toBe(true);
+      else if (kind === "check") expect([language, name], place).toEqual(["ts", ""]);
+      else expect(language === "sh" ? name === "" : /^[a-z-]+\.(mjs|mts)$/.test(name), place).toBe(true);
       last = `${kind} ${language}`;
     }
   }
+});
+
+test("the SDK's README has no relative link, because it is shipped without the other pages", () => {
+  expect(linksOf("openapi/README.md").filter((link) => !/^(https?:|#)/.test(link))).toEqual([]);
 });

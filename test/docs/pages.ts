@@ -1,13 +1,13 @@
 /**
- * This file reads the pages of the documentation: which there are, their links, and the fenced blocks that a test runs.
+ * Reads the Markdown pages: their links, and the fenced blocks that are marked for a test.
  *
- *   ```sh run             run in the shell of the page, from the root of the checkout; it ends by itself
- *   ```js run watch.mjs   saved under this name and started; it may run on
- *   ```json output        all that the shell block before it printed; `...` stands for any text within a line
- *   ```text output unordered      the same, its lines in any order
- *   ```text output watch.mjs      what this program prints next
+ *   ```sh run                  runs in the page's shell, in an empty directory, and must finish
+ *   ```ts run app.mts          is saved under this name and started; it may keep running (`js` works too)
+ *   ```json output             everything that the preceding shell block printed; `...` matches any text in a line
+ *   ```text output app.mts     what that program prints next
+ *   ```ts check                is only type-checked, with an SDK client named `client` in scope
  *
- * Any other block is only shown.
+ * Other blocks are only displayed.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
@@ -17,16 +17,13 @@ import { fileURLToPath } from "node:url";
 /** The checkout. */
 export const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** The pages that are run, in the order in which a newcomer meets them. */
-export const runnablePages = ["README.md", "openapi/GUIDE.md", "openapi/client/README.md"] as const;
-
 /** A fenced block that a test runs, or compares with what came out. */
 export type Block = {
   /** `README.md:35`, for messages. */
   readonly place: string;
-  readonly kind: "run" | "output";
+  readonly kind: "run" | "output" | "check";
   readonly language: string;
-  /** The name of a program, or how output is compared; empty when there is neither. */
+  /** The file name of a program, or empty. */
   readonly name: string;
   readonly text: string;
 };
@@ -39,7 +36,7 @@ export function allPages(): readonly string[] {
 }
 
 /** The text of a file of the checkout. */
-export function readPage(path: string): string {
+function readPage(path: string): string {
   return readFileSync(join(root, path), "utf8");
 }
 
@@ -49,13 +46,13 @@ export function blocksOf(page: string): readonly Block[] {
   return [...text.matchAll(/^```(\S+) (\S+)(?: (\S+))?\n([\s\S]*?)^```$/gm)].map((match) => {
     const [, language = "", kind = "", name = "", body = ""] = match;
     const place = `${page}:${text.slice(0, match.index).split("\n").length}`;
-    if (kind !== "run" && kind !== "output") throw new Error(`${place}: "${kind}" is no mark of a block`);
+    if (kind !== "run" && kind !== "output" && kind !== "check") throw new Error(`${place}: unknown block mark "${kind}"`);
     return { place, kind, language, name, text: body };
   });
 }
 
 /** A page without its fenced blocks. */
-export function proseOf(page: string): string {
+function proseOf(page: string): string {
   return readPage(page).replaceAll(/^```[\s\S]*?^```$/gm, "");
 }
 
