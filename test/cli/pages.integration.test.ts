@@ -14,31 +14,14 @@ import { until } from "../cluster/until.ts";
 import { allPages, type Block, blocksOf, outputPattern, root } from "../docs/pages.ts";
 
 const timeoutMs = 60_000;
-/** Inside the checkout, so that the examples find express, zod and `npx keyhold`. */
+/** Inside the checkout, so that the examples find the built SDK, express, zod and `npx keyhold`. */
 const scratch = join(root, "dist/pages");
-const tsconfig = join(scratch, "tsconfig.json");
 const runnablePages = allPages().filter((page) => blocksOf(page).some(({ kind }) => kind === "run"));
 
 beforeAll(() => {
   rmSync(scratch, { recursive: true, force: true });
   mkdirSync(join(scratch, "bin"), { recursive: true });
   writeFileSync(join(scratch, "bin/keyhold"), `#!/bin/sh\nexec "${process.execPath}" "${keyholdMain}" "$@"\n`, { mode: 0o755 });
-  const compilerOptions = {
-    strict: true,
-    noEmit: true,
-    skipLibCheck: true,
-    allowImportingTsExtensions: true,
-    module: "nodenext",
-    target: "es2022",
-    lib: ["esnext", "dom"],
-    types: ["node"],
-    // The SDK's source, which saves a build. The packed SDK has its own tests.
-    paths: {
-      "@keyhold/client": [join(root, "openapi/client/index.ts")],
-      "@keyhold/client/node": [join(root, "openapi/node/cache-file.ts")],
-    },
-  };
-  writeFileSync(tsconfig, JSON.stringify({ compilerOptions, include: ["typed"] }));
 });
 
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
@@ -91,7 +74,7 @@ class PageRun {
     // One node starts faster, and is enough for a page that names no other.
     const nodes = /\b700[23]\b/.test(text) ? "3" : "1";
     const args = [keyholdMain, "dev", "--nodes", nodes, "--data-dir", this.#data, "--base-port", String(basePort)];
-    this.#cluster = this.#spawn(process.execPath, args, { KEYHOLD_ETCD_FACE: String(text.includes("/v3/")) });
+    this.#cluster = this.#spawn(process.execPath, args, { KEYHOLD_ETCD_API: String(text.includes("/v3/")) });
     this.#shell = this.#spawn("bash", ["--noprofile", "--norc"], {
       KEYHOLD_ENDPOINTS: `http://127.0.0.1:${basePort + 1}`,
       PATH: `${join(scratch, "bin")}${delimiter}${process.env["PATH"]}`,
@@ -99,7 +82,7 @@ class PageRun {
     });
   }
 
-  #spawn(command: string, args: readonly string[], env: NodeJS.ProcessEnv): Running {
+  #spawn(command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Running {
     return new Running(command, args, { cwd: this.#directory, env: { ...process.env, NO_COLOR: "1", ...env } });
   }
 
@@ -134,7 +117,7 @@ class PageRun {
   start({ name, language, text }: Block): void {
     writeFileSync(join(this.#directory, name), this.withPorts(text));
     const args = language === "ts" ? ["--import", "tsx", name] : [name];
-    this.#programs.set(name, this.#spawn(process.execPath, args, { TSX_TSCONFIG_PATH: tsconfig }));
+    this.#programs.set(name, this.#spawn(process.execPath, args));
   }
 
   /** Waits until the program's next output matches the block, and consumes it. */
@@ -192,7 +175,9 @@ test("the TypeScript examples have no type errors", () => {
   for (const { place, kind, language, text } of allPages().flatMap(blocksOf)) {
     if (kind !== "output" && language === "ts") writeFileSync(join(typed, `${place.replaceAll(/\W/g, "-")}.mts`), text);
   }
+  const compilerOptions = { strict: true, skipLibCheck: true, module: "nodenext", lib: ["esnext", "dom"], types: ["node"] };
+  writeFileSync(join(typed, "tsconfig.json"), JSON.stringify({ compilerOptions }));
   const tsc = join(root, "node_modules/typescript-native/bin/tsc");
-  const { status, stdout } = spawnSync(process.execPath, [tsc, "-p", tsconfig], { encoding: "utf8" });
+  const { status, stdout } = spawnSync(process.execPath, [tsc, "--noEmit", "-p", typed], { encoding: "utf8" });
   expect({ status, stdout }).toEqual({ status: 0, stdout: "" });
 });
