@@ -23,9 +23,10 @@ const parts = {
     async build() {
       await tsc("-p . --declaration false --incremental false");
       await node("deploy/bundle.mjs");
-      // The public types of `keyhold/testing` refer to no other file.
+      // The public types of `keyhold/testing` refer to no other file. Without this `--lib`, tsc drops their `Symbol.asyncDispose`.
       await tsc(
-        "src/composition/test-cluster.ts --ignoreConfig --noResolve --declaration --emitDeclarationOnly --rootDir . --outDir dist",
+        "src/composition/test-cluster.ts --ignoreConfig --noResolve --declaration --emitDeclarationOnly " +
+          "--lib es2022,esnext.disposable --rootDir . --outDir dist",
       );
       cpSync("dist/src/composition/test-cluster.d.ts", "dist/testing/index.d.cts");
       cpSync("deploy/testing.cjs", "dist/testing/index.cjs");
