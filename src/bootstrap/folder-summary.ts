@@ -18,5 +18,5 @@ export function folderSummary(directory: string): FolderSummary | undefined {
   const { nodeId, standing } = identity;
   if (standing.kind === "locked") return { nodeId, nodes: Object.keys(standing.set).length, address: undefined };
   if (standing.kind !== "established") return undefined;
-  return { nodeId, nodes: Object.keys(standing.first).length, address: own(standing.genesis.addresses, nodeId) };
+  return { nodeId, nodes: standing.genesis.voters.length, address: own(standing.genesis.addresses, nodeId) };
 }

@@ -49,6 +49,8 @@ const payloadCodes = {
   membership: 3,
   clusterVersion: 4,
 } as const satisfies Record<Payload["kind"], number>;
+/** Precedes the payload of a migrated entry, and is followed by its rows. */
+const migratedCode = 5;
 
 /** Items in one list: more than a batch of one MiB can hold of the smallest entries or commands. */
 export const itemsMax = 65_536;
@@ -69,6 +71,7 @@ export function entriesRoom(entries: readonly Entry[]): number {
   let room = integerBytesMax;
   for (const { payload } of entries) {
     room += entryHeadRoom;
+    if ("migrated" in payload) room += 1 + integerBytesMax + payload.migrated.byteLength;
     if (payload.kind === "command") room += proposalRoom(payload);
     else if (payload.kind === "membership") room += membershipRoom(payload.membership);
     else room += integerBytesMax;
@@ -119,6 +122,10 @@ function putEntry(writer: ByteWriter, entry: Entry): void {
   putInteger(writer, entry.clusterTimeMs);
   putNumber(writer, entry.wallTimeMs);
   const { payload } = entry;
+  if ("migrated" in payload) {
+    putByte(writer, migratedCode);
+    putBytes(writer, payload.migrated);
+  }
   putByte(writer, payloadCodes[payload.kind]);
   switch (payload.kind) {
     case "command":
@@ -158,9 +165,19 @@ function takePayload(reader: ByteReader): Payload {
       return { kind: "membership", membership: takeMembership(reader) };
     case payloadCodes.clusterVersion:
       return { kind: "clusterVersion", version: takeIntegerUpTo(reader, clusterVersionMax) };
+    case migratedCode:
+      return takeMigrated(reader);
     default:
       throw new MalformedBytes(`payload kind ${code}`);
   }
+}
+
+function takeMigrated(reader: ByteReader): Payload {
+  const migrated = takeBytes(reader);
+  const code = takeByte(reader);
+  if (code === payloadCodes.noop) return { kind: "noop", migrated };
+  if (code === payloadCodes.membership) return { kind: "membership", membership: takeMembership(reader), migrated };
+  throw new MalformedBytes(`migrated payload kind ${code}`);
 }
 
 /** At least the bytes that `putProposals` writes. */

@@ -5,9 +5,12 @@ import { randomInt, randomUUID } from "node:crypto";
 import type { Established } from "../bootstrap/establish.ts";
 import { storeIdOf } from "../bootstrap/formation.ts";
 import type { Config } from "../config/config.ts";
+import { leasePromiseMsOf } from "../config/peer-settings.ts";
+import type { MigrationOptions } from "../migration/migrate.ts";
 import type { NodeOptions } from "../node/node.ts";
 import { renewalsMax } from "../node/service.ts";
 import type { SnapshotTransferOptions } from "../node/snapshots/snapshot-transfer.ts";
+import { toNodeId } from "../raft/types.ts";
 import { planBudget } from "../storage/budget.ts";
 import { forwardBytesMax, messageBytesMax, sentChunkBytesMax } from "./limit-relations.ts";
 
@@ -88,5 +91,16 @@ export function storageOptions(config: Config) {
     pinnedFileBytesMax: planBudget(config.mapBytesMax).pinnedFileBytesMax,
     logCacheBytesMax: config.logCacheBytesMax,
     logSegmentBytes: config.logSegmentBytes,
+  };
+}
+
+/** What the migration of an old data directory takes from the settings. */
+export function migrationOptions(config: Config): Omit<MigrationOptions, "unlock" | "log"> {
+  return {
+    ...storageOptions(config),
+    nodeId: toNodeId(config.nodeId),
+    stateBytesMax: planBudget(config.mapBytesMax, { isEncrypted: config.encryptionKeyFile !== "" }).stateBytesMax,
+    leasePromiseMs: leasePromiseMsOf(config),
+    storeIdOf,
   };
 }

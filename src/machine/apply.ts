@@ -35,6 +35,7 @@ import {
   waitOn,
 } from "./commands/lock-commands.ts";
 import { askForChange, changeMembership, memberHello } from "./commands/members.ts";
+import { applyMigrated } from "./commands/migrated.ts";
 import { identityRecover } from "./commands/recovery.ts";
 import { advanceRollouts, rolloutEnd, rolloutStart } from "./commands/rollout-commands.ts";
 import { transact } from "./commands/transaction.ts";
@@ -46,11 +47,14 @@ import { commandTouches } from "./identity/touches.ts";
 import { type Draft, newDraft } from "./state/draft.ts";
 import { metaKey } from "./state/keys.ts";
 import { forgetRequests, ownRequest, recallRequest, rememberRequest, waitingTicket } from "./state/requests.ts";
-import type { TableWriter } from "./state/tables.ts";
+import type { TableWrite, TableWriter } from "./state/tables.ts";
 
 /** A committed entry whose command is decoded (`codec/command-codec.ts`). */
 export type AppliedEntry = Omit<Entry, "payload"> & {
-  readonly payload: Exclude<Payload, { readonly kind: "command" }> | { readonly kind: "command"; readonly command: Command };
+  readonly payload:
+    | Exclude<Payload, { readonly kind: "command" }>
+    | { readonly kind: "command"; readonly command: Command }
+    | { readonly kind: "migrated"; readonly writes: readonly TableWrite[] };
 };
 
 /** The result of an entry. `outcome` is undefined unless it was a command; `batches` have rising revisions and may be empty. */
@@ -85,6 +89,8 @@ function applyNext(draft: Draft, entry: AppliedEntry): Applied {
   assert(entry.index === meta.appliedIndex + 1, `entry ${entry.index} does not follow applied ${meta.appliedIndex}`);
   assert(entry.term >= meta.appliedTerm, `entry ${entry.index} falls from term ${meta.appliedTerm} to ${entry.term}`);
   assert(entry.clusterTimeMs >= since, `entry ${entry.index} falls from time ${since} to ${entry.clusterTimeMs}`);
+  const { payload } = entry;
+  if (payload.kind === "migrated") return { outcome: undefined, batches: applyMigrated(draft, payload.writes) };
   meta.appliedIndex = entry.index;
   meta.appliedTerm = entry.term;
   meta.clusterTimeMs = entry.clusterTimeMs;
@@ -92,7 +98,7 @@ function applyNext(draft: Draft, entry: AppliedEntry): Applied {
   draft.batches = [];
   draft.work += workPerEntry;
   expire(draft);
-  const outcome = carryOut(draft, entry.payload);
+  const outcome = carryOut(draft, payload);
   advanceRollouts(draft);
   countForPolicies(draft);
   compact(draft);
@@ -101,7 +107,7 @@ function applyNext(draft: Draft, entry: AppliedEntry): Applied {
   return { outcome, batches: draft.batches };
 }
 
-function carryOut(draft: Draft, payload: AppliedEntry["payload"]): Outcome | undefined {
+function carryOut(draft: Draft, payload: Exclude<AppliedEntry["payload"], { readonly kind: "migrated" }>): Outcome | undefined {
   switch (payload.kind) {
     case "command":
       return answerCaller(draft, payload.command);
@@ -137,7 +143,7 @@ function answerOnce(draft: Draft, command: Command, refused: Outcome | undefined
   const { body } = command;
   if (command.request === null) return refused ?? runChecked(draft, command, null);
   const request = ownRequest(draft, command.request);
-  const remembered = recallRequest(draft, request);
+  const remembered = recallRequest(draft, request, body.kind);
   if (refused !== undefined) {
     if (remembered === undefined) rememberRequest(draft, request, refused);
     return refused;
@@ -165,7 +171,7 @@ function repeated(
   const ticket = waitingTicket(remembered);
   if (ticket === undefined || body.kind !== "lockAcquire") return remembered;
   waitOn(draft, body.name, ticket);
-  return recallRequest(draft, request) ?? remembered;
+  return recallRequest(draft, request, body.kind) ?? remembered;
 }
 
 function run(draft: Draft, body: CommandBody, requestId: string | null): Outcome {

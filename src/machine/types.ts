@@ -96,6 +96,8 @@ export type LeaseRecord = {
   readonly countedSince?: LogIndex;
   /** The last time that somebody asked for a lock of this lease; absent while nobody has. The hold may have ended since. */
   readonly releaseAsked?: ReleaseAsked;
+  /** It was created for a waiter from storage format 2 and outlasts the wait, so its first renewal may shorten it. */
+  readonly migratedWait?: true;
 };
 
 /** That somebody asked the holder with this fence to let go of the lock, at a revision. */

@@ -63,13 +63,16 @@ export type Proposal = { readonly id: ProposalId; readonly command: Uint8Array }
 
 /** What an entry carries. Only commands and memberships change the replicated state; every entry moves its time on. */
 export type Payload =
-  | { readonly kind: "noop" }
+  | ({ readonly kind: "noop" } & Migrated)
   /** Carries nothing but its time. */
   | { readonly kind: "clock" }
   | { readonly kind: "command"; readonly id: ProposalId; readonly command: Uint8Array }
-  | { readonly kind: "membership"; readonly membership: Membership }
+  | ({ readonly kind: "membership"; readonly membership: Membership } & Migrated)
   /** From this entry on, commands up to this version may be proposed. */
   | { readonly kind: "clusterVersion"; readonly version: number };
+
+/** An entry from storage format 2 carries the rows that it writes, in place of its command. They are opaque here. */
+type Migrated = { readonly migrated?: Uint8Array };
 
 /** One slot of the log. `clusterTimeMs` never falls along a log; `wallTimeMs` (Unix) is for people, no rule reads it. */
 export type Entry = {
@@ -338,14 +341,19 @@ export function entryBytes({ payload }: Entry): number {
     case "command":
       return headBytes + proposalBytes + payload.id.runId.length + payload.command.byteLength;
     case "membership":
-      return headBytes + bytesOfMembership(payload.membership);
+      return headBytes + bytesOfMembership(payload.membership) + bytesOfMigrated(payload);
     case "noop":
+      return headBytes + bytesOfMigrated(payload);
     case "clock":
     case "clusterVersion":
       return headBytes;
     default:
       return unreachable(payload);
   }
+}
+
+function bytesOfMigrated({ migrated }: Migrated): number {
+  return migrated === undefined ? 0 : headBytes + migrated.byteLength;
 }
 
 function bytesOfMembership({ addresses, ...lists }: Membership): number {

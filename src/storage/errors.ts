@@ -15,6 +15,7 @@ export type StorageErrorCode =
   | "full"
   | "pathTooLong"
   | "badSnapshot"
+  | "cannotMigrate"
   | "unreadable"
   | "beyondRepair";
 

@@ -1,7 +1,7 @@
 /**
  * This file refuses a data folder that other users of the machine may look into.
  */
-import { chmodSync, lstatSync, readdirSync, statSync } from "node:fs";
+import { chmodSync, lstatSync, readdirSync, type Stats, statSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "./errors.ts";
 
@@ -15,21 +15,29 @@ export function ensurePrivate(directory: string): void {
   // Windows has access lists, which modes say nothing about.
   if (process.platform === "win32") return;
   if (namesIn(directory).length === 0 && statSync(directory).uid === process.geteuid?.()) chmodSync(directory, 0o700);
-  const check = (path: string, { mode }: { readonly mode: number }): void => {
-    if ((mode & groupAndOthers) === 0) return;
-    const why = `${path} has mode ${(mode & 0o777).toString(8)}, and only the user of the node may have access to its data`;
+  for (const { path, mode } of sharedPaths(directory)) {
+    const why = `${path} has mode ${(mode & 0o777).toString(8)}, but only the node's user may have access to its data`;
     throw new StorageError("notPrivate", `${why}. Make that user the owner, and run: chmod -R go-rwx ${directory}`);
-  };
-  const checkContent = (folder: string): void => {
-    for (const name of namesIn(folder)) {
-      const path = join(folder, name);
-      const found = lstatSync(path, { throwIfNoEntry: false });
-      if (found?.isFile() || found?.isDirectory()) check(path, found);
-      if (found?.isDirectory()) checkContent(path);
-    }
-  };
-  check(directory, statSync(directory));
-  checkContent(directory);
+  }
+}
+
+/** Removes the permissions of the group and others from `directory` and its content, as far as this user owns them. */
+export function makePrivate(directory: string): void {
+  for (const { path, mode, uid } of sharedPaths(directory)) {
+    if (uid === process.geteuid?.()) chmodSync(path, mode & 0o700);
+  }
+}
+
+/** The files and directories at and below `path` on which the group or others have a permission. */
+function* sharedPaths(
+  path: string,
+  found: Stats = statSync(path),
+): Generator<Pick<Stats, "mode" | "uid"> & { readonly path: string }> {
+  if ((found.mode & groupAndOthers) !== 0) yield { path, mode: found.mode, uid: found.uid };
+  for (const name of found.isDirectory() ? namesIn(path) : []) {
+    const child = lstatSync(join(path, name), { throwIfNoEntry: false });
+    if (child?.isFile() || child?.isDirectory()) yield* sharedPaths(join(path, name), child);
+  }
 }
 
 /** Without the folder that a file system keeps at its top. */

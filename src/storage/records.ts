@@ -137,7 +137,8 @@ export function snapshotMeta(value: unknown): SnapshotMeta {
   };
 }
 
-function parseMembership(value: unknown): Membership {
+/** Throws an Error that says what is wrong with it. */
+export function parseMembership(value: unknown): Membership {
   const fields = record(value, "membership");
   const ids = (name: string): readonly NodeId[] => list(fields[name], name).map(nodeId);
   const addresses: Record<string, MemberAddress> = {};

@@ -37,7 +37,7 @@ export function renewLease(
   draft.work += 1;
   if (lease === undefined) return undefined;
   const deadlineMs = deadlineFrom(draft.meta.clusterTimeMs, lease.ttlMs);
-  if (deadlineMs < lease.deadlineMs)
+  if (deadlineMs < lease.deadlineMs && lease.migratedWait !== true)
     assert(false, `renewal moves lease ${leaseId} back from ${lease.deadlineMs} to ${deadlineMs}`);
   if (deadlineMs === lease.deadlineMs) return lease.ttlMs;
   draft.tables.delete("deadlines", leaseDeadlineKey(lease.deadlineMs, leaseId));

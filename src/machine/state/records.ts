@@ -56,6 +56,8 @@ export type MetaRecord = {
   readonly pins?: readonly HistoryPin[];
   /** Up to where somebody asked for compaction; absent while nobody has. */
   readonly compactTo?: Revision;
+  /** The last revision written in storage format 2, which reserved no prefix: no value up to it is a schema. */
+  readonly migratedRevision?: Revision;
 };
 
 /** When a rollout has to be looked at: null while it waits for a decision. One that `failed` is due, and is aborted. */

@@ -4,7 +4,7 @@
  * forgotten: its repeat would wait twice.
  */
 import { err } from "../../base/result.ts";
-import type { Command, Outcome } from "../command.ts";
+import type { Command, CommandBody, Outcome } from "../command.ts";
 import { forgottenPerEntryMax, numbersPerRow, requestAgeMsMax, requestsMax } from "../limits.ts";
 import type { Ticket } from "../types.ts";
 import { ownRequestsSinceVersion } from "../versions.ts";
@@ -42,12 +42,28 @@ function askerOf({ meta, asked }: Draft): string | undefined {
  * What the request was answered before, requestMismatch under another body, requestForgotten when it may have been answered
  * before and forgotten since its sender began, or undefined when it is to be carried out.
  */
-export function recallRequest(draft: Draft, request: Request): Outcome | undefined {
+export function recallRequest(draft: Draft, request: Request, kind: CommandBody["kind"]): Outcome | undefined {
   const record = rememberedRequest(draft.tables, request.id);
   if (record === undefined) {
     return mayBeForgotten(draft, request) ? err({ kind: "requestForgotten", requestId: request.id }) : undefined;
   }
-  return record.fingerprint === request.fingerprint ? record.outcome : err({ kind: "requestMismatch", requestId: request.id });
+  const isRetry = record.fingerprint === request.fingerprint || matchesMigrated(record.fingerprint, kind);
+  return isRetry ? record.outcome : err({ kind: "requestMismatch", requestId: request.id });
+}
+
+/** No digest starts with it. */
+const migratedMark = "~";
+
+/**
+ * The fingerprint of a request from storage format 2, whose digest covered another encoding of the body. A retry
+ * matches it if its command is one of `kinds`, or always if `kinds` is empty.
+ */
+export function migratedFingerprint(kinds: readonly CommandBody["kind"][]): string {
+  return migratedMark + kinds.join();
+}
+
+function matchesMigrated(fingerprint: string, kind: CommandBody["kind"]): boolean {
+  return fingerprint === migratedMark || (fingerprint.startsWith(migratedMark) && fingerprint.slice(1).split(",").includes(kind));
 }
 
 /** What is remembered under a request id. */

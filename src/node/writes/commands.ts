@@ -4,6 +4,7 @@
  */
 import { decodeCommand } from "../../codec/command-codec.ts";
 import { MalformedCommand } from "../../codec/command-fields.ts";
+import { decodeTableWrites } from "../../codec/table-writes-codec.ts";
 import type { AppliedEntry } from "../../machine/apply.ts";
 import type { Command } from "../../machine/command.ts";
 import type { Entry, Message, NodeId } from "../../raft/types.ts";
@@ -49,6 +50,7 @@ export class Commands {
   open(entry: Entry): AppliedEntry {
     this.#gate.checkEntry(entry);
     const { payload } = entry;
+    if ("migrated" in payload) return withPayload(entry, { kind: "migrated", writes: decodeTableWrites(payload.migrated) });
     return payload.kind === "command" ? withPayload(entry, this.#opened(payload.command)) : withPayload(entry, payload);
   }
 
@@ -79,6 +81,7 @@ export class Commands {
 
   #checkEntry({ payload }: Entry): void {
     if (payload.kind === "command") this.#check(payload.command);
+    if ("migrated" in payload) decodeTableWrites(payload.migrated);
   }
 
   #check(bytes: CheckedBytes): Command {

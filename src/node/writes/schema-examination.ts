@@ -161,11 +161,12 @@ export class SchemaExamination {
   }
 
   get #schemas(): Schemas {
-    const { schemasRevision } = readMeta(this.#tables);
+    const { schemasRevision, migratedRevision = 0 } = readMeta(this.#tables);
     if (schemasRevision === undefined) return new Map();
     if (this.#known?.revision !== schemasRevision) {
       const rows = [...scanSelected(this.#tables, "config", { scopes: [{ prefix: schemaRoot }], after: null })];
-      const schemas = new Map(rows.map(([key, { value }]) => [key.slice(schemaRoot.length), textOf(value)]));
+      const rules = rows.filter(([, { modRevision }]) => modRevision > migratedRevision);
+      const schemas = new Map(rules.map(([key, { value }]) => [key.slice(schemaRoot.length), textOf(value)]));
       this.#known = { revision: schemasRevision, schemas };
     }
     return this.#known.schemas;

@@ -1,0 +1,159 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { expect, onTestFinished, test } from "vitest";
+import { keyholdMain, type TestNode } from "../cluster/test-node.ts";
+import { until } from "../cluster/until.ts";
+import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { type Fixture, firstWaiter, masterKey, nodesOf, type Reply, send, unpackFixture } from "./fixture.ts";
+
+function open(name: string) {
+  const root = temporaryFolder();
+  const fixture = unpackFixture(name, root);
+  const nodes = nodesOf(fixture, root);
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))));
+  const node = (id: string | undefined) => nodes.find((one) => one.id === id) ?? expect.unreachable();
+  writeFileSync(join(root, "key"), masterKey, { mode: 0o600 });
+  return { root, fixture, nodes, node, encrypted: { KEYHOLD_ENCRYPTION_KEY_FILE: join(root, "key") } };
+}
+
+/** A long election timeout keeps one leader on a busy machine. */
+async function start(nodes: readonly TestNode[], environment: Record<string, string> = {}): Promise<void> {
+  for (const node of nodes) node.start(keyholdMain, { KEYHOLD_ELECTION_TICKS: "75", ...environment });
+  for (const node of nodes) await node.untilReady();
+}
+
+/** Without the fields that count down. */
+function timeless(reply: Reply): Reply {
+  return JSON.parse(JSON.stringify(reply, (key, value) => (/remainingMs$/i.test(key) ? undefined : value)));
+}
+
+/** The node answers every recorded read as the release did. It may add fields. */
+async function expectSameReads(url: string, { reads }: Fixture): Promise<void> {
+  for (const [path, reply] of Object.entries(reads)) {
+    const found = await send(url, `GET ${path}`);
+    if (reply.status !== 200) expect(found.status, path).toBe(reply.status);
+    else {
+      // A list reports the current revision, which has moved on if there were writes after the recording.
+      const { revision, ...body } = timeless(reply).body;
+      expect(found, path).toMatchObject({ status: 200, body });
+    }
+  }
+}
+
+/** Retries get their first response, and the queue advances in order with rising fences. */
+async function expectToContinue(url: string, { writes, reads }: Fixture): Promise<void> {
+  const retry = await send(url, "PUT /v1/config/app/pool", { size: 1 }, { "idempotency-key": "first-put" });
+  expect(retry).toMatchObject({ status: 201, body: { version: 1, modRevision: writes["first-put"]?.body.modRevision } });
+  const misuse = await send(url, "POST /v1/leases", { ttlMs: 1000 }, { "idempotency-key": "first-put" });
+  expect(misuse.status).toBe(422);
+  const wait = () => send(url, "POST /v1/locks/jobs/queue/acquire?holdMs=0", firstWaiter, { "idempotency-key": "first-waiter" });
+  expect(await wait()).toMatchObject({ status: 202, body: { ticket: writes["first-waiter"]?.body.ticket } });
+
+  let hold = writes["holder"]?.body;
+  let highest = reads["/v1/config?prefix=app/"]?.body.revision;
+  for (const owner of ["first-waiter", "second-waiter"]) {
+    const released = await send(url, "POST /v1/locks/jobs/queue/release", { leaseId: hold.leaseId, fence: hold.fence });
+    expect(released.status).toBe(200);
+    [hold] = (await send(url, "GET /v1/locks/jobs/queue")).body.holders;
+    expect(hold.owner).toBe(owner);
+    expect(hold.fence).toBeGreaterThan(highest);
+    highest = hold.fence;
+    if (owner === "first-waiter") expect(await wait()).toMatchObject({ status: 200, body: { fence: hold.fence } });
+  }
+  expect((await send(url, "PUT /v1/config/app/pool", { size: 5 })).body).toMatchObject({ version: 5 });
+}
+
+/** What each node holds itself, once it has caught up, is the same. */
+async function expectSameReplicas(nodes: readonly TestNode[]): Promise<void> {
+  const urls = nodes.map(({ apiUrl }) => apiUrl);
+  const { modRevision } = (await send(urls[0] ?? "", "PUT /v1/config/marker", 1)).body;
+  for (const list of ["config", "locks", "leases"]) {
+    const read = (url: string) => send(url, `GET /v1/${list}?consistency=stale&minRevision=${modRevision}`).then(timeless);
+    const [first, ...others] = await Promise.all(urls.map(read));
+    expect(first?.status).toBe(200);
+    for (const other of others) expect(other).toEqual(first);
+  }
+}
+
+test("a killed node of af68e87 starts with encryption on, and values under reserved prefixes stay plain values", async () => {
+  const { fixture, node, encrypted } = open("af68e87-single");
+  const url = node("n1").apiUrl;
+  await start([node("n1")], encrypted);
+  await expectSameReads(url, fixture);
+  await node("n1").kill();
+  await start([node("n1")], encrypted);
+  await expectSameReads(url, fixture);
+
+  // The third waiter asked for a TTL of 500 ms and renews nothing. It keeps its position, but not the lock.
+  await delay(1000);
+  await expectToContinue(url, fixture);
+  const [{ leaseId, fence }] = (await send(url, "GET /v1/locks/jobs/queue")).body.holders;
+  const { revision } = (await send(url, "POST /v1/locks/jobs/queue/release", { leaseId, fence })).body;
+  const next = await send(url, "POST /v1/locks/jobs/queue/acquire", { ttlMs: 1000, waitMs: 20_000 });
+  expect(next.status).toBe(200);
+  expect(next.body.fence).toBeGreaterThan(revision + 2);
+
+  expect((await send(url, "PUT /v1/config/_schemas%2Fother%2F", { type: "string" })).status).toBe(201);
+  expect((await send(url, "PUT /v1/config/other/a", 1)).status).toBe(422);
+  for (const key of ["app/new", "junk"]) expect((await send(url, `PUT /v1/config/${key}`, 1)).status).toBe(201);
+  expect((await send(url, "PUT /v1/config/app/deep", 1)).status).toBe(200);
+  expect((await send(url, "DELETE /v1/config/_schemas/junk")).status).toBe(200);
+});
+
+test.for([
+  { first: "follower", late: "leader", uncommitted: 404 },
+  { first: "leader", late: "follower", uncommitted: 200 },
+] as const)("three killed nodes of af68e87 lose nothing when the $late is upgraded late", async ({ first, late, uncommitted }) => {
+  const { fixture, node, nodes } = open("af68e87-killed");
+  const { roles = expect.unreachable() } = fixture;
+  const url = node(roles.lagging).apiUrl;
+  await start([node(roles[first]), node(roles.lagging)]);
+  await expectSameReads(url, fixture);
+  expect((await send(url, "GET /v1/config/counter")).body).toMatchObject({ value: 150, version: 151 });
+  expect((await send(url, "GET /v1/locks/last")).body.holders).toMatchObject([{ fence: fixture.writes["last"]?.body.fence }]);
+  await expectToContinue(url, fixture);
+  await start([node(roles[late])]);
+  await expectSameReplicas(nodes);
+  expect((await send(node(roles[late]).apiUrl, "GET /v1/config/uncommitted?consistency=stale")).status).toBe(uncommitted);
+});
+
+test("keyhold dev continues on the data of af68e87's make run", async () => {
+  const { root, fixture, nodes, node } = open("af68e87-dev");
+  const dev = async (check: () => Promise<void>) => {
+    const child = spawn(process.execPath, [keyholdMain, "dev", "--data-dir", root, "--base-port", String(fixture.basePort)]);
+    const closed = once(child, "close");
+    let output = "";
+    for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += chunk));
+    try {
+      await until("keyhold dev is ready", 90_000, () => output.includes("Keyhold is ready") || child.exitCode !== null || undefined);
+      expect(output).toContain("Keyhold is ready");
+      await check();
+    } finally {
+      child.kill("SIGINT");
+      await closed;
+    }
+  };
+  await dev(() => expectSameReads(node("n2").apiUrl, fixture));
+  await dev(async () => {
+    await expectToContinue(node("n3").apiUrl, fixture);
+    await expectSameReplicas(nodes);
+  });
+});
+
+test("an encrypted node of fa7984d starts with its data", async () => {
+  const { fixture, node, encrypted } = open("fa7984d-single");
+  await start([node("n1")], encrypted);
+  await expectSameReads(node("n1").apiUrl, fixture);
+  await expectToContinue(node("n1").apiUrl, fixture);
+});
+
+test("three killed nodes of fa7984d start with their data", async () => {
+  const { fixture, node, nodes } = open("fa7984d-killed");
+  await start(nodes);
+  await expectSameReads(node("n1").apiUrl, fixture);
+  await expectToContinue(node("n1").apiUrl, fixture);
+  await expectSameReplicas(nodes);
+});

@@ -1,0 +1,32 @@
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { projectRoot } from "../cluster/test-node.ts";
+
+/** The `keyhold` command of each release, within its checkout. */
+const commands: Readonly<Record<string, string>> = {
+  af68e87: "dist/src/cli/main.js",
+  fa7984d: "dist/bin/keyhold.js",
+};
+
+/**
+ * A built checkout of a release, with its CLI and its SDK. It is built from the Git history on first use and then cached.
+ * RELEASES_DIR names another cache, which may already hold built checkouts under the names of their commits.
+ */
+export function builtRelease(commit: string): { readonly root: string; readonly main: string } {
+  const command = commands[commit];
+  if (command === undefined) throw new Error(`"${commit}" is not a release. Use one of: ${Object.keys(commands).join(", ")}`);
+  const cache = process.env["RELEASES_DIR"] ?? join(projectRoot(), "node_modules/.cache/keyhold-releases");
+  const root = join(cache, commit);
+  if (!existsSync(root)) {
+    const cwd = `${root}.new`;
+    rmSync(cwd, { recursive: true, force: true });
+    mkdirSync(cwd, { recursive: true });
+    execFileSync("git", ["archive", "--output", join(cwd, "source.tar"), commit], { cwd: projectRoot() });
+    execFileSync("tar", ["-xf", "source.tar"], { cwd });
+    execFileSync("make", ["build"], { cwd });
+    execFileSync("npm", ["run", "build", "-w", "openapi"], { cwd });
+    renameSync(cwd, root);
+  }
+  return { root, main: join(root, command) };
+}
