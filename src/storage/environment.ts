@@ -182,6 +182,7 @@ export class Environment {
       const reason = await commitReason(error);
       throw new CommitFailure(reason.message, { cause: reason });
     }
+    await this.#reserve.flushCommit();
   }
 
   /** Keeps the environment open until `release`. */

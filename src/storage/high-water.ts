@@ -3,10 +3,11 @@
  * is an older copy of itself, is a sound log, and nothing in it says that there was more.
  */
 import { constants, existsSync, readFileSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { type StateFolder, syncFolder, writePrivate } from "./directory.ts";
+import { flush, writeThroughFlag } from "./durable-writes.ts";
 import { CorruptRecord } from "./errors.ts";
 import type { Place } from "./log/record-places.ts";
 import { beyondRepair, type Owner } from "./node-records.ts";
@@ -55,7 +56,7 @@ export class HighWater {
   check(end: LogEnd): void {
     const mark = this.#found ?? nowhere;
     if ((end.state - mark.state || end.segment - mark.segment || end.sector - mark.sector) >= 0) return;
-    const why = `it ends at ${placeText(end)} and had come to ${placeText(mark)}: a file is missing, or an older copy took its place`;
+    const why = `it ends at ${placeText(end)} but had reached ${placeText(mark)}: a file is missing, or was replaced by an older copy`;
     throw beyondRepair(this.#owner, new CorruptRecord("log", "end", why));
   }
 
@@ -72,7 +73,13 @@ export class HighWater {
 
   async #write(end: LogEnd): Promise<void> {
     // Not truncated. It is made where somebody has removed it meanwhile.
-    await writeFile(this.#path, textOf(end), { flag: constants.O_WRONLY | constants.O_CREAT | constants.O_DSYNC, mode: 0o600 });
+    const file = await open(this.#path, constants.O_WRONLY | constants.O_CREAT | writeThroughFlag(), 0o600);
+    try {
+      await file.writeFile(textOf(end));
+      await flush(file.fd);
+    } finally {
+      await file.close();
+    }
   }
 }
 

@@ -6,6 +6,7 @@
 import { closeSync, fstatSync, openSync, rmSync, statSync, write, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { flush } from "./durable-writes.ts";
 import { hasCode } from "./errors.ts";
 
 /** Bytes that are made ahead of what is needed, so that few writes wait for it: an eighth of the file, within these bounds. */
@@ -25,7 +26,7 @@ export class NoRoom extends Error {
 
   constructor(file: string, bytes: { readonly now: number; readonly needed: number }, cause: unknown) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    const advice = `Make room for ${bytes.needed - bytes.now} bytes in ${dirname(file)}, and more to go on with, and start again: nothing that was acknowledged is lost.`;
+    const advice = `Free at least ${bytes.needed - bytes.now} bytes of disk space for ${dirname(file)} and restart the node. No acknowledged write is lost.`;
     super(`${file} cannot grow beyond ${bytes.now} bytes, and this write may need ${bytes.needed} (${why}). ${advice}`, {
       cause,
     });
@@ -69,6 +70,11 @@ export class Reserve {
   /** As `upTo`, without room ahead, for a file that was just made. Throws NoRoom. */
   forNewFile(): void {
     this.#bytes = fillWithZeros(this.#fd, this.#file, newFileBytes);
+  }
+
+  /** LMDB syncs its data pages fully on every system, but writes the meta page that commits them with O_DSYNC only. */
+  flushCommit(): Promise<void> {
+    return flush(this.#fd);
   }
 
   close(): void {

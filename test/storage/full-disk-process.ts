@@ -139,7 +139,7 @@ function faultOf(failure: unknown): string {
   const isFull =
     failure instanceof NoRoom || failure.cause instanceof NoRoom || ("code" in failure && failure.code === "cannotUse");
   const isInOrder = !("atOnce" in failure) || failure.atOnce === false;
-  const says = failure.message.includes(folder) && /Make room for \d+ bytes in|with room on it/.test(failure.message);
+  const says = failure.message.includes(folder) && /Free at least \d+ bytes of disk space|with free space/.test(failure.message);
   return isFull && isInOrder && says ? "" : `${failure.name}: ${failure.message}`;
 }
 

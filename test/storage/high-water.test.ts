@@ -55,7 +55,7 @@ async function killedInSecondSegment(): Promise<string> {
 test("a log without its newest segment is refused, although the tables know of no entry", async () => {
   const killed = await killedInSecondSegment();
   rmSync(join(killed, state, "log", "00000002.log"));
-  await expect(open(killed)).rejects.toThrow(/ends at state 1, segment 1, sector 4 and had come to state 1, segment 2, sector/);
+  await expect(open(killed)).rejects.toThrow(/ends at state 1, segment 1, sector 4 but had reached state 1, segment 2, sector/);
   expect(await startIn(killed)).toBe("beyondRepair");
 });
 

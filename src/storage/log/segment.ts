@@ -22,6 +22,7 @@ import {
   takeText,
   writtenBytes,
 } from "../../codec/byte-cursor.ts";
+import { flush, flushSync, writeThroughFlag } from "../durable-writes.ts";
 import { CorruptRecord } from "../errors.ts";
 import type { Identity } from "../records.ts";
 import { isNoRoom, NoRoom } from "../reserve.ts";
@@ -32,8 +33,6 @@ const magic = 0x6b68_6c67;
 export const firstSector = 1;
 /** Zeros that are written at a time: others write to the same disk meanwhile, and wait for no more than this. */
 const zeros = Buffer.alloc(512 * 1024);
-/** Each write returns when its bytes are on the disk: one call, where a sync of its own would be a second one. */
-const writeThrough = constants.O_RDWR | constants.O_DSYNC;
 const namePattern = /^(\d{8})\.log$/;
 
 /** The number in the name of a segment; undefined for other names. */
@@ -68,7 +67,7 @@ export class Segment {
   ): Promise<Segment | undefined> {
     const path = pathOf(folder, options.number);
     const unfinished = `${path}.new`;
-    const fd = openSync(unfinished, constants.O_CREAT | constants.O_TRUNC | writeThrough, 0o600);
+    const fd = openSync(unfinished, constants.O_CREAT | constants.O_TRUNC | constants.O_RDWR | writeThroughFlag(), 0o600);
     let made = sectorBytes;
     let room = options.room();
     try {
@@ -81,6 +80,7 @@ export class Segment {
       // Last, because only now its length is known.
       const head = { ...options, sectors: made / sectorBytes, id: randomBytes(16) };
       if (room !== undefined) await writeAll(fd, encodeSegmentHead(head), 0);
+      await flush(fd);
     } catch (error) {
       rmSync(unfinished);
       throw isNoRoom(error) ? new NoRoom(path, { now: made, needed: (firstSector + (room ?? 0)) * sectorBytes }, error) : error;
@@ -97,16 +97,16 @@ export class Segment {
   constructor(folder: string, number: number) {
     this.path = pathOf(folder, number);
     this.number = number;
-    this.#fd = openSync(this.path, writeThrough);
+    this.#fd = openSync(this.path, constants.O_RDWR | writeThroughFlag());
     try {
       const head = readHead(this.#read(0, 1), number);
-      if (head === undefined) throw this.damaged(0, "it does not begin as a segment of this log");
+      if (head === undefined) throw this.damaged(0, "the segment header is invalid");
       this.seed = head.seed;
       this.identity = head.identity;
       this.sectors = head.sectors;
       // What was cut off may be the newest records, and nothing before them would tell.
       const found = Math.floor(fstatSync(this.#fd).size / sectorBytes);
-      if (found < head.sectors) throw this.damaged(found, `the file ends here, and was made with ${head.sectors} sectors`);
+      if (found < head.sectors) throw this.damaged(found, `the file is truncated; it was created with ${head.sectors} sectors`);
     } catch (error) {
       closeSync(this.#fd);
       throw error;
@@ -126,15 +126,16 @@ export class Segment {
   #read(sector: number, count: number): Buffer {
     const bytes = Buffer.allocUnsafe(count * sectorBytes);
     const found = readSync(this.#fd, bytes, 0, bytes.byteLength, sector * sectorBytes);
-    if (found !== bytes.byteLength) throw this.damaged(sector, `${found} bytes are there, ${bytes.byteLength} expected`);
+    if (found !== bytes.byteLength) throw this.damaged(sector, `read ${found} bytes, expected ${bytes.byteLength}`);
     return bytes;
   }
 
   /** Resolves when the bytes are on the disk. */
-  write(bytes: Buffer, sector: number): Promise<void> {
+  async write(bytes: Buffer, sector: number): Promise<void> {
     const end = sector + bytes.byteLength / sectorBytes;
     assert(sector >= firstSector && end <= this.sectors, `a write of sectors ${sector} to ${end} of ${this.sectors}`);
-    return writeAll(this.#fd, bytes, sector * sectorBytes);
+    await writeAll(this.#fd, bytes, sector * sectorBytes);
+    await flush(this.#fd);
   }
 
   /** Writes what is read from sector `from` up to `below`; that is on the disk when it returns. */
@@ -142,6 +143,7 @@ export class Segment {
     const bytes = this.read(from, below - from);
     const written = writeSync(this.#fd, bytes, 0, bytes.byteLength, from * sectorBytes);
     if (written !== bytes.byteLength) throw new Error(`${written} of ${bytes.byteLength} bytes were written to ${this.path}`);
+    flushSync(this.#fd);
   }
 
   /** Overwrites what is not zero from `sector` on; that is on the disk when it returns. */
@@ -153,6 +155,7 @@ export class Segment {
         writeSync(this.#fd, zeros, 0, bytes.byteLength, from * sectorBytes);
       }
     }
+    flushSync(this.#fd);
   }
 
   close(): void {
