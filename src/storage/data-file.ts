@@ -31,7 +31,7 @@ export function checkDataFile(file: string): void {
     // A file may rightly end before its last page: pages that were given out and given back within one transaction are never written.
     if (!holdsAllPages(fd, size, newest)) {
       const bytesWanted = (newest.lastPage + 1) * newest.pageBytes;
-      throw damaged(size < bytesWanted ? `it has ${size} bytes of ${bytesWanted}` : "a page refers to what is not there");
+      throw damaged(size < bytesWanted ? `it has ${size} bytes of ${bytesWanted}` : "a page refers to a missing page");
     }
   } finally {
     closeSync(fd);
@@ -60,7 +60,7 @@ function damaged(why: string): CorruptRecord {
 
 function readMeta(fd: number, position: number): Meta {
   const bytes = Buffer.alloc(metaBytes);
-  if (readSync(fd, bytes, 0, metaBytes, position) !== metaBytes) throw damaged("it ends within its first pages");
+  if (readSync(fd, bytes, 0, metaBytes, position) !== metaBytes) throw damaged("it is truncated within its meta pages");
   const view = new DataView(bytes.buffer, bytes.byteOffset, metaBytes);
   const found = view.getUint32(24, littleEndian);
   if (found !== magic) throw damaged(`its magic number is 0x${found.toString(16)}`);

@@ -9,7 +9,7 @@ import { readSealed, writeSealed } from "./sealed-file.ts";
 
 const fileName = "KEYS";
 const place = "data keys";
-const replaceAdvice = "replace this node by one with a new id and an empty folder";
+const replaceAdvice = "replace this node with one that has a new id and an empty data directory";
 
 /** The cipher of one folder. */
 export type DataKeys = Cipher & {
@@ -35,7 +35,7 @@ export function openDataKeys(directory: string, masterKeys: Keyring | undefined)
     throw wrongKey(`${directory} is encrypted: set KEYHOLD_ENCRYPTION_KEY_FILE to a file with key ${keyIdIn(record)}`);
   }
   if (record === undefined && presentState(directory) !== undefined) {
-    const why = `${directory} has no file ${fileName}: it was made without encryption, or has lost that file`;
+    const why = `${directory} has no ${fileName} file: it was created without encryption, or the file was lost`;
     throw wrongKey(`${why}. Start it without KEYHOLD_ENCRYPTION_KEY_FILE, or ${replaceAdvice}`);
   }
   const found = record === undefined ? { keys: Buffer.alloc(0), masterKeyId: null } : decrypted(path, record, masterKeys);
@@ -47,14 +47,14 @@ export function openDataKeys(directory: string, masterKeys: Keyring | undefined)
       const plain = keyring.decrypt(encrypted, at);
       if (plain.ok || plain.error.kind !== "unknownKey") return plain;
       // Not damage, for which the state would be set aside: the record's checksum was right, and the right file opens it.
-      const why = `${path} lacks data key ${plain.error.keyId}: it is an older copy, or that of another folder`;
-      throw wrongKey(`${why}. Put the right file back, or ${replaceAdvice}`);
+      const why = `${path} lacks data key ${plain.error.keyId}: it is an older copy, or belongs to another data directory`;
+      throw wrongKey(`${why}. Restore the correct file, or ${replaceAdvice}`);
     },
     rotate(next) {
       // A file that was overwritten by mistake would make the key that the operator has kept useless.
       if (!next.keyIds.some((id) => id === stored.masterKeyId))
         throw wrongKey(
-          `key ${stored.masterKeyId}, which is in use, must stay in the file below the new one until that has taken its place`,
+          `key ${stored.masterKeyId} is in use. Keep it in the key file, below the new key, until the rotation has completed`,
         );
       // Stored before it is used: no record may reach the disk ahead of its key.
       stored = rotated(path, stored, next);
@@ -77,7 +77,7 @@ function decrypted(path: string, record: Buffer, masterKeys: Keyring): Stored {
   if (keys.ok) return { keys: keys.value, masterKeyId: keyIdIn(record) };
   if (keys.error.kind === "altered") throw wrongKey(`${path} was altered: ${replaceAdvice}`);
   const why = `${path} is encrypted with key ${keys.error.keyId}, which is not in KEYHOLD_ENCRYPTION_KEY_FILE`;
-  throw wrongKey(`${why}. Add that key as a further line; if it is lost, ${replaceAdvice}`);
+  throw wrongKey(`${why}. Add that key to the file. If it is lost, ${replaceAdvice}`);
 }
 
 function rotated(path: string, stored: Stored, masterKeys: Keyring): Stored {

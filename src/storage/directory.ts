@@ -57,9 +57,8 @@ export function ensureDirectory(directory: string): void {
     }
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    const advice =
-      "Check the configured data directory: it must be a folder on a local disk that this user can write to, with room on it.";
-    throw new StorageError("cannotUse", `the data folder ${directory} cannot be used: ${why}. ${advice}`, { cause });
+    const advice = "Set KEYHOLD_DATA_DIR to a directory that this user can write to, on a local disk with free space.";
+    throw new StorageError("cannotUse", `the data directory ${directory} cannot be used: ${why}. ${advice}`, { cause });
   }
 }
 

@@ -42,7 +42,7 @@ export type IdentityRecord = {
 };
 
 const fileName = "IDENTITY";
-const replaceAdvice = "remove this node from the cluster, and add one with a new id and an empty directory";
+const replaceAdvice = "remove this node from the cluster, and add one with a new id and an empty data directory";
 
 /**
  * Reads `IDENTITY`; undefined when the directory is new. Throws StorageError when the directory must not be used: it is of another
@@ -56,15 +56,15 @@ export function readIdentity(directory: string): IdentityRecord | undefined {
       refuseUnlessNew(directory);
       return undefined;
     case "damaged":
-      throw new StorageError("beyondRepair", `${path} is damaged: ${content.why}. To go on, ${replaceAdvice}.`);
+      throw new StorageError("beyondRepair", `${path} is damaged: ${content.why}. To recover, ${replaceAdvice}.`);
     case "otherFormat": {
-      const advice = "Start it with the version that made it, or give this node an empty directory and a new id.";
-      throw new StorageError("unknownFormat", `${path} is of another version: ${content.why}. ${advice}`);
+      const advice = "Start the version of Keyhold that wrote it, or give this node a new id and an empty data directory.";
+      throw new StorageError("unknownFormat", `${path} was written by another version of Keyhold: ${content.why}. ${advice}`);
     }
     case "present": {
       const record = parseOr(path, content.body);
       if (record.standing.kind === "established" && presentState(directory) === undefined) {
-        const message = `${directory} has lost its state, and with it the vote of ${record.nodeId}. To go on, ${replaceAdvice}.`;
+        const message = `${directory} has lost its state, and with it the vote of ${record.nodeId}. To recover, ${replaceAdvice}.`;
         throw new StorageError("beyondRepair", message);
       }
       return record;
@@ -81,7 +81,7 @@ function refuseUnlessNew(directory: string): void {
   const [trace] = traces;
   if (trace === undefined) return;
   const path = join(directory, fileName);
-  const message = `${path} is missing, so it is unknown whose data this is: ${trace} exists. To go on, ${replaceAdvice}.`;
+  const message = `${path} is missing although ${trace} exists, so the owner of this data is unknown. To recover, ${replaceAdvice}.`;
   throw new StorageError("beyondRepair", message);
 }
 
@@ -101,7 +101,7 @@ function parseOr(path: string, body: unknown): IdentityRecord {
       standing: standingOf(fieldsOf(standing)),
     };
   } catch (cause) {
-    throw new StorageError("beyondRepair", `${path} makes no sense. To go on, ${replaceAdvice}.`, { cause });
+    throw new StorageError("beyondRepair", `${path} has invalid content. To recover, ${replaceAdvice}.`, { cause });
   }
 }
 

@@ -335,7 +335,8 @@ export class LmdbStorage {
     const { bytes } = this.#environment.size();
     this.#endPins(bytes);
     const limit = this.#options.mapSizeBytes + mapSlackBytes / 2;
-    if (bytes > limit) throw new StorageError("full", `the database has ${bytes} bytes, its limit is ${limit}. Raise it.`);
+    if (bytes > limit)
+      throw new StorageError("full", `the database has ${bytes} bytes, and its limit is ${limit}. Raise KEYHOLD_MAP_BYTES_MAX.`);
     await this.#environment.commit(await planTableWrites(this.#environment, writes));
   }
 
@@ -375,7 +376,7 @@ export class LmdbStorage {
     this.#failed = true;
     const { directory, onFatal } = this.#options;
     const unmarked = markDamage(directory, damageOf(error, this.#state.number));
-    const next = "The next start sets this state aside and gets a new one from the leader.";
+    const next = "At its next start the node quarantines this data and fetches a new copy from the leader.";
     const message = `${directory} is damaged: ${error.message}. ${unmarked ?? next}`;
     onFatal(new StorageFailure(message, { cause: error, atOnce: false }));
   }

@@ -56,7 +56,7 @@ export class LmdbTables implements TableReader {
         }
         // lmdb's types do not say what its statistics hold.
         const { entryCount } = tables[table].getStats() as { readonly entryCount: number };
-        if (rows !== entryCount) throw new CorruptRecord(table, "end", `${rows} rows are found, ${entryCount} were written`);
+        if (rows !== entryCount) throw new CorruptRecord(table, "end", `found ${rows} rows, expected ${entryCount}`);
       } catch (error) {
         throw this.#failed(error, table, place);
       }
@@ -91,7 +91,7 @@ export class LmdbTables implements TableReader {
     const reading = environment.beginReading();
     try {
       while (true) {
-        if (reading.ended) throw new Error(`an iteration over ${table} took longer than it may`);
+        if (reading.ended) throw new Error(`an iteration over ${table} exceeded its time limit`);
         const { rows, complete } = this.#portion({ environment, reading, table, bounds, rowsLeft });
         // No cursor is open while the caller handles the rows, and after the last portion nothing is held, so a caller may leave at any
         // time.

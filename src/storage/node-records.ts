@@ -62,20 +62,20 @@ export async function createState(
 
 /** The error for a directory whose vote is lost: nothing in it may be used any more; it says what to do. */
 export function beyondRepair({ directory, nodeId }: Owner, cause: Error): StorageError {
-  const advice = `${nodeId} could vote twice. Remove it from the cluster, and add a node with a new id and an empty directory in its place.`;
+  const advice = `${nodeId} could vote twice. Remove it from the cluster, and add a node with a new id and an empty data directory.`;
   return new StorageError("beyondRepair", `the vote in ${directory} is lost (${cause.message}): ${advice}`, { cause });
 }
 
-/** What to do with a folder of another format: only versions that were never released wrote one. */
+/** The advice for a format that this version neither reads nor migrates. */
 const startAfresh =
-  "and carries nothing over. Start a new cluster with empty data directories; or remove this node from its cluster, and add a node with a new id and an empty directory in its place.";
+  "and migrates format 2. Start the version of Keyhold that wrote it, or remove this node from its cluster, and add a node with a new id and an empty data directory.";
 
 /** Throws StorageError when a state has no log: format 4 kept it in the tables' file, and only versions that were never released wrote that. */
 export function checkLayout(state: StateFolder): void {
   if (existsSync(logFolder(state))) return;
   throw new StorageError(
     "unknownFormat",
-    `${state.path} has no log folder, so it is of format 4 or older, or incomplete; this version reads format ${formatVersion} ${startAfresh}`,
+    `${state.path} has no log directory, so it is incomplete or has an unsupported format; this version reads format ${formatVersion} ${startAfresh}`,
   );
 }
 
@@ -88,10 +88,12 @@ export function checkIdentity(found: Identity, { directory, clusterId, nodeId, c
     throw new StorageError("unknownFormat", message);
   }
   if (isEncrypted !== (cipher !== undefined)) {
-    const why = isEncrypted ? "is encrypted and has lost its file KEYS" : "is not encrypted and has the file KEYS of another one";
+    const why = isEncrypted
+      ? "is encrypted, but its KEYS file is missing"
+      : "is not encrypted, but has the KEYS file of another data directory";
     throw new StorageError(
       "wrongKey",
-      `${directory} ${why}. Undo that, or replace this node by one with a new id and an empty folder.`,
+      `${directory} ${why}. Restore its original files, or replace this node with one that has a new id and an empty data directory.`,
     );
   }
   if (found.clusterId !== clusterId) {

@@ -30,7 +30,7 @@ export async function takeOwnership(directory: string): Promise<Ownership> {
       if (link(join(directory, ours), join(directory, lockName))) return owned(directory, ours, server, short.close);
       await removeIfStale(directory, short.path);
     }
-    throw new StorageError("inUse", `${directory} is being taken by other processes at the same time. Start one node on it.`);
+    throw new StorageError("inUse", `${directory} is being locked by several processes at once. Start only one node on it.`);
   } catch (error) {
     server?.close();
     rmSync(join(directory, ours), { force: true });
@@ -125,7 +125,10 @@ function refuseIfAlive(directory: string, path: string): Promise<void> {
       socket.destroy();
       const who = /^\d+\n/.test(owner) ? `process ${owner.trim()}` : "another process";
       reject(
-        new StorageError("inUse", `${directory} is in use by ${who}. Stop that first: each node needs a directory of its own.`),
+        new StorageError(
+          "inUse",
+          `${directory} is in use by ${who}. Stop that process, or give this node its own data directory.`,
+        ),
       );
     };
     socket.setTimeout(greetingTimeoutMs, inUse);

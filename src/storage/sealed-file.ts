@@ -29,13 +29,17 @@ export function readSealed(path: string): SealedContent {
   } catch (cause) {
     if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return { kind: "absent" };
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw new StorageError("unreadable", `${path} cannot be read (${why}). It must be a file that this process may read.`, {
-      cause,
-    });
+    throw new StorageError(
+      "unreadable",
+      `${path} cannot be read (${why}). Check that it is a file and that this user has permission to read it.`,
+      {
+        cause,
+      },
+    );
   }
   try {
     const value: unknown = JSON.parse(text);
-    if (typeof value !== "object" || value === null) return { kind: "damaged", why: "it is no record" };
+    if (typeof value !== "object" || value === null) return { kind: "damaged", why: "it is not a JSON object" };
     const { format, sha256, body } = value as Readonly<Record<string, unknown>>;
     if (sha256 !== checksum(format, body)) return { kind: "damaged", why: "its checksum is wrong" };
     if (format !== sealedFormat) return { kind: "otherFormat", why: `its format is ${String(format)}, not ${sealedFormat}` };

@@ -55,7 +55,7 @@ export class SnapshotSink {
       case "head":
         if (chunk.formatVersion !== formatVersion)
           throw bad(sequence, `it has format ${chunk.formatVersion}, not ${formatVersion}`);
-        if (chunk.clusterId !== this.#clusterId) throw bad(sequence, `it is of cluster ${chunk.clusterId}`);
+        if (chunk.clusterId !== this.#clusterId) throw bad(sequence, `it belongs to cluster ${chunk.clusterId}`);
         this.#meta = chunk.meta;
         return;
       case "rows":

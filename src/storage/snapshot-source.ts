@@ -53,7 +53,7 @@ export class SnapshotSource {
    * Throws an Error when the snapshot was given up, and CorruptRecord rather than pass on a row that is not what was written.
    */
   read(sequence: number): Uint8Array | null {
-    if (this.#givenUpBecause !== undefined) throw new Error(`the snapshot was given up: ${this.#givenUpBecause}`);
+    if (this.#givenUpBecause !== undefined) throw new Error(`the snapshot transfer was aborted: ${this.#givenUpBecause}`);
     assert(!this.#closed, "read of a closed snapshot");
     assert(sequence <= this.#places.length, `chunk ${sequence} before ${this.#places.length}`);
     if (sequence === this.#places.length) return null;

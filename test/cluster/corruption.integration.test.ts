@@ -156,7 +156,7 @@ test("a row found damaged while a node runs ends it with one clear last line, an
   // The log comes through another pipe, and may be read later.
   const lines = damaged.output.trim().split("\n");
   expect(lines.filter((line) => !line.startsWith("{")).at(-1)).toMatch(
-    /^keyhold: stopping: .* is damaged: corrupt record in \w+ at .* The next start sets this state aside and gets a new one from the leader\.$/,
+    /^keyhold: stopping: .* is damaged: corrupt record in \w+ at .* At its next start the node quarantines this data and fetches a new copy from the leader\.$/,
   );
   damaged.start();
   await until("the quarantine has ended", waitMsMax, () => says(damaged, ended));

@@ -83,17 +83,17 @@ test("a rotation that cannot be stored changes nothing, and one that a node has 
 
 test("a key file that has lost the key in use rotates nothing", async () => {
   const folder = await filledFolder(old);
-  expect(() => openDataKeys(folder, old)?.rotate(next)).toThrow("must stay in the file");
+  expect(() => openDataKeys(folder, old)?.rotate(next)).toThrow("Keep it in the key file");
   await using storage = await open(folder, old);
   expect(storage.tables.get("requestOrder", "k1")).toBe(privateValue);
 });
 
 test.each([
   { name: "no key", made: old, opened: undefined, says: "is encrypted: set KEYHOLD_ENCRYPTION_KEY_FILE" },
-  { name: "another key", made: old, opened: next, says: "Add that key as a further line" },
-  { name: "a key that it never had", made: undefined, opened: old, says: "it was made without encryption" },
+  { name: "another key", made: old, opened: next, says: "Add that key to the file" },
+  { name: "a key that it never had", made: undefined, opened: old, says: "it was created without encryption" },
   { name: "its key and without KEYS", made: old, opened: old, isLost: true, says: "has lost that file" },
-  { name: "neither key nor KEYS", made: old, opened: undefined, isLost: true, says: "has lost its file KEYS" },
+  { name: "neither key nor KEYS", made: old, opened: undefined, isLost: true, says: "its KEYS file is missing" },
 ])("a folder that is opened with $name is refused, and not taken for damaged", async ({ made, opened, isLost, says }) => {
   const folder = await filledFolder(made);
   if (isLost) rmSync(join(folder, "KEYS"));

@@ -140,7 +140,7 @@ const otherFormat = (bytes: Buffer) => {
   return bytes;
 };
 const broken = [
-  { what: "empty", change: () => Buffer.alloc(0), why: "it ends within its first pages" },
+  { what: "empty", change: () => Buffer.alloc(0), why: "it is truncated within its meta pages" },
   { what: "of zeros", change: () => Buffer.alloc(65_536), why: "its magic number is 0x0" },
   { what: "of text", change: () => Buffer.from("hello ".repeat(10_000)), why: "its magic number is 0x6c6c6568" },
   { what: "of another format", change: otherFormat, why: "it has data format 999, not 2" },

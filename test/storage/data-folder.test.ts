@@ -28,7 +28,7 @@ test.each([
   { name: "with a name that no file system takes", path: () => join(temporaryFolder(), "x".repeat(300)) },
 ])("a folder $name is refused within a moment, by name", ({ path }) => {
   const folder = path();
-  expect(() => ensureDirectory(folder)).toThrow(`the data folder ${folder} cannot be used`);
+  expect(() => ensureDirectory(folder)).toThrow(`the data directory ${folder} cannot be used`);
 });
 
 test("a reserve extends the file by zeros after its end, and reports when there is no room", async () => {

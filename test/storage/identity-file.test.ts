@@ -128,7 +128,7 @@ describe("the record of a folder", () => {
       writeSealed(join(folder, "IDENTITY"), body);
       expect(refusal(() => readIdentity(folder))).toMatchObject({
         code: "beyondRepair",
-        message: expect.stringContaining("makes no sense"),
+        message: expect.stringContaining("has invalid content"),
       });
     }
   });
@@ -149,7 +149,7 @@ describe("the record of a folder", () => {
     writeFileSync(join(folder, trace), "");
     expect(refusal(() => readIdentity(folder))).toMatchObject({
       code: "beyondRepair",
-      message: expect.stringContaining(`IDENTITY is missing, so it is unknown whose data this is: ${trace} exists`),
+      message: expect.stringContaining(`IDENTITY is missing although ${trace} exists`),
     });
   });
 
@@ -177,7 +177,7 @@ describe("the record of a folder", () => {
     mkdirSync(join(folder, "IDENTITY"));
     expect(refusal(() => readIdentity(folder))).toMatchObject({
       code: "unreadable",
-      message: expect.stringContaining("must be a file that this process may read"),
+      message: expect.stringContaining("this user has permission to read it"),
     });
     expect(refusal(() => writeIdentity(folder, fresh))).toBeInstanceOf(Error);
   });

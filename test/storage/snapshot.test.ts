@@ -108,7 +108,7 @@ test("chunks that are damaged, out of order, incomplete or foreign are refused",
   const end = chunks.at(-1) ?? new Uint8Array();
   const flipped = Uint8Array.from(rows);
   flipped.fill(0x55, 8, 12);
-  await expect(stranger.beginSnapshot().write(head)).rejects.toThrow("it is of cluster cluster-1");
+  await expect(stranger.beginSnapshot().write(head)).rejects.toThrow("it belongs to cluster cluster-1");
   const sink = receiver.beginSnapshot();
   await expect(sink.write(rows)).rejects.toMatchObject({ code: "badSnapshot" });
   await sink.write(head);

@@ -206,7 +206,7 @@ function putHardState(writer: ByteWriter, { currentTerm, votedFor, lostLog }: Ha
 function takeHardState(reader: ByteReader): HardState {
   const currentTerm = toTerm(takeInteger(reader));
   const votedFor = takeText(reader);
-  if (votedFor !== "" && !isNodeId(votedFor)) throw new MalformedBytes("a vote for nobody");
+  if (votedFor !== "" && !isNodeId(votedFor)) throw new MalformedBytes("the vote names an invalid node id");
   const lostLog = takeFlag(reader) ? { lastIndex: toLogIndex(takeInteger(reader)), term: toTerm(takeInteger(reader)) } : null;
   return { currentTerm, votedFor: votedFor === "" ? null : votedFor, lostLog };
 }

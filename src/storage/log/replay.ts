@@ -71,12 +71,14 @@ class Chain {
   follow(segment: Segment, sector: number, { head, content }: Extract<Found, { readonly kind: "record" }>): void {
     const { base, entries, prevLogTerm } = content;
     const before = this.#replayed;
-    if (before !== undefined && head.previous !== before.end.previous) throw segment.damaged(sector, "it follows another record");
+    if (before !== undefined && head.previous !== before.end.previous)
+      throw segment.damaged(sector, "it does not match the preceding record");
     const held = before?.held ?? this.#begin(segment, sector, { head, content });
     const first = entries[0]?.index ?? held.lastIndex + 1;
     if (first > held.lastIndex + 1) throw segment.damaged(sector, `entry ${first} follows entry ${held.lastIndex}`);
     const known = entries.length === 0 ? undefined : held.term(toLogIndex(first - 1));
-    if (known !== undefined && known !== prevLogTerm) throw segment.damaged(sector, `entry ${first} follows another entry`);
+    if (known !== undefined && known !== prevLogTerm)
+      throw segment.damaged(sector, `entry ${first} does not match the term of the preceding entry`);
     this.#weigh(first, entries.map(entryBytes));
     held.written({ entries, base, place: { segment: segment.number, sector } });
     if (held.lastIndex !== head.lastIndex)

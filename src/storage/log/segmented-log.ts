@@ -204,6 +204,6 @@ function openLog(folder: string, options: LogOptions): OpenLog {
 
 function readEntries(segment: Segment, sector: number, cipher: Cipher | undefined): readonly Entry[] {
   const found = new RecordReader(segment, { sectorsAhead, cipher }).read(sector);
-  if (found.kind !== "record") throw segment.damaged(sector, "the record is gone");
+  if (found.kind !== "record") throw segment.damaged(sector, "the record is missing");
   return found.content.entries;
 }
