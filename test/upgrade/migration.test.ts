@@ -161,7 +161,10 @@ test("three killed nodes keep their votes and unapplied entries, and agree once 
   expect(leader.lastIndex).toBeGreaterThan(follower.lastIndex);
 
   apply(follower.state, follower.entries);
-  apply(leader.state, leader.entries.filter(({ index }) => index <= follower.lastIndex));
+  apply(
+    leader.state,
+    leader.entries.filter(({ index }) => index <= follower.lastIndex),
+  );
   expect(stateHash(follower.state)).toBe(stateHash(leader.state));
   expect(follower.state.get("locks", "last")?.holders).toHaveLength(1);
   expect(leader.state.get("config", "uncommitted")).toBeUndefined();

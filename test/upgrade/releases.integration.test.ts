@@ -103,22 +103,36 @@ test("a killed node of af68e87 starts with encryption on, and values under reser
   expect((await send(url, "DELETE /v1/config/_schemas/junk")).status).toBe(200);
 });
 
+test("a new node joins a migrated cluster", async () => {
+  const { root, fixture, node } = open("af68e87-single");
+  const url = (offset: number) => `http://127.0.0.1:${fixture.basePort + offset}`;
+  const newcomer = nodesOf({ ...fixture, ids: ["n1", "n2"] }, root)[1] ?? expect.unreachable();
+  onTestFinished(() => newcomer.kill());
+  await start([node("n1")]);
+  expect((await send(url(1), "POST /v1/cluster/members", { id: "n2", apiUrl: url(2), peerUrl: url(102) })).status).toBe(201);
+  await start([newcomer], { KEYHOLD_INITIAL_CLUSTER: "", KEYHOLD_JOIN: url(101) });
+  await expectSameReplicas([node("n1"), newcomer]);
+});
+
 test.for([
   { first: "follower", late: "leader", uncommitted: 404 },
   { first: "leader", late: "follower", uncommitted: 200 },
-] as const)("three killed nodes of af68e87 lose nothing when the $late is upgraded late", async ({ first, late, uncommitted }) => {
-  const { fixture, node, nodes } = open("af68e87-killed");
-  const { roles = expect.unreachable() } = fixture;
-  const url = node(roles.lagging).apiUrl;
-  await start([node(roles[first]), node(roles.lagging)]);
-  await expectSameReads(url, fixture);
-  expect((await send(url, "GET /v1/config/counter")).body).toMatchObject({ value: 150, version: 151 });
-  expect((await send(url, "GET /v1/locks/last")).body.holders).toMatchObject([{ fence: fixture.writes["last"]?.body.fence }]);
-  await expectToContinue(url, fixture);
-  await start([node(roles[late])]);
-  await expectSameReplicas(nodes);
-  expect((await send(node(roles[late]).apiUrl, "GET /v1/config/uncommitted?consistency=stale")).status).toBe(uncommitted);
-});
+] as const)(
+  "three killed nodes of af68e87 lose nothing when the $late is upgraded late",
+  async ({ first, late, uncommitted }) => {
+    const { fixture, node, nodes } = open("af68e87-killed");
+    const { roles = expect.unreachable() } = fixture;
+    const url = node(roles.lagging).apiUrl;
+    await start([node(roles[first]), node(roles.lagging)]);
+    await expectSameReads(url, fixture);
+    expect((await send(url, "GET /v1/config/counter")).body).toMatchObject({ value: 150, version: 151 });
+    expect((await send(url, "GET /v1/locks/last")).body.holders).toMatchObject([{ fence: fixture.writes["last"]?.body.fence }]);
+    await expectToContinue(url, fixture);
+    await start([node(roles[late])]);
+    await expectSameReplicas(nodes);
+    expect((await send(node(roles[late]).apiUrl, "GET /v1/config/uncommitted?consistency=stale")).status).toBe(uncommitted);
+  },
+);
 
 test("keyhold dev continues on the data of af68e87's make run", async () => {
   const { root, fixture, nodes, node } = open("af68e87-dev");
@@ -128,7 +142,11 @@ test("keyhold dev continues on the data of af68e87's make run", async () => {
     let output = "";
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += chunk));
     try {
-      await until("keyhold dev is ready", 90_000, () => output.includes("Keyhold is ready") || child.exitCode !== null || undefined);
+      await until(
+        "keyhold dev is ready",
+        90_000,
+        () => output.includes("Keyhold is ready") || child.exitCode !== null || undefined,
+      );
       expect(output).toContain("Keyhold is ready");
       await check();
     } finally {

@@ -1,0 +1,120 @@
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
+import { expect, onTestFinished, test } from "vitest";
+import { freeBasePort } from "../cluster/ports.ts";
+import { until } from "../cluster/until.ts";
+import { temporaryFolder } from "../storage/temporary-folder.ts";
+import { nodesOf, send } from "./fixture.ts";
+import { builtRelease } from "./releases.ts";
+
+const waitMsMax = 120_000;
+
+test("a rolling upgrade from fa7984d is invisible to that release's SDK and CLI", { timeout: 900_000 }, async () => {
+  const release = builtRelease("fa7984d");
+  const sdk: typeof import("../../openapi/client/index.ts") = await import(
+    pathToFileURL(join(release.root, "openapi/dist/client/index.js")).href
+  );
+  const nodes = nodesOf({ ids: ["n1", "n2", "n3"], basePort: await freeBasePort(3) }, temporaryFolder());
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))));
+  // A short log makes a node that was down catch up by snapshot, from a leader of either version.
+  const settings = { KEYHOLD_LOG_ENTRIES_MAX: "100", KEYHOLD_ELECTION_TICKS: "75" };
+  for (const node of nodes) node.start(release.main, settings);
+  for (const node of nodes) await node.untilReady();
+  const endpoints = nodes.map(({ apiUrl }) => apiUrl);
+  const client = sdk.createClient({ endpoints });
+  onTestFinished(() => client.close());
+
+  const acknowledged = new Map<string, number>();
+  const watched: string[] = [];
+  const fences: number[] = [];
+  const counts = { puts: 0, commands: 0, holders: 0 };
+  const failures: unknown[] = [];
+  let isRunning = true;
+  const loop = async (step: (count: number) => Promise<void>) => {
+    for (let count = 0; isRunning; count++) await step(count).catch((error) => failures.push(error));
+  };
+
+  const watch = client.watch({ prefix: "load/", from: { revision: 0 } });
+  const watching = (async () => {
+    for await (const item of watch) {
+      if (item.kind === "events") watched.push(...item.events.flatMap((event) => ("key" in event ? [event.key] : [])));
+    }
+  })();
+  const longHold = await client.locks.acquire("throughout", { ttlMs: 60_000 });
+  if (!longHold.ok) expect.unreachable(longHold.error.detail);
+  const load = [
+    ...["a", "b", "c", "d"].map((writer) =>
+      loop(async (count) => {
+        const key = `load/${writer}/${count}`;
+        const put = await client.config.put(key, count, { timeoutMs: 60_000 });
+        if (!put.ok) throw new Error(`${key}: ${put.error.code}`);
+        expect(put.value.version).toBe(1);
+        acknowledged.set(key, count);
+        counts.puts += 1;
+      }),
+    ),
+    ...[1, 2].map(() =>
+      loop(async () => {
+        const done = await client.locks.using("contended", { ttlMs: 60_000, waitMs: waitMsMax }, async ({ fence }) => {
+          fences.push(fence);
+          expect(++counts.holders).toBe(1);
+          await client.config.get("load/a/0");
+          counts.holders -= 1;
+        });
+        if (!done.ok) throw new Error(`lock: ${done.error.code}`);
+      }),
+    ),
+    loop(async (count) => {
+      const key = `load/cli/${count}`;
+      const env = { ...process.env, KEYHOLD_ENDPOINTS: endpoints.join() };
+      await promisify(execFile)(process.execPath, [release.main, "put", key, String(count), "--timeout", "60s"], { env });
+      acknowledged.set(key, count);
+      counts.commands += 1;
+    }),
+  ];
+  const progress = async () => {
+    const before = { ...counts, fences: fences.length };
+    await until("every kind of client makes progress", waitMsMax, () => {
+      expect(failures).toEqual([]);
+      return (
+        (counts.puts > before.puts + 300 && counts.commands > before.commands && fences.length > before.fences + 2) || undefined
+      );
+    });
+  };
+
+  try {
+    await progress();
+    for (const node of nodes) {
+      expect(await node.stop()).toBe(0);
+      await progress();
+      node.start(undefined, settings);
+      await node.untilReady();
+      await progress();
+    }
+  } finally {
+    isRunning = false;
+    await Promise.all(load);
+  }
+
+  expect(failures).toEqual([]);
+  expect(fences).toEqual([...new Set(fences)].sort((a, b) => a - b));
+  expect(longHold.value.signal.aborted).toBe(false);
+  await until("the watch has caught up", waitMsMax, () => watched.length >= acknowledged.size || undefined);
+  expect(watched.sort()).toEqual([...acknowledged.keys()].sort());
+  const { modRevision } = (await send(endpoints[0] ?? "", "PUT /v1/config/marker", 1)).body;
+  for (const url of endpoints) {
+    const stored = new Map<string, number>();
+    for (let cursor = ""; ; ) {
+      const query = `prefix=load/&limit=1000&consistency=stale&minRevision=${modRevision}${cursor}`;
+      const { body } = await send(url, `GET /v1/config?${query}`);
+      for (const { key, value } of body.items) stored.set(key, Number(value));
+      if (body.cursor === null) break;
+      cursor = `&cursor=${encodeURIComponent(body.cursor)}`;
+    }
+    expect(stored).toEqual(acknowledged);
+  }
+  watch.close();
+  await watching;
+});
