@@ -208,7 +208,7 @@ test("a state from before the log had files of its own is refused, with what to 
   rmSync(join(directory, "HIGH-WATER"));
   expect(await refusal(optionsFor(directory))).toMatchObject({
     code: "unknownFormat",
-    message: expect.stringMatching(/is of format 4 or older.* this version reads format 9 .* Start a new cluster with empty/),
+    message: expect.stringMatching(/has no log directory.* this version reads format 9 .* Start the version of Keyhold/),
   });
   expect(readdirSync(directory)).toEqual(["state-00000001"]);
 });

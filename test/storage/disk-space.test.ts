@@ -71,7 +71,7 @@ describe("a snapshot that is open", () => {
     source.read(0);
     for (let i = 0; i < 80; i++) await written(storage, { tableWrites: [row(`k${i % 8}`, String(i % 10).repeat(MIB))] });
     expect(events.map(({ kind }) => kind)).toEqual(["snapshotsGivenUp"]);
-    expect(() => source.read(1)).toThrow("was given up");
+    expect(() => source.read(1)).toThrow("was aborted");
     expect(storage.usage().bytes).toBeLessThan(48 * MIB);
     // The next one begins with the pages that the first one kept.
     const next = storage.openSnapshot({ meta: baseAt(0, 0), chunkBytesMax: 1000 });

@@ -212,7 +212,7 @@ test.each(reads)("a bad record found in $how while the node runs ends it once, a
     expect(() => read(storage)).toThrow('corrupt record in requestOrder at "k"');
     expect(() => read(storage)).toThrow('corrupt record in requestOrder at "k"');
     expect(failures.map(({ name, message }) => [name, message])).toEqual([
-      ["StorageFailure", expect.stringMatching(/is damaged: corrupt record in requestOrder at "k".* The next start sets/)],
+      ["StorageFailure", expect.stringMatching(/is damaged: corrupt record in requestOrder at "k".* At its next start/)],
     ]);
     let acknowledged = false;
     storage.writeLog({ hardState: undefined, entries: [noop(4, 7)], compactTo: undefined }, () => {

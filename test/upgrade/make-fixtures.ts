@@ -127,7 +127,7 @@ async function record(
     const recorded = await run(nodes, root);
     saveFixture(`${name}-${suffix}`, { ...plan, ...recorded, items: plan.ids.flatMap((id) => itemsIn(root, id)) });
   } catch (error) {
-    for (const node of nodes) console.error(node.output);
+    for (const node of nodes) process.stderr.write(node.output);
     throw error;
   } finally {
     for (const node of nodes) await node.kill();
