@@ -92,7 +92,7 @@ test.each([
   { name: "no key", made: old, opened: undefined, says: "is encrypted: set KEYHOLD_ENCRYPTION_KEY_FILE" },
   { name: "another key", made: old, opened: next, says: "Add that key to the file" },
   { name: "a key that it never had", made: undefined, opened: old, says: "it was created without encryption" },
-  { name: "its key and without KEYS", made: old, opened: old, isLost: true, says: "has lost that file" },
+  { name: "its key and without KEYS", made: old, opened: old, isLost: true, says: "the file was lost" },
   { name: "neither key nor KEYS", made: old, opened: undefined, isLost: true, says: "its KEYS file is missing" },
 ])("a folder that is opened with $name is refused, and not taken for damaged", async ({ made, opened, isLost, says }) => {
   const folder = await filledFolder(made);
