@@ -11,9 +11,8 @@ import type { StreamEnd } from "./stream-log.ts";
 export type EventLogger = Readonly<Record<"debug" | "info" | "warn" | "error", (fields: object, message: string) => void>>;
 
 const quarantineAdvice =
-  "quarantine: this node votes for nobody until a leader has brought back what it lost. The others must elect that " +
-  "leader without it. If a majority is damaged or gone, they cannot: bring back an undamaged member, or begin a new cluster " +
-  "from a backup";
+  "this node is in quarantine and does not vote until a leader has replicated the lost entries to it. The other nodes " +
+  "must elect that leader. If they have no quorum, start an undamaged member, or restore a new cluster from a backup";
 
 /** Logs one event of the storage. */
 export function logStorage(logger: EventLogger, event: StorageEvent): void {
@@ -24,13 +23,13 @@ export function logStorage(logger: EventLogger, event: StorageEvent): void {
       break;
     }
     case "snapshotsGivenUp":
-      logger.warn(event, "snapshots to other nodes were given up: they kept old pages of the data file from being reused");
+      logger.warn(event, "aborted snapshot transfers to other nodes, because they kept the data file from reusing free pages");
       break;
     case "quarantineGoesOn":
-      logger.warn({ lostLog: event.lostLog }, `the lost entries are not back yet; ${quarantineAdvice}`);
+      logger.warn({ lostLog: event.lostLog }, `lost log entries are still missing; ${quarantineAdvice}`);
       break;
     case "quarantineEnded":
-      logger.info({ lostLog: event.lostLog }, "quarantine ended: this node holds again what it had lost, and votes");
+      logger.info({ lostLog: event.lostLog }, "quarantine ended: this node has recovered the lost entries and votes again");
       break;
     default:
       unreachable(event);
