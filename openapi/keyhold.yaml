@@ -2247,6 +2247,7 @@ paths:
         steps down. The removed node exits by itself. Removing it again changes nothing.
       parameters:
         - $ref: "#/components/parameters/Timeout"
+        - $ref: "#/components/parameters/ForceMembership"
       x-codeSamples:
         - { lang: curl, source: "curl -X DELETE \"$KEYHOLD/v1/cluster/members/n3\"" }
       responses:
@@ -2277,6 +2278,7 @@ paths:
       description: Fails while the learner lags, and reports how many entries it is behind. Promoting a voter changes nothing.
       parameters:
         - $ref: "#/components/parameters/Timeout"
+        - $ref: "#/components/parameters/ForceMembership"
       x-codeSamples:
         - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/cluster/members/n4/promote\"" }
       responses:
@@ -2309,6 +2311,7 @@ paths:
         old voter may be down. Retrying a completed replacement changes nothing.
       parameters:
         - $ref: "#/components/parameters/Timeout"
+        - $ref: "#/components/parameters/ForceMembership"
       x-codeSamples:
         - { lang: curl, source: "curl -X POST \"$KEYHOLD/v1/cluster/members/n3/replace\" -H 'content-type: application/json' -d '{\"by\":\"n4\"}'" }
       requestBody:
@@ -2921,6 +2924,11 @@ components:
         The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty
         segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
       schema: { $ref: "#/components/schemas/Key" }
+    ForceMembership:
+      name: force
+      in: query
+      description: Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return.
+      schema: { type: boolean, default: false }
     MemberId:
       name: id
       in: path
@@ -3399,7 +3407,7 @@ components:
               - $ref: "#/components/schemas/ChangeInProgressProblem"
               - $ref: "#/components/schemas/TransferInProgressProblem"
     NotRemoved:
-      description: "`last_voter`, `change_in_progress`, `transfer_in_progress`"
+      description: "`no_live_majority`, `last_voter`, `change_in_progress`, `transfer_in_progress`"
       headers:
         <<: *problemHeaders
         Retry-After: { description: "With `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
@@ -3407,11 +3415,12 @@ components:
         application/problem+json:
           schema:
             oneOf:
+              - $ref: "#/components/schemas/NoLiveMajorityProblem"
               - $ref: "#/components/schemas/LastVoterProblem"
               - $ref: "#/components/schemas/ChangeInProgressProblem"
               - $ref: "#/components/schemas/TransferInProgressProblem"
     NotPromoted:
-      description: "`not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`"
+      description: "`no_live_majority`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`"
       headers:
         <<: *problemHeaders
         Retry-After: { description: "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
@@ -3419,12 +3428,13 @@ components:
         application/problem+json:
           schema:
             oneOf:
+              - $ref: "#/components/schemas/NoLiveMajorityProblem"
               - $ref: "#/components/schemas/NotCaughtUpProblem"
               - $ref: "#/components/schemas/InstanceUnknownProblem"
               - $ref: "#/components/schemas/ChangeInProgressProblem"
               - $ref: "#/components/schemas/TransferInProgressProblem"
     NotReplaced:
-      description: "`already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`"
+      description: "`no_live_majority`, `already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`"
       headers:
         <<: *problemHeaders
         Retry-After: { description: "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
@@ -3432,6 +3442,7 @@ components:
         application/problem+json:
           schema:
             oneOf:
+              - $ref: "#/components/schemas/NoLiveMajorityProblem"
               - $ref: "#/components/schemas/AlreadyMemberProblem"
               - $ref: "#/components/schemas/NotLearnerProblem"
               - $ref: "#/components/schemas/NotCaughtUpProblem"
@@ -4696,6 +4707,7 @@ components:
         stateBytes: { type: integer, minimum: 0, description: "The state's size for quota purposes, including history. It is the same on every node." }
         stateBytesMax: { type: integer, minimum: 1, description: "The storage quota: the smallest capacity among the members. Writes beyond it fail with `quota_exceeded`." }
         quarantined: { type: boolean, description: "True if this node's disk lost part of the log. Until a leader has resent it, the node does not vote, and stale reads fail with `recovering`." }
+        voteWithheld: { type: [string, "null"], description: "Why this node does not vote at the moment, as text for an operator; null when it votes. Nodes of release 0.1 omit it." }
         joint: { type: boolean, description: "True during joint consensus, when decisions need a quorum of both the old and the new voters." }
         removed: { type: array, description: The ids of former members. They can never be reused., items: { type: string } }
         snapshotsSending: { type: array, description: The snapshots that this node is sending to other members., items: { $ref: "#/components/schemas/SnapshotProgress" } }
@@ -4832,6 +4844,7 @@ components:
         - not_caught_up
         - instance_unknown
         - last_voter
+        - no_live_majority
         - change_in_progress
         - transfer_in_progress
         - no_transfer_target
@@ -5442,6 +5455,16 @@ components:
             code: { const: last_voter }
             status: { const: 409 }
             title: { const: Cannot remove the last voter }
+    NoLiveMajorityProblem:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - type: object
+          required: [unreachable]
+          properties:
+            code: { const: no_live_majority }
+            status: { const: 409 }
+            title: { const: "The change would lose the quorum" }
+            unreachable: { type: array, description: "The resulting voters that have not responded to the leader within an election timeout.", items: { type: string } }
     ChangeInProgressProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"

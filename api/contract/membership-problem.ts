@@ -32,6 +32,7 @@ export const codeByMembershipRefusal = {
   notLearner: "not_learner",
   notCaughtUp: "not_caught_up",
   lastVoter: "last_voter",
+  noLiveMajority: "no_live_majority",
   instanceUnknown: "instance_unknown",
 } as const satisfies Record<AtLeader["kind"], ProblemCode>;
 
@@ -110,6 +111,12 @@ export function refusalProblem(refusal: AtLeader, { id, by }: About): Problem {
         code,
         detail: `${by ?? id} is ${refusal.lagEntries} entries behind, or is not responding. Check that it is running, and retry when its lagEntries in GET /v1/cluster is small.`,
         extensions: { lagEntries: refusal.lagEntries },
+      };
+    case "noLiveMajority":
+      return {
+        code,
+        detail: `The cluster would lose its quorum: the voters would be ${refusal.voters.join(", ")}, and the leader cannot reach ${refusal.unreachable.join(", ")}. Start or remove the unreachable voters first. With force, the cluster stops until they return.`,
+        extensions: { unreachable: refusal.unreachable },
       };
     case "lastVoter":
       return { code, detail: `${id} is the only voter. Add and promote another node first.` };

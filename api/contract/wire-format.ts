@@ -196,6 +196,7 @@ export function clusterShape(status: NodeStatus, certificateDaysLeft: number | n
     stateBytes: status.stateBytes,
     stateBytesMax: status.stateBytesMax,
     quarantined: status.quarantined,
+    voteWithheld: status.voteWithheld,
     joint: status.joint,
     members: status.members.map(memberShape),
     removed: status.removed,

@@ -12,6 +12,15 @@ import type { AnswerOf, Call, Target, Transport } from "./transport.ts";
 type AdminOperation = "addMember" | "promoteMember" | "removeMember" | "replaceMember" | "transferLeadership";
 type Outcome<Operation extends AdminOperation> = Promise<Result<AnswerOf<Operation>, ProblemOf<Operation> | ClientError>>;
 
+/** Options of a change of the voters. */
+export type VoterChangeOptions = CallOptions & {
+  /**
+   * Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with `no_live_majority`. The
+   * cluster is then unavailable until enough of them return. Default: false.
+   */
+  readonly force?: boolean;
+};
+
 /**
  * Cluster status and membership. A change resolves once a quorum has it on disk, and retrying it changes nothing. Any node
  * accepts these calls and forwards them to the leader.
@@ -52,7 +61,7 @@ export type ClusterClient = {
    * if (!promoted.ok && promoted.error.code === "not_caught_up") console.log(promoted.error.lagEntries, "entries to go");
    * ```
    */
-  readonly promote: (id: string, options?: CallOptions) => Outcome<"promoteMember">;
+  readonly promote: (id: string, options?: VoterChangeOptions) => Outcome<"promoteMember">;
   /**
    * Removes a member, even one that is down. Its id can never be reused. Fails with `last_voter` for the only voter.
    *
@@ -61,7 +70,7 @@ export type ClusterClient = {
    * await client.cluster.remove("n1");
    * ```
    */
-  readonly remove: (id: string, options?: CallOptions) => Outcome<"removeMember">;
+  readonly remove: (id: string, options?: VoterChangeOptions) => Outcome<"removeMember">;
   /**
    * Removes the voter `id` and promotes the learner `by`, in one membership change.
    *
@@ -70,7 +79,7 @@ export type ClusterClient = {
    * await client.cluster.replace("n1", { by: "n4" });
    * ```
    */
-  readonly replace: (id: string, replacement: { readonly by: string }, options?: CallOptions) => Outcome<"replaceMember">;
+  readonly replace: (id: string, replacement: { readonly by: string }, options?: VoterChangeOptions) => Outcome<"replaceMember">;
   /**
    * Transfers leadership to `to`, or to the voter with the longest log. After `transfer_timed_out`, the leader is unchanged.
    *
@@ -127,22 +136,27 @@ export function createClusterClient(transport: Transport): ClusterClient {
     promote: (id, options = {}) =>
       admin(
         "promoteMember",
-        (target) => rest.POST("/v1/cluster/members/{id}/promote", { ...target, params: { path: { id } } }),
+        (target) => rest.POST("/v1/cluster/members/{id}/promote", { ...target, params: changeParams(id, options) }),
         options,
       ),
     remove: (id, options = {}) =>
       admin(
         "removeMember",
-        (target) => rest.DELETE("/v1/cluster/members/{id}", { ...target, params: { path: { id } } }),
+        (target) => rest.DELETE("/v1/cluster/members/{id}", { ...target, params: changeParams(id, options) }),
         options,
       ),
     replace: (id, { by }, options = {}) =>
       admin(
         "replaceMember",
-        (target) => rest.POST("/v1/cluster/members/{id}/replace", { ...target, params: { path: { id } }, body: { by } }),
+        (target) => rest.POST("/v1/cluster/members/{id}/replace", { ...target, params: changeParams(id, options), body: { by } }),
         options,
       ),
     transfer: ({ to, ...options } = {}) =>
       admin("transferLeadership", (target) => rest.POST("/v1/cluster/transfer", { ...target, body: present({ to }) }), options),
   };
+}
+
+/** `force` is sent only when it is set, because nodes of release 0.1 reject the parameter. */
+function changeParams(id: string, { force }: VoterChangeOptions) {
+  return { path: { id }, query: force === true ? { force } : {} };
 }

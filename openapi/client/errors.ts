@@ -94,6 +94,7 @@ const rows = {
   not_caught_up: { retryable: false, meaning: "the learner is too far behind to be promoted" },
   instance_unknown: { retryable: false, meaning: "the learner has not registered its data directory yet" },
   last_voter: { retryable: false, meaning: "the last voter cannot be removed" },
+  no_live_majority: { retryable: false, meaning: "the membership change would leave no reachable majority of voters" },
   change_in_progress: { retryable: false, meaning: "another membership change is in progress" },
   transfer_in_progress: { retryable: false, meaning: "a leadership transfer is in progress" },
   no_transfer_target: { retryable: false, meaning: "no voter can take over leadership" },

@@ -26,6 +26,7 @@ export type { AcquireAllOptions, HoldOfAll } from "./acquire-all.ts";
 export type { ArriveOptions, BarrierClient } from "./barriers.ts";
 export type { CallResult } from "./calls.ts";
 export { createClient, type KeyholdClient } from "./client.ts";
+export type { VoterChangeOptions } from "./cluster.ts";
 export type {
   ConfigClient,
   ConfigPage,

@@ -6204,6 +6204,9 @@ export const document: Record<string, unknown> = {
         "parameters": [
           {
             "$ref": "#/components/parameters/Timeout"
+          },
+          {
+            "$ref": "#/components/parameters/ForceMembership"
           }
         ],
         "x-codeSamples": [
@@ -6291,6 +6294,9 @@ export const document: Record<string, unknown> = {
         "parameters": [
           {
             "$ref": "#/components/parameters/Timeout"
+          },
+          {
+            "$ref": "#/components/parameters/ForceMembership"
           }
         ],
         "x-codeSamples": [
@@ -6378,6 +6384,9 @@ export const document: Record<string, unknown> = {
         "parameters": [
           {
             "$ref": "#/components/parameters/Timeout"
+          },
+          {
+            "$ref": "#/components/parameters/ForceMembership"
           }
         ],
         "x-codeSamples": [
@@ -8272,6 +8281,15 @@ export const document: Record<string, unknown> = {
         "description": "The name, with `-` in its place in the path: `/v1/locks/-/acquire?name=a//b`. Use this form behind a proxy if the name has empty\nsegments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.\n",
         "schema": {
           "$ref": "#/components/schemas/Key"
+        }
+      },
+      "ForceMembership": {
+        "name": "force",
+        "in": "query",
+        "description": "Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return.",
+        "schema": {
+          "type": "boolean",
+          "default": false
         }
       },
       "MemberId": {
@@ -10213,7 +10231,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "NotRemoved": {
-        "description": "`last_voter`, `change_in_progress`, `transfer_in_progress`",
+        "description": "`no_live_majority`, `last_voter`, `change_in_progress`, `transfer_in_progress`",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -10246,6 +10264,9 @@ export const document: Record<string, unknown> = {
             "schema": {
               "oneOf": [
                 {
+                  "$ref": "#/components/schemas/NoLiveMajorityProblem"
+                },
+                {
                   "$ref": "#/components/schemas/LastVoterProblem"
                 },
                 {
@@ -10260,7 +10281,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "NotPromoted": {
-        "description": "`not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`",
+        "description": "`no_live_majority`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -10292,6 +10313,9 @@ export const document: Record<string, unknown> = {
           "application/problem+json": {
             "schema": {
               "oneOf": [
+                {
+                  "$ref": "#/components/schemas/NoLiveMajorityProblem"
+                },
                 {
                   "$ref": "#/components/schemas/NotCaughtUpProblem"
                 },
@@ -10310,7 +10334,7 @@ export const document: Record<string, unknown> = {
         }
       },
       "NotReplaced": {
-        "description": "`already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`",
+        "description": "`no_live_majority`, `already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`",
         "headers": {
           "Keyhold-Revision": {
             "$ref": "#/components/headers/Keyhold-Revision"
@@ -10342,6 +10366,9 @@ export const document: Record<string, unknown> = {
           "application/problem+json": {
             "schema": {
               "oneOf": [
+                {
+                  "$ref": "#/components/schemas/NoLiveMajorityProblem"
+                },
                 {
                   "$ref": "#/components/schemas/AlreadyMemberProblem"
                 },
@@ -14104,6 +14131,13 @@ export const document: Record<string, unknown> = {
             "type": "boolean",
             "description": "True if this node's disk lost part of the log. Until a leader has resent it, the node does not vote, and stale reads fail with `recovering`."
           },
+          "voteWithheld": {
+            "type": [
+              "string",
+              "null"
+            ],
+            "description": "Why this node does not vote at the moment, as text for an operator; null when it votes. Nodes of release 0.1 omit it."
+          },
           "joint": {
             "type": "boolean",
             "description": "True during joint consensus, when decisions need a quorum of both the old and the new voters."
@@ -14477,6 +14511,7 @@ export const document: Record<string, unknown> = {
           "not_caught_up",
           "instance_unknown",
           "last_voter",
+          "no_live_majority",
           "change_in_progress",
           "transfer_in_progress",
           "no_transfer_target",
@@ -16161,6 +16196,37 @@ export const document: Record<string, unknown> = {
               },
               "title": {
                 "const": "Cannot remove the last voter"
+              }
+            }
+          }
+        ]
+      },
+      "NoLiveMajorityProblem": {
+        "allOf": [
+          {
+            "$ref": "#/components/schemas/Problem"
+          },
+          {
+            "type": "object",
+            "required": [
+              "unreachable"
+            ],
+            "properties": {
+              "code": {
+                "const": "no_live_majority"
+              },
+              "status": {
+                "const": 409
+              },
+              "title": {
+                "const": "The change would lose the quorum"
+              },
+              "unreachable": {
+                "type": "array",
+                "description": "The resulting voters that have not responded to the leader within an election timeout.",
+                "items": {
+                  "type": "string"
+                }
               }
             }
           }

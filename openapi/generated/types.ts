@@ -2773,6 +2773,8 @@ export interface components {
             readonly stateBytesMax: number;
             /** @description True if this node's disk lost part of the log. Until a leader has resent it, the node does not vote, and stale reads fail with `recovering`. */
             readonly quarantined: boolean;
+            /** @description Why this node does not vote at the moment, as text for an operator; null when it votes. Nodes of release 0.1 omit it. */
+            readonly voteWithheld?: string | null;
             /** @description True during joint consensus, when decisions need a quorum of both the old and the new voters. */
             readonly joint: boolean;
             /** @description The ids of former members. They can never be reused. */
@@ -2870,7 +2872,7 @@ export interface components {
             readonly detail: string;
         };
         /** @enum {string} */
-        readonly ErrorCode: "invalid_request" | "unauthenticated" | "permission_denied" | "role_not_found" | "principal_not_found" | "token_not_found" | "role_in_use" | "role_fixed" | "last_admin" | "future_revision" | "key_not_found" | "out_of_range" | "lease_not_found" | "ticket_not_found" | "not_found" | "method_not_allowed" | "lock_held" | "already_held" | "wait_timeout" | "wait_cancelled" | "not_holder" | "lease_gone" | "compacted" | "revision_mismatch" | "too_large" | "unsupported_media_type" | "request_mismatch" | "limit_reached" | "schema_violation" | "reference_broken" | "precondition_required" | "approval_required" | "rollout_not_found" | "rollout_unhealthy" | "prefix_full" | "quota_exceeded" | "internal" | "no_leader" | "overloaded" | "shutting_down" | "not_ready" | "outcome_unknown" | "revision_not_reached" | "already_member" | "id_reused" | "too_many_members" | "membership_limit" | "not_member" | "not_learner" | "not_caught_up" | "instance_unknown" | "last_voter" | "change_in_progress" | "transfer_in_progress" | "no_transfer_target" | "transfer_timed_out" | "upgrade_in_progress" | "forward_loop" | "recovering" | "origin_not_allowed" | "rate_limited" | "request_timeout" | "expectation_failed" | "store_changed" | "misdirected_request" | "header_too_large";
+        readonly ErrorCode: "invalid_request" | "unauthenticated" | "permission_denied" | "role_not_found" | "principal_not_found" | "token_not_found" | "role_in_use" | "role_fixed" | "last_admin" | "future_revision" | "key_not_found" | "out_of_range" | "lease_not_found" | "ticket_not_found" | "not_found" | "method_not_allowed" | "lock_held" | "already_held" | "wait_timeout" | "wait_cancelled" | "not_holder" | "lease_gone" | "compacted" | "revision_mismatch" | "too_large" | "unsupported_media_type" | "request_mismatch" | "limit_reached" | "schema_violation" | "reference_broken" | "precondition_required" | "approval_required" | "rollout_not_found" | "rollout_unhealthy" | "prefix_full" | "quota_exceeded" | "internal" | "no_leader" | "overloaded" | "shutting_down" | "not_ready" | "outcome_unknown" | "revision_not_reached" | "already_member" | "id_reused" | "too_many_members" | "membership_limit" | "not_member" | "not_learner" | "not_caught_up" | "instance_unknown" | "last_voter" | "no_live_majority" | "change_in_progress" | "transfer_in_progress" | "no_transfer_target" | "transfer_timed_out" | "upgrade_in_progress" | "forward_loop" | "recovering" | "origin_not_allowed" | "rate_limited" | "request_timeout" | "expectation_failed" | "store_changed" | "misdirected_request" | "header_too_large";
         readonly Problem: {
             /** @description `urn:keyhold:problem:` followed by the code. */
             readonly type: string;
@@ -3448,6 +3450,16 @@ export interface components {
             readonly status?: 409;
             /** @constant */
             readonly title?: "Cannot remove the last voter";
+        };
+        readonly NoLiveMajorityProblem: components["schemas"]["Problem"] & {
+            /** @constant */
+            readonly code?: "no_live_majority";
+            /** @constant */
+            readonly status?: 409;
+            /** @constant */
+            readonly title?: "The change would lose the quorum";
+            /** @description The resulting voters that have not responded to the leader within an election timeout. */
+            readonly unreachable: readonly string[];
         };
         readonly ChangeInProgressProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -4651,7 +4663,7 @@ export interface components {
                 readonly "application/problem+json": components["schemas"]["AlreadyMemberProblem"] | components["schemas"]["IdReusedProblem"] | components["schemas"]["TooManyMembersProblem"] | components["schemas"]["MembershipLimitProblem"] | components["schemas"]["ChangeInProgressProblem"] | components["schemas"]["TransferInProgressProblem"];
             };
         };
-        /** @description `last_voter`, `change_in_progress`, `transfer_in_progress` */
+        /** @description `no_live_majority`, `last_voter`, `change_in_progress`, `transfer_in_progress` */
         readonly NotRemoved: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4665,10 +4677,10 @@ export interface components {
                 readonly [name: string]: unknown;
             };
             content: {
-                readonly "application/problem+json": components["schemas"]["LastVoterProblem"] | components["schemas"]["ChangeInProgressProblem"] | components["schemas"]["TransferInProgressProblem"];
+                readonly "application/problem+json": components["schemas"]["NoLiveMajorityProblem"] | components["schemas"]["LastVoterProblem"] | components["schemas"]["ChangeInProgressProblem"] | components["schemas"]["TransferInProgressProblem"];
             };
         };
-        /** @description `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress` */
+        /** @description `no_live_majority`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress` */
         readonly NotPromoted: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4682,10 +4694,10 @@ export interface components {
                 readonly [name: string]: unknown;
             };
             content: {
-                readonly "application/problem+json": components["schemas"]["NotCaughtUpProblem"] | components["schemas"]["InstanceUnknownProblem"] | components["schemas"]["ChangeInProgressProblem"] | components["schemas"]["TransferInProgressProblem"];
+                readonly "application/problem+json": components["schemas"]["NoLiveMajorityProblem"] | components["schemas"]["NotCaughtUpProblem"] | components["schemas"]["InstanceUnknownProblem"] | components["schemas"]["ChangeInProgressProblem"] | components["schemas"]["TransferInProgressProblem"];
             };
         };
-        /** @description `already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress` */
+        /** @description `no_live_majority`, `already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress` */
         readonly NotReplaced: {
             headers: {
                 readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
@@ -4699,7 +4711,7 @@ export interface components {
                 readonly [name: string]: unknown;
             };
             content: {
-                readonly "application/problem+json": components["schemas"]["AlreadyMemberProblem"] | components["schemas"]["NotLearnerProblem"] | components["schemas"]["NotCaughtUpProblem"] | components["schemas"]["InstanceUnknownProblem"] | components["schemas"]["ChangeInProgressProblem"] | components["schemas"]["TransferInProgressProblem"];
+                readonly "application/problem+json": components["schemas"]["NoLiveMajorityProblem"] | components["schemas"]["AlreadyMemberProblem"] | components["schemas"]["NotLearnerProblem"] | components["schemas"]["NotCaughtUpProblem"] | components["schemas"]["InstanceUnknownProblem"] | components["schemas"]["ChangeInProgressProblem"] | components["schemas"]["TransferInProgressProblem"];
             };
         };
         /** @description `no_transfer_target`, `transfer_timed_out`, `transfer_in_progress` */
@@ -4812,6 +4824,8 @@ export interface components {
          *     segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
          */
         readonly LockNameInQuery: components["schemas"]["Key"];
+        /** @description Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
+        readonly ForceMembership: boolean;
         /** @description The member's id. */
         readonly MemberId: components["schemas"]["NodeId"];
         /** @description The lease's id. */
@@ -5122,6 +5136,7 @@ export type NotLearnerProblem = components['schemas']['NotLearnerProblem'];
 export type NotCaughtUpProblem = components['schemas']['NotCaughtUpProblem'];
 export type InstanceUnknownProblem = components['schemas']['InstanceUnknownProblem'];
 export type LastVoterProblem = components['schemas']['LastVoterProblem'];
+export type NoLiveMajorityProblem = components['schemas']['NoLiveMajorityProblem'];
 export type ChangeInProgressProblem = components['schemas']['ChangeInProgressProblem'];
 export type TransferInProgressProblem = components['schemas']['TransferInProgressProblem'];
 export type NoTransferTargetProblem = components['schemas']['NoTransferTargetProblem'];
@@ -5234,6 +5249,7 @@ export type ParameterKey = components['parameters']['Key'];
 export type ParameterLockName = components['parameters']['LockName'];
 export type ParameterKeyInQuery = components['parameters']['KeyInQuery'];
 export type ParameterLockNameInQuery = components['parameters']['LockNameInQuery'];
+export type ParameterForceMembership = components['parameters']['ForceMembership'];
 export type ParameterMemberId = components['parameters']['MemberId'];
 export type ParameterLeaseIdInPath = components['parameters']['LeaseIdInPath'];
 export type ParameterHoldMs = components['parameters']['HoldMs'];
@@ -9392,7 +9408,10 @@ export interface operations {
     };
     readonly removeMember: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /** @description Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
+                readonly force?: components["parameters"]["ForceMembership"];
+            };
             readonly header?: {
                 /**
                  * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
@@ -9437,7 +9456,10 @@ export interface operations {
     };
     readonly promoteMember: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /** @description Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
+                readonly force?: components["parameters"]["ForceMembership"];
+            };
             readonly header?: {
                 /**
                  * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
@@ -9482,7 +9504,10 @@ export interface operations {
     };
     readonly replaceMember: {
         readonly parameters: {
-            readonly query?: never;
+            readonly query?: {
+                /** @description Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
+                readonly force?: components["parameters"]["ForceMembership"];
+            };
             readonly header?: {
                 /**
                  * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier

@@ -6,6 +6,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { createContract } from "../../api/contract/contract.ts";
 import { createApiServer } from "../../api/server.ts";
+import { createWaitingServer } from "../../api/waiting-server.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { type Bootstrapped, bootstrap } from "../bootstrap/bootstrap.ts";
 import type { Established } from "../bootstrap/establish.ts";
@@ -40,6 +41,7 @@ import { protocolFaults } from "./protocol-faults.ts";
 import { bringApproval } from "./recovery.ts";
 import { type Retire, refusalOf, retirement } from "./retirement.ts";
 import { transportLog } from "./stream-log.ts";
+import { voteLog } from "./vote-log.ts";
 
 /** Milliseconds for requests under way to end by themselves at a stop, before those that only wait are ended. */
 const drainMs = 500;
@@ -165,7 +167,17 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   const unreached = reachAdvice(config);
   if (unreached !== undefined) logger.warn({}, unreached);
   await migrateDataDirectory({ ...migrationOptions(config), unlock: host.keys.master.unlock, log: logger });
-  const established = await bootstrap(config, { log: logger, signal, credentials: host.keys.certificates.peers });
+  const waiting = createWaitingServer({
+    listen: { host: config.apiHost, port: config.apiPort },
+    tls: apiTlsOf(config, host.keys.certificates),
+    onListenFailed: (error) => logger.warn({ err: error }, "cannot open the API port while waiting for the cluster"),
+  });
+  const established = await bootstrap(config, {
+    onWaiting: waiting.show,
+    log: logger,
+    signal,
+    credentials: host.keys.certificates.peers,
+  }).finally(waiting.close);
   await endIfAborted(signal, () => established.ownership.release());
   const { nodeId } = established;
   const peerTimeoutMs = config.tickMs * config.electionTicks;
@@ -227,9 +239,12 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   service.start();
   checkAddress(service.membership());
   const promiseEnd = setTimeout(established.promiseEnded, established.earlierPromiseMs);
+  const logVote = voteLog(logger);
+  const voteCheck = setInterval(() => logVote(service.status().voteWithheld), peerTimeoutMs);
   if (service.isRemoved(nodeId)) retire("removed");
   const close = async () => {
     clearTimeout(promiseEnd);
+    clearInterval(voteCheck);
     await closePorts();
   };
   return { service, close, established, gauges: [...loop.gauges, ...gaugesOf({ service, storage, transport, faults })] };

@@ -26,16 +26,20 @@ const notBackYet = "part of the log was lost, and no leader has brought it back 
 
 /** All checks, always in the same order. The node is ready when each of them is `ok`. */
 export function readinessOf(
-  status: Pick<NodeStatus, "nodeId" | "term" | "leaderId" | "commitIndex" | "appliedIndex" | "quarantined" | "members">,
+  status: Pick<
+    NodeStatus,
+    "nodeId" | "term" | "leaderId" | "commitIndex" | "appliedIndex" | "quarantined" | "voteWithheld" | "members"
+  >,
   { closing, noLeaderAdvice }: ReadinessOptions,
 ): readonly ReadinessCheck[] {
-  const { leaderId, term } = status;
+  const { leaderId, term, voteWithheld } = status;
+  const leader = leaderId === null ? withAdvice(`none known in term ${term}`, noLeaderAdvice()) : `${leaderId} in term ${term}`;
   const lag = status.commitIndex - status.appliedIndex;
   return [
     {
       name: "leader",
       ok: leaderId !== null,
-      detail: leaderId === null ? withAdvice(`none known in term ${term}`, noLeaderAdvice()) : `${leaderId} in term ${term}`,
+      detail: voteWithheld === null ? leader : `${leader}; this node does not vote: ${voteWithheld}`,
     },
     { name: "applied", ok: lag <= readyLagMax, detail: `${lag} entries behind commit, at most ${readyLagMax} allowed` },
     {

@@ -158,6 +158,8 @@ export type NodeStatus = {
   readonly role: Role;
   /** Its disk lost part of the log: it votes for nobody until the leader has brought that back. */
   readonly quarantined: boolean;
+  /** Why this node does not vote at the moment, as text for an operator; null when it votes. */
+  readonly voteWithheld: string | null;
   readonly term: Term;
   readonly leaderId: NodeId | null;
   readonly commitIndex: LogIndex;

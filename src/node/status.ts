@@ -7,6 +7,7 @@ import type { TableReader } from "../machine/state/tables.ts";
 import { membersOf, type RaftStatus } from "../raft/index.ts";
 import { type LogIndex, type Membership, type NodeId, toLogIndex } from "../raft/types.ts";
 import type { Driver } from "./driver.ts";
+import { withheldVoteText } from "./members/withheld-vote.ts";
 import type { MemberStatus, NodeStatus } from "./service.ts";
 
 type Waiting = "pendingProposals" | "pendingReads" | "watches";
@@ -25,6 +26,7 @@ export function statusOf(driver: Driver, rest: Rest): NodeStatus {
     nodeId: status.id,
     role: status.role,
     quarantined: status.lostLog !== null,
+    voteWithheld: status.voteWithheld === null ? null : withheldVoteText[status.voteWithheld],
     term: status.currentTerm,
     leaderId: status.leaderId,
     commitIndex: status.commitIndex,

@@ -22,7 +22,29 @@ export function membershipAfter(
   const next = changed(raft, leader, change);
   if (!next.ok) return next;
   const fault = membershipFault(next.value);
-  return fault === null ? next : err({ kind: "impossible", fault });
+  if (fault !== null) return err({ kind: "impossible", fault });
+  const isForced = change.kind !== "addLearner" && change.force === true;
+  const refusal = isForced ? null : refuseQuorumLoss(raft, leader, next.value);
+  return refusal === null ? next : err(refusal);
+}
+
+/**
+ * A membership takes effect when it is appended (§4.1). Without a live majority of the new voters nothing could be committed any more, not
+ * even a change back.
+ */
+function refuseQuorumLoss(raft: Raft, leader: LeaderState, { voters, votersOutgoing }: Membership): MembershipRefusal | null {
+  if (votersOutgoing.length === 0) return null;
+  const unreachable = voters.filter((id) => {
+    const silentTicks = leader.progress.get(id)?.silentTicks ?? null;
+    return id !== raft.options.id && (silentTicks === null || silentTicks > raft.options.electionTicks);
+  });
+  if (2 * unreachable.length < voters.length) return null;
+  // In a leader's first election timeout, a live voter's first response may still be in flight.
+  const isTooEarly = unreachable.some((id) => {
+    const progress = leader.progress.get(id);
+    return progress?.recentActive === true && progress.matchIndex === 0;
+  });
+  return isTooEarly ? { kind: "changeInProgress" } : { kind: "noLiveMajority", voters, unreachable };
 }
 
 /** Whether `membership`, once it is committed, already is what `change` asks for. */

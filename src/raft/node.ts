@@ -9,6 +9,7 @@ import type { RaftOptions } from "./options.ts";
 import type { Flow, Progress } from "./progress.ts";
 import { createRaft, membershipOf, type Raft, type Remembered } from "./raft.ts";
 import { step } from "./step.ts";
+import { voteWithheld } from "./tick.ts";
 import type {
   ClusterTimeMs,
   Effect,
@@ -23,6 +24,7 @@ import type {
   Role,
   SnapshotMeta,
   Term,
+  VoteWithheld,
 } from "./types.ts";
 
 /** What a node knew after its last turn. Frozen. */
@@ -46,6 +48,7 @@ export type RaftStatus = {
   readonly memberships: readonly { readonly index: LogIndex; readonly membership: Membership }[];
   /** What this node acknowledged and lost; null unless it is quarantined. */
   readonly lostLog: LostLog | null;
+  readonly voteWithheld: VoteWithheld | null;
   /** The clock reading of the last turn, on the monotonic clock; 0 before the first. */
   readonly monotonicMs: number;
   /** When a leader was last heard, on that clock; null in a run that heard none. */
@@ -160,6 +163,7 @@ function statusOf(raft: Raft): RaftStatus {
     membership: membershipOf(raft),
     memberships: Object.freeze([...raft.memberships]),
     lostLog: raft.lostLog,
+    voteWithheld: voteWithheld(raft),
     monotonicMs: raft.monotonicMs,
     leaderHeardMs: raft.leaderHeardMs,
   });

@@ -2,13 +2,14 @@
  * This file handles the passing of time: election timeouts, heartbeats, and the checks by which a leader steps down (§6.2).
  */
 import { campaign } from "./election.ts";
-import { tickQuarantine } from "./quarantine.ts";
+import { isQuarantined, tickQuarantine } from "./quarantine.ts";
 import { hasQuorum } from "./quorum.ts";
 import { type LeaderState, membershipOf, type Raft } from "./raft.ts";
-import { honorsLease } from "./read-lease.ts";
+import { honorsLease, isPromised } from "./read-lease.ts";
 import { ageOwnReads } from "./reads.ts";
 import { beginRound, sendHeartbeats } from "./replication.ts";
 import { becomeFollower } from "./roles.ts";
+import type { VoteWithheld } from "./types.ts";
 
 /** One tick of the driver's timer. */
 export function onTick(raft: Raft): void {
@@ -44,6 +45,14 @@ function tickLeader(raft: Raft, leader: LeaderState): void {
   // Rounds extend a lease, so each heartbeat begins one; without leases, rounds are only begun for reads.
   if (honorsLease(raft)) beginRound(raft, leader);
   else sendHeartbeats(raft, leader);
+}
+
+/** Why this node withholds its vote, for diagnostics. Following a live leader, which also makes it ignore candidates, is not reported. */
+export function voteWithheld(raft: Raft): VoteWithheld | null {
+  if (isQuarantined(raft)) return "quarantined";
+  // A vote must be durable before it is sent.
+  if (isDiskStalled(raft)) return "diskStalled";
+  return raft.options.earlierPromiseMs > 0 && raft.leaderHeardMs === null && isPromised(raft) ? "leasePromise" : null;
 }
 
 /** Whether a write is under way and nothing came back from the disk for an election timeout. */

@@ -231,13 +231,19 @@ export type Input =
   /** The end of a `sendSnapshot` effect. */
   | { readonly kind: "snapshotSent"; readonly to: NodeId; readonly index: LogIndex; readonly delivered: boolean };
 
-/** One change of the membership, as an operator asks for it. The core turns it into one entry or a joint phase. */
+/**
+ * One change of the membership, as an operator requests it. The core turns it into one entry or a joint phase. With `force`, the leader
+ * begins it even if it cannot reach a majority of the resulting voters.
+ */
 export type MembershipChange =
   | { readonly kind: "addLearner"; readonly id: NodeId; readonly address: MemberAddress }
-  | { readonly kind: "promote"; readonly id: NodeId }
-  | { readonly kind: "remove"; readonly id: NodeId }
+  | { readonly kind: "promote"; readonly id: NodeId; readonly force?: boolean }
+  | { readonly kind: "remove"; readonly id: NodeId; readonly force?: boolean }
   /** Removes `id` and makes the caught-up learner `by` a voter, in one joint change. */
-  | { readonly kind: "replace"; readonly id: NodeId; readonly by: NodeId };
+  | { readonly kind: "replace"; readonly id: NodeId; readonly by: NodeId; readonly force?: boolean };
+
+/** Why a node cannot grant a vote to any candidate at the moment. */
+export type VoteWithheld = "quarantined" | "diskStalled" | "leasePromise";
 
 /** A node's role. `preCandidate` asks whether it could win before it enters a new term (§9.6). */
 export type Role = "follower" | "preCandidate" | "candidate" | "leader";
@@ -321,6 +327,8 @@ export type MembershipRefusal =
   | { readonly kind: "notMember" }
   | { readonly kind: "notLearner" }
   | { readonly kind: "notCaughtUp"; readonly lagEntries: number }
+  /** The leader cannot reach a majority of the resulting `voters`, so the change would stop the cluster. */
+  | { readonly kind: "noLiveMajority"; readonly voters: readonly NodeId[]; readonly unreachable: readonly NodeId[] }
   | { readonly kind: "lastVoter" };
 
 /** Index, term, times and kind, at most, and the checksum of what is stored. */

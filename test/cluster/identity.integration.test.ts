@@ -2,7 +2,7 @@
  * This file takes data folders away from a cluster of real processes, brings old ones back and runs them twice: nothing that was
  * acknowledged may be lost, and a node that must not take part says so and stops.
  */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -10,7 +10,8 @@ import { createClient, type Watch, type WatchItem } from "../../openapi/client/i
 import { at } from "../../src/base/at.ts";
 import { RotatingCaller } from "./rest.ts";
 import { TestCluster } from "./test-cluster.ts";
-import type { TestNode } from "./test-node.ts";
+import { keyholdMain, type TestNode } from "./test-node.ts";
+import { get } from "./tls-files.ts";
 import { until } from "./until.ts";
 
 const endMsMax = 20_000;
@@ -106,6 +107,11 @@ test("a node can be stopped while it waits for others, and the cluster begins wh
   const [n1, n2, n3] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];
   n1.start();
   await untilSays(n1, "waiting for n2, n3");
+  const probe = async (path: string) => until(`${path} responds`, endMsMax, () => get(`${n1.apiUrl}${path}`));
+  expect(await probe("/readyz")).toMatchObject({ status: 503, text: expect.stringContaining("waiting for n2, n3") });
+  expect((await probe("/livez")).status).toBe(200);
+  const doctor = spawnSync(process.execPath, [keyholdMain, "doctor", "--endpoints", n1.apiUrl], { encoding: "utf8" });
+  expect([doctor.status, doctor.stdout]).toEqual([10, expect.stringContaining("waiting for n2, n3")]);
   expect(await n1.stop()).toBe(0);
   n1.start();
   n2.start();

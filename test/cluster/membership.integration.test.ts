@@ -2,6 +2,8 @@
  * This file changes who belongs to a cluster of real processes while it serves: it grows, loses and replaces members, and
  * refuses those who must not come (back).
  */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
@@ -9,7 +11,7 @@ import { at } from "../../src/base/at.ts";
 import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { RotatingCaller } from "./rest.ts";
 import { TestCluster } from "./test-cluster.ts";
-import type { TestNode } from "./test-node.ts";
+import { keyholdMain, type TestNode } from "./test-node.ts";
 import { until } from "./until.ts";
 
 const endMsMax = 20_000;
@@ -194,6 +196,30 @@ test("three of four voters serve when one missed the addition of another that ha
   for (const node of [n4, n3]) node.start();
   await Promise.all([n4.untilReady(), n3.untilReady()]);
   await write(cluster, n1, "with-three-of-four");
+});
+
+test("removing a live voter while another is down is refused, and with --force completes when that one returns", async () => {
+  await using cluster = await TestCluster.start({ steady: true });
+  const [down, leader, live] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];
+  using client = clientOf(cluster, down);
+  await untilAllSaidHello(client);
+  await down.kill();
+  await write(cluster, down, "with-two");
+  const refused = await client.cluster.remove(live.id);
+  expect(refused.ok ? undefined : refused.error).toMatchObject({ code: "no_live_majority", unreachable: [down.id] });
+  await write(cluster, down, "after-the-refusal");
+
+  // The follower forwards the request, and with it the flag.
+  const command = spawn(process.execPath, [keyholdMain, "member", "remove", live.id, "--force", "--endpoints", live.apiUrl]);
+  const exited = once(command, "exit");
+  await until("the change has begun", endMsMax, async () => {
+    const status = await client.cluster.status({ endpoint: leader.apiUrl });
+    return (status.ok && status.value.joint) || undefined;
+  });
+  down.start();
+  await until("the change is over", endMsMax, async () => ((await membersOf(client)).length === 2 ? true : undefined));
+  await exited;
+  await write(cluster, live, "after-the-change");
 });
 
 test("a leader that is removed answers, stops by itself, and writes go on", async () => {

@@ -23,6 +23,7 @@ const led: Status = {
   commitIndex: toLogIndex(2_000),
   appliedIndex: toLogIndex(2_000),
   quarantined: false,
+  voteWithheld: null,
   members: [member("n1"), member("n2"), member("n3")],
 };
 const open = { closing: false, noLeaderAdvice: () => undefined };
@@ -43,6 +44,11 @@ describe("a node", () => {
     expect(check("leader", { leaderId: null })).toEqual({ name: "leader", ok: false, detail: "none known in term 3" });
     const advised = readinessOf({ ...led, leaderId: null }, { ...open, noLeaderAdvice: () => "start it with the old addresses" });
     expect(advised[0]?.detail).toBe("none known in term 3: start it with the old addresses");
+  });
+
+  test("says why it withholds its vote", () => {
+    const { detail } = check("leader", { leaderId: null, voteWithheld: "its disk hangs" }) ?? {};
+    expect(detail).toBe("none known in term 3; this node does not vote: its disk hangs");
   });
 
   test("may apply a thousand entries later than they were committed, and not one more", () => {

@@ -173,6 +173,33 @@ describe("§4.1 safety", () => {
     expect(turnDurably(fixture, wants({ kind: "addLearner", id: x1, address }))).toEqual(["membership change refused: idReused"]);
   });
 
+  test("a change that would leave no live majority is refused unless it is forced", () => {
+    const fixture = electedFixture();
+    const removeN2 = wants({ kind: "remove", id: n2 });
+    holds(fixture, 1);
+    // n3 has not responded to this leader, but has hardly had the time.
+    expect(turnDurably(fixture, removeN2)).toEqual(["membership change refused: changeInProgress"]);
+    turnDurably(fixture, hears(n3, fixture.raft.currentTerm, { kind: "appendEntriesAccepted", matchIndex: index(1) }));
+    for (let tick = 0; tick <= fixture.raft.options.electionTicks; tick++) {
+      turnDurably(fixture, { kind: "tick" });
+      holds(fixture, 1);
+    }
+    expect(turnDurably(fixture, removeN2)).toEqual(["membership change refused: noLiveMajority"]);
+    expect(turnDurably(fixture, wants({ kind: "remove", id: n1 }))).toEqual(["membership change refused: noLiveMajority"]);
+    turnDurably(fixture, wants({ kind: "remove", id: n2, force: true }));
+    expect(membershipOf(fixture.raft).voters).toEqual([n1, n3]);
+  });
+
+  test("a voter whose connection broke does not count as live, and can itself be removed", () => {
+    const fixture = electedFixture();
+    holds(fixture, 1);
+    turnDurably(fixture, hears(n3, fixture.raft.currentTerm, { kind: "appendEntriesAccepted", matchIndex: index(1) }));
+    turnDurably(fixture, { kind: "peerUnreachable", peer: n3 });
+    expect(turnDurably(fixture, wants({ kind: "remove", id: n2 }))).toEqual(["membership change refused: noLiveMajority"]);
+    turnDurably(fixture, wants({ kind: "remove", id: n3 }));
+    expect(membershipOf(fixture.raft).voters).toEqual([n1, n2]);
+  });
+
   test("the last voter is not removed", () => {
     const fixture = createFixture({ voters: ["n1"] });
     turnDurably(fixture, { kind: "tick" });

@@ -156,7 +156,7 @@ class Run {
     if (this.#clients.some((client) => client.busy) || this.#sdk?.idle === false) return;
     const before = this.#cluster;
     const again = new Cluster(
-      { ...options, seed: options.seed ^ 0x5bd1_e995 },
+      { ...options, seed: (options.seed ^ 0x5bd1_e995) >>> 0 },
       { trace: this.#trace, report: (check, detail) => this.#report(check, detail), before },
     );
     this.#trace.tell(before.scheduler.nowMs, "all folders are wiped, and the cluster is made again");

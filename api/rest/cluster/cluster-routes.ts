@@ -52,18 +52,21 @@ function addMember(exchange: Exchange<"addMember">, context: ApiContext): Promis
 
 function promoteMember(exchange: Exchange<"promoteMember">, context: ApiContext): Promise<Answer> {
   const id = toNodeId(exchange.path.id);
-  return make(exchange, context, { change: { kind: "promote", id }, about: { id } });
+  return make(exchange, context, { change: { kind: "promote", id, force: exchange.query.force === true }, about: { id } });
 }
 
 function removeMember(exchange: Exchange<"removeMember">, context: ApiContext): Promise<Answer> {
   const id = toNodeId(exchange.path.id);
-  return make(exchange, context, { change: { kind: "remove", id }, about: { id } });
+  return make(exchange, context, { change: { kind: "remove", id, force: exchange.query.force === true }, about: { id } });
 }
 
 function replaceMember(exchange: Exchange<"replaceMember">, context: ApiContext): Promise<Answer> {
   const id = toNodeId(exchange.path.id);
   const by = toNodeId(exchange.body.by);
-  return make(exchange, context, { change: { kind: "replace", id, by }, about: { id, by } });
+  return make(exchange, context, {
+    change: { kind: "replace", id, by, force: exchange.query.force === true },
+    about: { id, by },
+  });
 }
 
 function transferLeadership(exchange: Exchange<"transferLeadership">, context: ApiContext): Promise<Answer> {

@@ -1,7 +1,7 @@
 /**
  * This file judges the picture of a cluster: what is wrong, what will be, and what to do. Pure.
  */
-import { type ClusterView, failuresLeft, healthOf } from "./view.ts";
+import { type ClusterView, failuresLeft, healthOf, type WaitingNode } from "./view.ts";
 
 /** One thing that was looked at. `help` says what to do unless it is `ok`. */
 export type Finding = { readonly level: "ok" | "warning" | "wrong"; readonly what: string; readonly help: string };
@@ -19,7 +19,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
   const { reported, members, leaderId, voters } = view;
   const left = failuresLeft(view);
   const full = reported.stateBytes / reported.stateBytesMax;
-  const silent = members.filter(({ own }) => own === undefined);
+  const silent = members.filter(({ own, waiting }) => own === undefined && waiting === undefined);
   const recovering = members.filter(({ own }) => own?.quarantined === true);
   const lagging = members.filter(({ own, lagEntries }) => own !== undefined && (lagEntries ?? 0) > lagMax);
   const learners = members.filter(({ kind }) => kind === "learner");
@@ -39,6 +39,14 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       what: `${id} is unreachable at ${apiUrl}`,
       help: "start the node; if its data directory is lost, use `keyhold member replace`",
     })),
+    ...members.flatMap(({ id, waiting }) => (waiting === undefined ? [] : [waitingFinding({ name: id, cause: waiting })])),
+    ...members.flatMap(({ id, own }) =>
+      warnIf(
+        typeof own?.voteWithheld === "string" && !own.quarantined,
+        `${id} does not vote: ${own?.voteWithheld}`,
+        "check the node's log and disk",
+      ),
+    ),
     ...warnIf(
       voters % 2 === 0,
       `${voters} voters tolerate no more failures than ${voters - 1}`,
@@ -47,7 +55,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
     ...warnIf(voters === 1, "the cluster has a single voter and no fault tolerance", "run three voters in production"),
     ...warnIf(
       recovering.length > 0,
-      `quarantined after losing part of the log: ${names(recovering)}`,
+      `quarantined and not voting after losing part of the log: ${names(recovering)}`,
       "check the disk; the node recovers from the leader automatically",
     ),
     ...warnIf(
@@ -81,6 +89,11 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       `expected behind a proxy; otherwise use ${urls.join(", ")}`,
     ),
   ];
+}
+
+/** The finding for a node that waits to form or join a cluster. */
+export function waitingFinding({ name, cause }: WaitingNode): Finding {
+  return { level: "wrong", what: `${name} does not vote, because it is not part of a cluster yet`, help: cause };
 }
 
 function warnIf(isSo: boolean, what: string, help: string): readonly Finding[] {

@@ -5,7 +5,13 @@ import type { ClusterStatus, KeyholdClient, Result } from "../../../openapi/clie
 import type { Failure } from "../terminal/messages.ts";
 
 /** One member, as it shows itself; `own` is undefined when it does not answer. */
-export type MemberView = ClusterStatus["members"][number] & { readonly own: ClusterStatus | undefined };
+export type MemberView = ClusterStatus["members"][number] & {
+  readonly own: ClusterStatus | undefined;
+  /** What the member is waiting for, if it is running but has not formed or joined the cluster yet. */
+  readonly waiting?: string | undefined;
+};
+
+export type WaitingNode = { readonly name: string; readonly cause: string };
 
 /** A cluster at about one moment. */
 export type ClusterView = {
@@ -26,11 +32,13 @@ export async function viewOf(client: KeyholdClient): Promise<Result<ClusterView,
   const first = await client.cluster.status();
   if (!first.ok) return first;
   const answers = new Map<string, ClusterStatus>();
+  const waiting = new Map<string, string | undefined>();
   await Promise.all(
     first.value.members.map(async ({ id, apiUrl, kind, version }) => {
       // Until a learner has published itself, its address is only the word of whoever added it, and gets no token.
       if (kind === "learner" && version === null) return;
       const answer = await client.cluster.status({ endpoint: apiUrl, timeoutMs: memberMsMax });
+      if (!answer.ok) waiting.set(id, waitingCause(answer.error));
       // Another node may have taken the address of a dead one.
       if (answer.ok && answer.value.nodeId === id && answer.value.clusterId === first.value.clusterId)
         answers.set(id, answer.value);
@@ -38,7 +46,7 @@ export async function viewOf(client: KeyholdClient): Promise<Result<ClusterView,
   );
   const leaders = [...answers.values()].filter(({ role }) => role === "leader").toSorted((a, b) => b.term - a.term);
   const reported = leaders[0] ?? first.value;
-  const members = reported.members.map((member) => ({ ...member, own: answers.get(member.id) }));
+  const members = reported.members.map((member) => ({ ...member, own: answers.get(member.id), waiting: waiting.get(member.id) }));
   const voters = members.filter(({ kind }) => kind !== "learner");
   return {
     ok: true,
@@ -50,6 +58,23 @@ export async function viewOf(client: KeyholdClient): Promise<Result<ClusterView,
       votersUp: voters.filter(({ own }) => own !== undefined).length,
     },
   };
+}
+
+/** The endpoints whose nodes are running but have not formed or joined a cluster yet, and what they are waiting for. */
+export async function waitingNodes(client: KeyholdClient, endpoints: readonly string[]): Promise<readonly WaitingNode[]> {
+  const found = await Promise.all(
+    endpoints.map(async (endpoint) => {
+      const answer = await client.cluster.status({ endpoint, timeoutMs: memberMsMax });
+      const cause = answer.ok ? undefined : waitingCause(answer.error);
+      return cause === undefined ? [] : [{ name: endpoint, cause }];
+    }),
+  );
+  return found.flat();
+}
+
+/** A status request needs no leader, so only a node without a cluster responds with `no_leader`. */
+function waitingCause({ code, detail }: Failure): string | undefined {
+  return code === "no_leader" ? detail : undefined;
 }
 
 /** How many more voters may fail before nothing can be written; negative when it cannot be now. */

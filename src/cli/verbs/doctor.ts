@@ -2,9 +2,9 @@
  * This file is `keyhold doctor`: looks at a cluster, and says what to do.
  */
 import type { Command } from "commander";
-import { findingsOf } from "../cluster/findings.ts";
+import { findingsOf, waitingFinding } from "../cluster/findings.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
-import { viewOf } from "../cluster/view.ts";
+import { viewOf, waitingNodes } from "../cluster/view.ts";
 import { examples, failWith } from "../terminal/messages.ts";
 
 /** Describes the verb. */
@@ -14,8 +14,10 @@ export function define(command: Command): void {
     .action(
       onCluster<object, []>(async ({ client, place, print }) => {
         const view = await viewOf(client);
-        if (!view.ok) return failWith(`${place.endpoints.join(", ")} (from ${place.from})`, view.error);
-        const findings = findingsOf(view.value, place.endpoints);
+        const findings = view.ok
+          ? findingsOf(view.value, place.endpoints)
+          : (await waitingNodes(client, place.endpoints)).map(waitingFinding);
+        if (!view.ok && findings.length === 0) return failWith(`${place.endpoints.join(", ")} (from ${place.from})`, view.error);
         await print({
           data: findings,
           items: findings,

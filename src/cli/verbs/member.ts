@@ -8,6 +8,10 @@ import { urls } from "../terminal/flag-values.ts";
 import { examples, failWith } from "../terminal/messages.ts";
 import type { Report } from "../terminal/output.ts";
 
+type Force = { readonly force?: true };
+
+const forceHelp = "proceed even if a majority of the resulting voters is unreachable, which stops the cluster until they return";
+
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("ls"), "table")
@@ -42,10 +46,11 @@ export function define(command: Command): void {
     .description("replace a voter with a learner in one membership change; the voter may be down")
     .argument("<id>", "ID of the voter to remove")
     .requiredOption("--by <id>", "ID of the learner to promote")
+    .option("--force", forceHelp)
     .addHelpText("after", examples("keyhold member replace n3 --by n4"))
     .action(
-      onCluster<{ readonly by: string }, [string]>(async ({ client, flags, print }, id) => {
-        const changed = await client.cluster.replace(id, { by: flags.by });
+      onCluster<Force & { readonly by: string }, [string]>(async ({ client, flags, print }, id) => {
+        const changed = await client.cluster.replace(id, { by: flags.by }, { force: flags.force === true });
         if (!changed.ok) return failWith(id, changed.error);
         await print(reportOf(changed.value.members));
         return "ok";
@@ -58,10 +63,11 @@ export function define(command: Command): void {
     withClusterFlags(command.command(name), "table")
       .description(summary)
       .argument("<id>", "ID of the member")
+      .option("--force", forceHelp)
       .addHelpText("after", examples(`keyhold member ${name} n4`))
       .action(
-        onCluster<object, [string]>(async ({ client, print }, id) => {
-          const changed = await client.cluster[name](id);
+        onCluster<Force, [string]>(async ({ client, flags, print }, id) => {
+          const changed = await client.cluster[name](id, { force: flags.force === true });
           if (!changed.ok) return failWith(id, changed.error);
           await print(reportOf(changed.value.members));
           return "ok";

@@ -98,6 +98,20 @@ describe("the picture of a cluster", () => {
     expect([failuresLeft(seen), healthOf(seen)]).toEqual([left, sentence]);
   });
 
+  test("the doctor says why a member does not vote", () => {
+    const healthy = view([true, true, true]);
+    const changes = [
+      {},
+      { own: { ...status("n2"), voteWithheld: "its disk hangs" } },
+      { own: undefined, waiting: "waiting for n1" },
+    ];
+    const members = healthy.members.map((member, index) => ({ ...member, ...changes[index] }));
+    expect(findingsOf({ ...healthy, members }, ["http://n1"]).slice(1)).toMatchObject([
+      { level: "wrong", what: "n3 does not vote, because it is not part of a cluster yet", help: "waiting for n1" },
+      { level: "warning", what: "n2 does not vote: its disk hangs" },
+    ]);
+  });
+
   test("the doctor finds nothing in a healthy cluster, and names what is wrong in another", () => {
     expect(findingsOf(view([true, true, true]), ["http://n1"]).map(({ level }) => level)).toEqual(["ok"]);
     const [majority, silent, ...others] = findingsOf(view([true, true, false]), ["http://n1"]);

@@ -10,7 +10,7 @@ const spares = 4;
 /** Adds churn to `plan`, and keeps its other faults. */
 export function withChurn({ options, tape }: Plan): Plan {
   const { seed, durationMs, clockRates } = options;
-  const random = randomStreams(seed ^ 0x3c6e_f372).proc;
+  const random = randomStreams((seed ^ 0x3c6e_f372) >>> 0).proc;
   const machines = options.nodes + spares;
   const items: TapeItem[] = tape.filter((item) =>
     item.kind === "fault" ? item.fault.kind !== "crowd" && item.fault.kind !== "hoard" : random.chance(0.02),

@@ -285,7 +285,9 @@ export class Operators {
     }
     if (voters.length > 3 || random.chance(0.1)) choices.push({ kind: "remove", id: victim });
     const possible = choices.filter((change) => change !== null && this.#bearable(change, voters));
-    return possible.length === 0 ? null : random.pick(possible);
+    const change = possible.length === 0 ? null : random.pick(possible);
+    // A forced change may wait for voters that are down, which must end when they return.
+    return change === null || change.kind === "addLearner" ? change : { ...change, force: random.chance(0.5) };
   }
 
   /** Whether a majority of the resulting voters still has its disks. */

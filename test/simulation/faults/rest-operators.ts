@@ -33,15 +33,16 @@ export function askForTransfer(node: SimNode, to: NodeId | null, report: Report,
 
 function changeCall(change: MembershipChange): Call {
   const members = "/v1/cluster/members";
+  const query = change.kind !== "addLearner" && change.force === true ? "?force=true" : "";
   switch (change.kind) {
     case "addLearner":
       return { method: "POST", path: members, body: { id: change.id, ...change.address } };
     case "promote":
-      return { method: "POST", path: `${members}/${change.id}/promote`, body: null };
+      return { method: "POST", path: `${members}/${change.id}/promote${query}`, body: null };
     case "remove":
-      return { method: "DELETE", path: `${members}/${change.id}`, body: null };
+      return { method: "DELETE", path: `${members}/${change.id}${query}`, body: null };
     case "replace":
-      return { method: "POST", path: `${members}/${change.id}/replace`, body: { by: change.by } };
+      return { method: "POST", path: `${members}/${change.id}/replace${query}`, body: { by: change.by } };
   }
 }
 
