@@ -52,6 +52,7 @@ export type AssemblyOptions = {
   /** Advice when this node may never find a leader, for `/readyz`; undefined when there is none. */
   readonly noLeaderAdvice: () => string | undefined;
   readonly certificateDaysLeft: () => number | null;
+  readonly hasPeerCertificate: boolean;
   /** Requests that have arrived and were not read yet; default: none ever wait. */
   readonly unread?: () => number;
   /** Called with every unexpected error. */
@@ -119,6 +120,8 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     endless: new Set(),
     noLeaderAdvice: options.noLeaderAdvice,
     certificateDaysLeft: options.certificateDaysLeft,
+    hasPeerCertificate: options.hasPeerCertificate,
+    version: (options.document as { readonly info: { readonly version: string } }).info.version,
     onInternalError: options.onInternalError,
   };
   const app = express();

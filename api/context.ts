@@ -218,6 +218,9 @@ export type ApiContext = {
   readonly noLeaderAdvice: () => string | undefined;
   /** Whole days until a certificate of this node expires; null when it has none. */
   readonly certificateDaysLeft: () => number | null;
+  readonly hasPeerCertificate: boolean;
+  /** The release, from the OpenAPI spec. */
+  readonly version: string;
   /** Called with every unexpected error. */
   readonly onInternalError: (error: unknown) => void;
 };

@@ -45,6 +45,7 @@ export type ApiServerOptions = {
   readonly noLeaderAdvice?: () => string | undefined;
   /** Whole days until a certificate of this node expires; default: it has none. */
   readonly certificateDaysLeft?: () => number | null;
+  readonly hasPeerCertificate?: boolean;
   /** Called with every unexpected error; by default it is only logged. */
   readonly onInternalError?: (error: unknown) => void;
 };
@@ -84,6 +85,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
     hostNames: options.hostNames ?? [],
     noLeaderAdvice: options.noLeaderAdvice ?? (() => undefined),
     certificateDaysLeft: options.certificateDaysLeft ?? (() => null),
+    hasPeerCertificate: options.hasPeerCertificate ?? false,
     onInternalError: options.onInternalError ?? (() => undefined),
   });
   const { context, admit } = api;

@@ -4,7 +4,7 @@
 openapi: 3.1.0
 info:
   title: Keyhold
-  version: 1.0.0
+  version: 0.2.0
   summary: A Raft-backed lock and config service.
   description: |
     Keyhold provides locks with fencing tokens, and versioned configuration with compare-and-set. Clients watch changes as
@@ -4690,6 +4690,8 @@ components:
       type: object
       required: [clusterId, storeId, nodeId, role, term, leaderId, commitIndex, appliedIndex, firstIndex, lastIndex, revision, compactRevision, clusterTimeMs, clusterVersion, stateBytes, stateBytesMax, quarantined, joint, members, removed, snapshotsSending, snapshotReceiving, pendingProposals, pendingReads, watches, certificateDaysLeft]
       properties:
+        version: { type: string, description: "The Keyhold release that this node runs. Releases before 0.2.0 omit it." }
+        hasPeerCertificate: { type: boolean, description: "Whether this node has a peer certificate. Traffic to a member is encrypted only if its `peerUrl` is https." }
         clusterId: { type: string }
         storeId: { type: string, description: "A random id, generated when the cluster was created. Revisions and fencing tokens from different stores are not comparable." }
         nodeId: { type: string }
@@ -5439,6 +5441,7 @@ components:
             status: { const: 409 }
             title: { const: Learner has not caught up }
             lagEntries: { type: integer, minimum: 0 }
+            behindEntries: { type: integer, minimum: 0, deprecated: true, description: The same as `lagEntries`. }
     InstanceUnknownProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5637,11 +5640,18 @@ components:
       required: [watchId, revision, config, locks, leases]
       properties:
         watchId: { $ref: "#/components/schemas/WatchId" }
+        seq: { $ref: "#/components/schemas/WatchSeq" }
         ack: { $ref: "#/components/schemas/WatchAsksAck" }
         revision: { $ref: "#/components/schemas/Revision" }
         config: { type: array, items: { $ref: "#/components/schemas/ConfigEntry" } }
         locks: { type: array, items: { $ref: "#/components/schemas/Lock" } }
         leases: { type: array, items: { $ref: "#/components/schemas/Lease" } }
+    WatchSeq:
+      type: integer
+      minimum: 1
+      description: |
+        Numbers the `watch:snapshot` and `watch:events` messages of one watch, from 1. Present only if the watch was opened without
+        `timeoutMs`. Messages without it are cheaper to send to many clients.
     WatchAsksAck:
       const: true
       description: |
@@ -5659,6 +5669,7 @@ components:
       required: [watchId, batches]
       properties:
         watchId: { $ref: "#/components/schemas/WatchId" }
+        seq: { $ref: "#/components/schemas/WatchSeq" }
         ack: { $ref: "#/components/schemas/WatchAsksAck" }
         batches: { type: array, minItems: 1, items: { $ref: "#/components/schemas/WatchBatch" } }
     WatchBatch:
@@ -5801,11 +5812,12 @@ components:
       type: object
       additionalProperties: false
       description: |
-        Acknowledges the oldest unacknowledged message that had `ack`, and all messages before it. The node may then send that
-        much more.
+        Gives the node credit to send more. Send one for each message that has `ack`. Alternatively, send `seq` to acknowledge every
+        message up to that number. A malformed acknowledgement fails the watch with `invalid_request`.
       required: [watchId]
       properties:
         watchId: { $ref: "#/components/schemas/WatchId" }
+        seq: { $ref: "#/components/schemas/WatchSeq" }
     WatchProgress:
       type: object
       description: All changes up to `revision` have been sent. This message is ordered with the events.

@@ -5,6 +5,7 @@
 import { ExactNumber, exactJson } from "../../src/base/exact-json.ts";
 import { own } from "../../src/base/own.ts";
 import type { Schemas } from "./contract.ts";
+import { isDeeperThan, jsonDepthMax } from "./json-text.ts";
 
 /** Operations of a patch, and characters of a path in it; beyond them a patch would be far larger than the two values. */
 const changesMax = 1_000;
@@ -18,7 +19,9 @@ export function patchJson(before: string | undefined, after: string | undefined)
   if (before === after) return "[]";
   if (before === undefined) return `[{"op":"add","path":"","value":${after}}]`;
   if (after === undefined) return `[{"op":"remove","path":"","before":${before}}]`;
-  if (before.length + after.length > comparedLengthMax) return `[{"op":"replace","path":"","before":${before},"value":${after}}]`;
+  const isDeep = (json: string) => isDeeperThan(Buffer.from(json), jsonDepthMax);
+  if (before.length + after.length > comparedLengthMax || isDeep(before) || isDeep(after))
+    return `[{"op":"replace","path":"","before":${before},"value":${after}}]`;
   return exactJson.stringify(patchBetween(exactJson.parse(before), exactJson.parse(after)));
 }
 

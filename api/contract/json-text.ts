@@ -24,28 +24,45 @@ export function parseJson(bytes: Buffer, around = 0): Result<unknown, Problem> {
     : err(invalidRequest("The body contains an unpaired surrogate, which is not valid Unicode.", "body"));
 }
 
+/**
+ * Checks only that a config value is JSON. A value is stored and returned as bytes, so it may have any depth. Code that looks
+ * inside a stored value must therefore go through `parseParts` or `isDeeperThan`.
+ */
+export function checkJsonSyntax(bytes: Buffer): Problem | null {
+  const parsed = decode(bytes, JSON.parse);
+  return parsed.ok ? null : parsed.error;
+}
+
 /** As `parseJson`, for a body whose parts are refused one by one: a part may hold half a surrogate pair unless `isUnicode`. */
 export function parseParts(
   bytes: Buffer,
   around: number,
 ): Result<{ readonly value: unknown; readonly isUnicode: boolean }, Problem> {
-  if (bytes.length === 0) return err(invalidRequest("The body is empty. Send a JSON value.", "body"));
-  if (!isUtf8(bytes)) return err(invalidRequest("The body is not valid UTF-8.", "body"));
   if (isDeeperThan(bytes, jsonDepthMax + around)) {
     return err(invalidRequest(`The body is nested more than ${jsonDepthMax + around} levels deep.`, "body"));
   }
-  const text = bytes.toString("utf8");
-  let value: unknown;
-  try {
-    value = parseWithin(text, exactItemsMax);
-  } catch (cause) {
-    return err(invalidRequest(`The body is not valid JSON: ${messageOf(cause)}.`, "body"));
-  }
+  const parsed = decode(bytes, (text) => parseWithin(text, exactItemsMax));
+  if (!parsed.ok) return parsed;
+  const { text, value } = parsed.value;
   if (value === undefined) {
     const detail = `A body with a number that exceeds double precision can have at most ${exactItemsMax} items. Write that number as a string, or send fewer items.`;
     return err(invalidRequest(detail, "body"));
   }
   return ok({ value, isUnicode: !escapesLoneSurrogate(text) });
+}
+
+function decode(
+  bytes: Buffer,
+  parse: (text: string) => unknown,
+): Result<{ readonly text: string; readonly value: unknown }, Problem> {
+  if (bytes.length === 0) return err(invalidRequest("The body is empty. Send a JSON value.", "body"));
+  if (!isUtf8(bytes)) return err(invalidRequest("The body is not valid UTF-8.", "body"));
+  const text = bytes.toString("utf8");
+  try {
+    return ok({ text, value: parse(text) });
+  } catch (cause) {
+    return err(invalidRequest(`The body is not valid JSON: ${messageOf(cause)}.`, "body"));
+  }
 }
 
 /** Whether a string in parsed JSON, property names included, contains half a surrogate pair. */
@@ -81,7 +98,7 @@ function messageOf(cause: unknown): string {
 const [quote, backslash, openBracket, closeBracket, openBrace, closeBrace] = [0x22, 0x5c, 0x5b, 0x5d, 0x7b, 0x7d];
 
 /** Counts brackets outside of strings; the result means nothing for bytes that are not JSON. */
-function isDeeperThan(bytes: Buffer, depthMax: number): boolean {
+export function isDeeperThan(bytes: Buffer, depthMax: number): boolean {
   if (bytes.length <= depthMax) return false;
   let depth = 0;
   for (let at = 0; at < bytes.length; at++) {

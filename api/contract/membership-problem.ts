@@ -110,7 +110,7 @@ export function refusalProblem(refusal: AtLeader, { id, by }: About): Problem {
       return {
         code,
         detail: `${by ?? id} is ${refusal.lagEntries} entries behind, or is not responding. Check that it is running, and retry when its lagEntries in GET /v1/cluster is small.`,
-        extensions: { lagEntries: refusal.lagEntries },
+        extensions: { lagEntries: refusal.lagEntries, behindEntries: refusal.lagEntries },
       };
     case "noLiveMajority":
       return {

@@ -31,11 +31,16 @@ export function mediaTypeOf(contentType: string): string {
   return (end === -1 ? contentType : contentType.slice(0, end)).trim().toLowerCase();
 }
 
-/** Whether text of `contentType` is UTF-8: it names no charset, or one that UTF-8 is or contains. */
+/**
+ * Whether the body can be read as UTF-8. Supersets of ASCII pass, because some HTTP libraries label all text ISO-8859-1; the bytes
+ * must still be valid UTF-8.
+ */
 export function isUtf8Charset(contentType: string): boolean {
   const parameters = contentType.split(";").slice(1);
   const charsets = parameters.filter((parameter) => /^\s*charset\s*=/i.test(parameter));
-  return charsets.every((parameter) => /^\s*charset\s*=\s*("utf-?8"|utf-?8|"us-ascii"|us-ascii)\s*$/i.test(parameter));
+  return charsets.every((parameter) =>
+    /^\s*charset\s*=\s*("?)(utf-?8|(us-)?ascii|iso-8859-\d+|latin-?1|windows-125\d)\1\s*$/i.test(parameter),
+  );
 }
 
 /** How values of `contentType` are shown. */
@@ -176,8 +181,18 @@ export function leaseShape(view: LeaseView): Schemas["Lease"] {
   };
 }
 
-/** A node's status in the shape `ClusterStatus` of the document. `certificateDaysLeft`: until its certificate expires; null without one. */
-export function clusterShape(status: NodeStatus, certificateDaysLeft: number | null): Schemas["ClusterStatus"] {
+/** What a node's status reports about its process, as opposed to its replica. */
+export type NodeFacts = {
+  readonly version: string;
+  readonly hasPeerCertificate: boolean;
+  readonly certificateDaysLeft: () => number | null;
+};
+
+/** A node's status as `ClusterStatus`. */
+export function clusterShape(
+  status: NodeStatus,
+  { version, hasPeerCertificate, certificateDaysLeft }: NodeFacts,
+): Schemas["ClusterStatus"] {
   return {
     clusterId: status.clusterId,
     storeId: status.storeId,
@@ -205,7 +220,9 @@ export function clusterShape(status: NodeStatus, certificateDaysLeft: number | n
     pendingProposals: status.pendingProposals,
     pendingReads: status.pendingReads,
     watches: status.watches,
-    certificateDaysLeft,
+    certificateDaysLeft: certificateDaysLeft(),
+    hasPeerCertificate,
+    version,
   };
 }
 

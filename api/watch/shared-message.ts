@@ -32,8 +32,9 @@ export class SharedTail {
     return this.#bytes.length;
   }
 
-  /** The whole message to the watch `watchId`; `asksAck` when the client is to acknowledge it. */
-  messageFor(watchId: string, asksAck: boolean): SharedMessage {
+  /** The whole message for one watch. `asksAck` requests an acknowledgement. A message with a `seq` shares only its tail. */
+  messageFor(watchId: string, asksAck: boolean, seq?: number): SharedMessage {
+    if (seq !== undefined) return new SharedMessage(watchId, { event: this.#event, asksAck, seq, tail: this.#bytes });
     const known = asksAck ? this.#asking : this.#plain;
     if (known?.watchId === watchId) return known;
     const made = new SharedMessage(watchId, { event: this.#event, asksAck, tail: this.#bytes });
@@ -42,6 +43,8 @@ export class SharedTail {
     return made;
   }
 }
+
+type MessageParts = { readonly event: string; readonly asksAck: boolean; readonly seq?: number; readonly tail: Buffer };
 
 /** A message that is sent as it is to every watch with this id. */
 export class SharedMessage {
@@ -52,10 +55,11 @@ export class SharedMessage {
   readonly tail: Buffer;
   #frame: readonly Buffer[] | null = null;
 
-  constructor(watchId: string, rest: { readonly event: string; readonly asksAck: boolean; readonly tail: Buffer }) {
+  constructor(watchId: string, rest: MessageParts) {
     this.watchId = watchId;
     this.event = rest.event;
-    this.head = `{"watchId":${JSON.stringify(watchId)},${rest.asksAck ? '"ack":true,' : ""}`;
+    const seq = rest.seq === undefined ? "" : `"seq":${rest.seq},`;
+    this.head = `{"watchId":${JSON.stringify(watchId)},${seq}${rest.asksAck ? '"ack":true,' : ""}`;
     this.tail = rest.tail;
   }
 

@@ -5,6 +5,7 @@
 
 import type { Caller } from "../../src/node/service.ts";
 import type { ApiContext } from "../context.ts";
+import { invalidRequest, problemShape } from "../contract/problem.ts";
 import { SendBudget } from "../send-budget.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import { compileLockChecks, LockMessages } from "./lock-messages.ts";
@@ -41,7 +42,7 @@ export type Reply = (json: string) => void;
 export type WatchClient = {
   /** Sends `hello`, the first message, once the handlers for messages and for the end of the connection are set. */
   greet(): void;
-  /** A message arrived; `reply` is given when the client waits for an answer. Names that are not in the document are ignored. */
+  /** A message arrived; `reply` is given when the client waits for an answer. An unknown `event` gets an error as its reply. */
   receive(event: string, message: unknown, reply: Reply | undefined): void;
   /** The kernel has taken everything that was sent. */
   settled(): void;
@@ -133,7 +134,7 @@ function createClient(pipe: ClientPipe, host: SessionHost, locks: LockMessages):
     budget: host.budget,
     smallBytesMax: context.limits.watch.smallBytesMax,
     nowMs: host.nowMs,
-    onOverflow: () => context.ports.turns.soon(() => client.cutOff("it asks for more than it reads")),
+    onOverflow: () => context.ports.turns.soon(() => client.cutOff("it sends requests faster than it reads the replies")),
   });
   const report = (error: unknown, event: string | undefined): void => {
     context.logger.error({ err: error, event }, "watch message failed");
@@ -164,7 +165,7 @@ function createClient(pipe: ClientPipe, host: SessionHost, locks: LockMessages):
     },
     cutOff(why) {
       if (!pipe.isConnected()) return;
-      context.logger.warn({ code: "slow_consumer", peer: pipe.peer }, `a watch client was cut off: ${why}`);
+      context.logger.warn({ code: "slow_consumer", peer: pipe.peer }, `disconnected a slow watch client: ${why}`);
       session.giveUp();
       // Without a last message, which would wait until everything before it was read.
       pipe.destroy();
@@ -183,7 +184,7 @@ function lookAfter(clients: ReadonlySet<Connected>, host: SessionHost): void {
   const nowMs = host.nowMs();
   for (const { outlet, session, cutOff, failed, endIfUnknown } of clients) {
     try {
-      if (outlet.busyMs(nowMs) >= patienceMs) cutOff(`nothing was read for ${patienceMs} ms`);
+      if (outlet.busyMs(nowMs) >= patienceMs) cutOff(`it read nothing for ${patienceMs} ms`);
       endIfUnknown(nowMs);
       session.tick();
     } catch (error) {
@@ -208,6 +209,11 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ["lock:proclaim", ({ locks }, message, reply) => locks.proclaim(message).then(reply)],
 ]);
 
+const rejectUnknown: Handler = (_client, _message, reply) => {
+  const detail = `This node does not support that event. It supports ${messageNames.join(", ")}.`;
+  reply({ ok: false, error: problemShape(invalidRequest(detail)) });
+};
+
 /** The messages that a client may send. */
 export const messageNames: readonly string[] = [...handlers.keys()];
 
@@ -215,8 +221,8 @@ type Received = { readonly event: string; readonly message: unknown; readonly re
 
 /** Whatever arrives, and whether or not the client wants an answer, nothing here may throw into the transport. */
 function receive({ session, locks, outlet, failed }: Connected, { event, message, reply }: Received): void {
-  const handle = handlers.get(event);
-  if (handle === undefined) return;
+  if (reply === undefined && !handlers.has(event)) return;
+  const handle = handlers.get(event) ?? rejectUnknown;
   const answer = (ack: object): void => {
     if (reply === undefined) return;
     const json = JSON.stringify(ack);

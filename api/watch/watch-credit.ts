@@ -5,7 +5,7 @@
 import type { WatchLimits } from "../context.ts";
 import type { SocketOutlet } from "./socket-outlet.ts";
 
-type Sent = { readonly messages: number; readonly bytes: number };
+type Sent = { readonly lastSeq: number; readonly messages: number; readonly bytes: number };
 
 /** The credit of one watch. */
 export class WatchCredit {
@@ -13,6 +13,7 @@ export class WatchCredit {
   readonly #outlet: SocketOutlet;
   /** All that is not acknowledged. */
   #messages = 0;
+  #lastSeq = 0;
   /** Sent since the last message that asked, that one not included. */
   #unaskedMessages = 0;
   #unaskedBytes = 0;
@@ -29,6 +30,11 @@ export class WatchCredit {
     return this.#messages < this.#limits.windowPackets && this.#outlet.unacknowledgedBytes < this.#limits.windowBytes;
   }
 
+  /** The number of the last counted message, from 1. */
+  get lastSeq(): number {
+    return this.#lastSeq;
+  }
+
   /** Whether the client owes an acknowledgement. */
   get isOwed(): boolean {
     return this.#asked.length > 0;
@@ -40,12 +46,13 @@ export class WatchCredit {
    */
   take(bytes: number): boolean {
     this.#messages += 1;
+    this.#lastSeq += 1;
     this.#unaskedMessages += 1;
     this.#unaskedBytes += bytes;
     this.#outlet.unacknowledgedBytes += bytes;
     const { windowPackets, windowBytes } = this.#limits;
     if (this.#unaskedMessages * 2 < windowPackets && this.#outlet.unacknowledgedBytes * 4 < windowBytes) return false;
-    this.#asked.push({ messages: this.#unaskedMessages, bytes: this.#unaskedBytes });
+    this.#asked.push({ lastSeq: this.#lastSeq, messages: this.#unaskedMessages, bytes: this.#unaskedBytes });
     this.#unaskedMessages = 0;
     this.#unaskedBytes = 0;
     return true;
@@ -57,6 +64,11 @@ export class WatchCredit {
     if (taken === undefined) return;
     this.#messages -= taken.messages;
     this.#outlet.unacknowledgedBytes -= taken.bytes;
+  }
+
+  /** A cumulative acknowledgement: the client has handled every message up to `seq`. */
+  acknowledgedUpTo(seq: number): void {
+    while (this.#asked[0] !== undefined && this.#asked[0].lastSeq <= seq) this.acknowledged();
   }
 
   /** The watch has ended: the socket has its bytes back. */

@@ -36,7 +36,7 @@ export function createWatchGateway(context: ApiContext): WatchGateway {
   const clients = createWatchClients(context);
   const gates = guardConnections(io, context);
   // All clients use /watch; other namespaces are refused.
-  io.use((_socket, next) => next(new Error("the namespace is /watch")));
+  io.use((_socket, next) => next(new Error("unknown namespace: connect to /watch")));
   io.of(watchNamespace).use(admitOneEach(context));
   io.of(watchNamespace).on("connection", (socket) => {
     const connection = socket.request.socket;
@@ -84,11 +84,13 @@ function admitOneEach(context: ApiContext): (socket: Socket, next: (error?: Erro
   };
 }
 
-/** Lets a socket in whose handshake has a token in `auth.token` that is valid, if this node asks for one. */
+/** Authenticates a socket by `auth.token`, or else by the `Authorization` header, which is all that the first SDK can send. */
 async function admitSocket(socket: Socket, context: ApiContext, next: (error?: Error) => void): Promise<void> {
   try {
     const { token } = socket.handshake.auth;
-    const credentials = token === undefined ? undefined : `Bearer ${typeof token === "string" ? token : ""}`;
+    const header = socket.handshake.headers.authorization;
+    const bearer = header !== undefined && /^bearer /i.test(header) ? header : undefined;
+    const credentials = token === undefined ? bearer : `Bearer ${typeof token === "string" ? token : ""}`;
     const found = await callerOf(credentials, socket.request, context, context.limits.requestTimeoutMs);
     if (found.ok) (socket.data as SocketData).caller = found.value;
     else if (found.error.code === "unauthenticated")
@@ -140,12 +142,15 @@ function guardConnections(
   engine.on("connection", (conn: Socket["conn"]) => {
     const { socket } = conn.request;
     const onCut = (): void =>
-      logger.warn({ code: "slow_consumer", peer: conn.remoteAddress }, "a websocket was cut off: it sends without reading");
+      logger.warn({ code: "slow_consumer", peer: conn.remoteAddress }, "closed a websocket: the client sends without reading");
     const gate = new InboundGate({ socket, budget, setReading: (reading) => setReading(conn, reading), onCut });
     const share = backlog.open(
       () => unfinishedBytes(conn),
       () => {
-        logger.warn({ code: "overloaded", peer: conn.remoteAddress }, "a websocket was cut off: too much waits to be handled");
+        logger.warn(
+          { code: "overloaded", peer: conn.remoteAddress },
+          "closed a websocket: the backlog of unhandled messages is full",
+        );
         socket.destroy();
       },
     );
@@ -177,11 +182,13 @@ function setReading(conn: Socket["conn"], reading: boolean): void {
 }
 
 function bindMessages(socket: Socket, client: WatchClient): void {
-  for (const event of messageNames) {
-    socket.on(event, (...values: unknown[]) => {
-      const last = values.at(-1);
-      client.receive(event, values[0], typeof last === "function" ? (json) => last(new Preencoded(json)) : undefined);
-    });
-  }
+  const receive = (event: string, values: readonly unknown[]): void => {
+    const last = values.at(-1);
+    client.receive(event, values[0], typeof last === "function" ? (json) => last(new Preencoded(json)) : undefined);
+  };
+  for (const event of messageNames) socket.on(event, (...values: unknown[]) => receive(event, values));
+  socket.onAny((event: string, ...values: unknown[]) => {
+    if (!messageNames.includes(event)) receive(event, values);
+  });
   socket.on("disconnect", () => client.gone());
 }

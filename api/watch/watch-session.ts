@@ -145,7 +145,7 @@ export class WatchSession implements Worker, Waiting {
         if (stream.step(nowMs)) this.#streamsToServe.add(stream);
       } catch (error) {
         this.#socket.watchFailed(error);
-        stream.fail({ code: "internal", detail: "This node failed to read what the watch selects; the error is in its log." });
+        stream.fail({ code: "internal", detail: "The node failed to read the watched data. Its log has the cause." });
       }
       if (!this.#outlet.gathersMore || !this.#outlet.idle || this.#host.nowMs() >= endMs) break;
     }
@@ -214,12 +214,17 @@ export class WatchSession implements Worker, Waiting {
     } else if (!opening.isOver) this.#refuse(watchId, opened.error, reply);
   }
 
-  /** `watch:ack`. A malformed or outdated one is ignored. */
+  /** `watch:ack`. One for a closed watch is ignored. A malformed one fails its watch, which would otherwise stall without credit. */
   acknowledge(message: unknown): void {
     const checked = this.#host.checks.ack(message);
-    if (!checked.ok) return;
+    if (!checked.ok) {
+      this.#streams
+        .get(watchIdIn(message))
+        ?.stream.fail({ code: "invalid_request", detail: `watch:ack: ${faultText(checked.error)}` });
+      return;
+    }
     const nowMs = this.#host.nowMs();
-    this.#streams.get(checked.value.watchId)?.stream.acknowledge(nowMs);
+    this.#streams.get(checked.value.watchId)?.stream.acknowledge(checked.value.seq, nowMs);
     this.#feedBlocked(nowMs);
   }
 
@@ -235,7 +240,7 @@ export class WatchSession implements Worker, Waiting {
       const { watchId } = checked.value;
       this.#streams.get(watchId)?.stream.close();
       this.#forget(watchId);
-      const detail = "This watch was closed before it was open.";
+      const detail = "The watch was closed while it was still opening.";
       for (const opening of this.#opening) {
         if (opening.watchId === watchId) this.#endOpening(opening, { code: "invalid_request", detail });
       }
@@ -261,7 +266,7 @@ export class WatchSession implements Worker, Waiting {
     const max = context.limits.watch.leasesPerSocketMax;
     const newOnes = leaseIds.filter((leaseId) => !notices.has(leaseId, this.#noticeSink));
     if (notices.count(this.#noticeSink) + newOnes.length > max) {
-      refuse(invalidRequest(`One socket keeps at most ${max} leases alive.`, "/leaseIds"));
+      refuse(invalidRequest(`One connection can keep at most ${max} leases alive.`, "/leaseIds"));
       return;
     }
     const { caller } = this.#socket;
@@ -299,7 +304,7 @@ export class WatchSession implements Worker, Waiting {
     const { slowConsumerMs } = this.#host.context.limits.watch;
     const streams = [...this.#streams.values()].map(({ stream }) => stream);
     if (streams.some((stream) => stream.blockedFor(slowConsumerMs, nowMs))) {
-      const detail = `Nothing was acknowledged for ${slowConsumerMs} ms; open again from the revision after the last one received.`;
+      const detail = `The client sent no watch:ack for ${slowConsumerMs} ms. Reopen the watch after the last revision received.`;
       for (const stream of streams) if (stream.silentFor(slowConsumerMs, nowMs)) stream.fail({ code: "slow_consumer", detail });
     }
     if (!this.#outlet.idle) return;
@@ -308,12 +313,12 @@ export class WatchSession implements Worker, Waiting {
 
   /** The node is stopping: ends all watches with `shutting_down`. */
   shutDown(): void {
-    this.#failAll({ code: "shutting_down", detail: "This node is shutting down; continue at another one." });
+    this.#failAll({ code: "shutting_down", detail: "The node is shutting down. Resume the watch on another node." });
   }
 
   /** The client reads nothing: ends all watches; it sees that only if it reads again. */
   giveUp(): void {
-    this.#failAll({ code: "slow_consumer", detail: "This socket does not read what is sent to it." });
+    this.#failAll({ code: "slow_consumer", detail: "The client is not reading from its connection." });
   }
 
   /** The client is gone. */
@@ -355,6 +360,8 @@ export class WatchSession implements Worker, Waiting {
         watch: opened.watch,
         snapshot: opened.snapshot,
         takesFragments: request.fragments === true,
+        // Clients that need `seq` predate `timeoutMs`. All others can do without, and then share whole websocket frames.
+        isNumbered: request.timeoutMs === undefined,
         outlet: this.#outlet,
         writer,
         limits: context.limits.watch,
@@ -380,10 +387,10 @@ export class WatchSession implements Worker, Waiting {
 
   #refusalOf(request: Schemas["WatchOpen"]): WatchEnd | null {
     const { limits, closing } = this.#host.context;
-    if (closing()) return { code: "shutting_down", detail: "This node is shutting down; go on at another one." };
+    if (closing()) return { code: "shutting_down", detail: "The node is shutting down. Open the watch on another node." };
     const isOpening = [...this.#opening].some(({ watchId, isOver }) => watchId === request.watchId && !isOver);
     if (this.#streams.has(request.watchId) || isOpening) {
-      return { code: "invalid_request", detail: "A watch with this watchId is open on this socket." };
+      return { code: "invalid_request", detail: "A watch with this watchId is already open on this connection." };
     }
     const { watchesPerSocketMax } = limits.watch;
     if (this.#streams.size + this.#opening.size >= watchesPerSocketMax) return limitEnd("watchesPerSocket", watchesPerSocketMax);

@@ -30,6 +30,8 @@ export type WatchStreamOptions = {
   readonly snapshot: WatchSnapshot | null;
   /** Whether its client puts a revision together that comes in several messages. */
   readonly takesFragments: boolean;
+  /** Whether its messages carry `seq`, which the first release's clients require. */
+  readonly isNumbered: boolean;
   readonly outlet: SocketOutlet;
   readonly writer: WatchWriter;
   readonly limits: WatchLimits;
@@ -73,10 +75,11 @@ export class WatchStream {
     return this.#snapshot === null ? this.#sendEvents(nowMs) : this.#sendPage(this.#snapshot, nowMs);
   }
 
-  /** The client took everything up to the next message that asked for this. */
-  acknowledge(nowMs: number): void {
+  /** The client has handled everything up to `seq`, or else up to the next message that requested an acknowledgement. */
+  acknowledge(seq: number | undefined, nowMs: number): void {
     this.#lastHeardMs = nowMs;
-    this.#credit.acknowledged();
+    if (seq === undefined) this.#credit.acknowledged();
+    else this.#credit.acknowledgedUpTo(seq);
   }
 
   /** True while it has something to send and no credit, for at least `ms`. */
@@ -158,7 +161,8 @@ export class WatchStream {
     if (!this.#credit.isOwed) this.#lastHeardMs = nowMs;
     this.#lastSentMs = nowMs;
     const asksAck = this.#credit.take(tail.length);
-    this.#options.outlet.sendShared(tail.messageFor(this.#options.watchId, asksAck));
+    const { outlet, watchId, isNumbered } = this.#options;
+    outlet.sendShared(tail.messageFor(watchId, asksAck, isNumbered ? this.#credit.lastSeq : undefined));
   }
 
   #send(event: string, fields: string, nowMs: number): void {

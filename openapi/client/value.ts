@@ -35,7 +35,8 @@ export function encodeValue(value: unknown, contentType: string | undefined, jso
  */
 export function jsonOf({ bytes, contentType }: Body): string | undefined {
   if (typeof bytes !== "string") return undefined;
-  if (isJson(contentType)) return bytes;
+  // A put accepts an escaped lone surrogate, and a batch does not.
+  if (isJson(contentType)) return /\\ud[89a-f]/.test(bytes) ? undefined : bytes;
   return /^text\//i.test(contentType) && !/\p{Surrogate}/u.test(bytes) ? JSON.stringify(bytes) : undefined;
 }
 

@@ -5,7 +5,7 @@ export const document: Record<string, unknown> = {
   "openapi": "3.1.0",
   "info": {
     "title": "Keyhold",
-    "version": "1.0.0",
+    "version": "0.2.0",
     "summary": "A Raft-backed lock and config service.",
     "description": "Keyhold provides locks with fencing tokens, and versioned configuration with compare-and-set. Clients watch changes as\nserver-sent events (`GET /v1/watch`) or over Socket.IO (`x-socket-io`).\n\n- **Routing.** Any node handles any request. Followers forward to the leader and never redirect.\n- **Revisions.** The store's revision increases by one with each committed change. Revisions have no gaps, are never reused,\n  and stay below 2^53.\n- **Names.** Keys and lock names are paths such as `payments/db/pool`: 1 to 480 bytes of UTF-8, without control characters and\n  without `.` or `..` segments. Send slashes raw or as `%2F`. Proxies may rewrite paths, for example by merging `//`, so a\n  name can also go in the query string: `/v1/config/-?key=a//b`.\n- **Errors.** Every error is `application/problem+json` (RFC 9457) with a stable `code`. Under `/v1`, an unknown query\n  parameter is an error, so a typo is never ignored. An unknown path returns 404 `not_found`. A known path with the wrong\n  method returns 405 `method_not_allowed` with an `Allow` header. `x-refused` lists the errors that can occur before routing.\n- **Preconditions.** An operation that lists `If-Match` and `If-None-Match` evaluates them (RFC 9110). Every other mutation\n  rejects them with 400. No mutation evaluates `If-Unmodified-Since`: it is rejected unless `If-Match` overrides it.\n- **Retries and idempotency.** A mutation with `Idempotency-Key` and `Keyhold-Request-Since` runs at most once, however often,\n  however late and on whichever node you retry it. If the cluster may have forgotten the request, it returns 504\n  `outcome_unknown` with `forgotten`. With `Idempotency-Key` alone, the guarantee lasts while the cluster remembers the key:\n  for 24 hours of cluster time after the response, or the next 100,000 requests with such a key, whichever ends first. `PATCH`\n  also requires `If-Match`. Operations without these headers are safe to retry, and `x-repeat` explains why.\n- **Failed writes.** 503 means that nothing was written. 504 `outcome_unknown` means that the write may or may not take\n  effect. Retry it with the same `Idempotency-Key` to learn the outcome.\n- **Store identity.** Fencing tokens, leases, tickets and revisions are valid only in the store that issued them. A cluster\n  recreated at the same addresses has a new store, which reuses the same numbers. To guard against that, send a hold's\n  `storeId`, or the `Keyhold-Store` header of any response, as `Keyhold-Store` with any request. A node of a different store\n  does nothing and returns 412 `store_changed`.\n- **Authentication.** With `auth: required`, every request needs a token, except for the probes, this spec and the web UI.\n  Send `Authorization: Bearer khk_...`, or `auth.token` over Socket.IO. Each operation's `x-permission` is `open` (no token),\n  `authenticated` (any valid token; the resource belongs to the caller or is authorized item by item), or the required\n  permissions as `kind:verb`. A denied request gets the same response whether or not the name exists.\n\nThe examples assume that `$KEYHOLD` is the URL of any node. Every node also serves the web UI at `/ui`, this reference at\n`/docs` and the SDK reference at `/sdk`.\n",
     "license": {
@@ -14057,6 +14057,14 @@ export const document: Record<string, unknown> = {
           "certificateDaysLeft"
         ],
         "properties": {
+          "version": {
+            "type": "string",
+            "description": "The Keyhold release that this node runs. Releases before 0.2.0 omit it."
+          },
+          "hasPeerCertificate": {
+            "type": "boolean",
+            "description": "Whether this node has a peer certificate. Traffic to a member is encrypted only if its `peerUrl` is https."
+          },
           "clusterId": {
             "type": "string"
           },
@@ -16154,6 +16162,12 @@ export const document: Record<string, unknown> = {
               "lagEntries": {
                 "type": "integer",
                 "minimum": 0
+              },
+              "behindEntries": {
+                "type": "integer",
+                "minimum": 0,
+                "deprecated": true,
+                "description": "The same as `lagEntries`."
               }
             }
           }
@@ -16720,6 +16734,9 @@ export const document: Record<string, unknown> = {
           "watchId": {
             "$ref": "#/components/schemas/WatchId"
           },
+          "seq": {
+            "$ref": "#/components/schemas/WatchSeq"
+          },
           "ack": {
             "$ref": "#/components/schemas/WatchAsksAck"
           },
@@ -16745,6 +16762,11 @@ export const document: Record<string, unknown> = {
             }
           }
         }
+      },
+      "WatchSeq": {
+        "type": "integer",
+        "minimum": 1,
+        "description": "Numbers the `watch:snapshot` and `watch:events` messages of one watch, from 1. Present only if the watch was opened without\n`timeoutMs`. Messages without it are cheaper to send to many clients.\n"
       },
       "WatchAsksAck": {
         "const": true,
@@ -16775,6 +16797,9 @@ export const document: Record<string, unknown> = {
         "properties": {
           "watchId": {
             "$ref": "#/components/schemas/WatchId"
+          },
+          "seq": {
+            "$ref": "#/components/schemas/WatchSeq"
           },
           "ack": {
             "$ref": "#/components/schemas/WatchAsksAck"
@@ -17220,13 +17245,16 @@ export const document: Record<string, unknown> = {
       "WatchAck": {
         "type": "object",
         "additionalProperties": false,
-        "description": "Acknowledges the oldest unacknowledged message that had `ack`, and all messages before it. The node may then send that\nmuch more.\n",
+        "description": "Gives the node credit to send more. Send one for each message that has `ack`. Alternatively, send `seq` to acknowledge every\nmessage up to that number. A malformed acknowledgement fails the watch with `invalid_request`.\n",
         "required": [
           "watchId"
         ],
         "properties": {
           "watchId": {
             "$ref": "#/components/schemas/WatchId"
+          },
+          "seq": {
+            "$ref": "#/components/schemas/WatchSeq"
           }
         }
       },

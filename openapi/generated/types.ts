@@ -2750,6 +2750,10 @@ export interface components {
          *     }
          */
         readonly ClusterStatus: {
+            /** @description The Keyhold release that this node runs. Releases before 0.2.0 omit it. */
+            readonly version?: string;
+            /** @description Whether this node has a peer certificate. Traffic to a member is encrypted only if its `peerUrl` is https. */
+            readonly hasPeerCertificate?: boolean;
             readonly clusterId: string;
             /** @description A random id, generated when the cluster was created. Revisions and fencing tokens from different stores are not comparable. */
             readonly storeId: string;
@@ -3434,6 +3438,11 @@ export interface components {
             /** @constant */
             readonly title?: "Learner has not caught up";
             readonly lagEntries: number;
+            /**
+             * @deprecated
+             * @description The same as `lagEntries`.
+             */
+            readonly behindEntries?: number;
         };
         readonly InstanceUnknownProblem: components["schemas"]["Problem"] & {
             /** @constant */
@@ -3601,12 +3610,18 @@ export interface components {
         /** @description One part of the targets' current state. All parts are at the same revision. No part is sent if nothing matches. */
         readonly WatchSnapshot: {
             readonly watchId: components["schemas"]["WatchId"];
+            readonly seq?: components["schemas"]["WatchSeq"];
             readonly ack?: components["schemas"]["WatchAsksAck"];
             readonly revision: components["schemas"]["Revision"];
             readonly config: readonly components["schemas"]["ConfigEntry"][];
             readonly locks: readonly components["schemas"]["Lock"][];
             readonly leases: readonly components["schemas"]["Lease"][];
         };
+        /**
+         * @description Numbers the `watch:snapshot` and `watch:events` messages of one watch, from 1. Present only if the watch was opened without
+         *     `timeoutMs`. Messages without it are cheaper to send to many clients.
+         */
+        readonly WatchSeq: number;
         /**
          * @description If present, the client must send one `watch:ack` after handling this message and all earlier ones. The node limits how
          *     much it sends ahead, and requests an acknowledgement every few small messages or with each large one.
@@ -3620,6 +3635,7 @@ export interface components {
         };
         readonly WatchEvents: {
             readonly watchId: components["schemas"]["WatchId"];
+            readonly seq?: components["schemas"]["WatchSeq"];
             readonly ack?: components["schemas"]["WatchAsksAck"];
             readonly batches: readonly components["schemas"]["WatchBatch"][];
         };
@@ -3737,11 +3753,12 @@ export interface components {
             readonly id: string;
         };
         /**
-         * @description Acknowledges the oldest unacknowledged message that had `ack`, and all messages before it. The node may then send that
-         *     much more.
+         * @description Gives the node credit to send more. Send one for each message that has `ack`. Alternatively, send `seq` to acknowledge every
+         *     message up to that number. A malformed acknowledgement fails the watch with `invalid_request`.
          */
         readonly WatchAck: {
             readonly watchId: components["schemas"]["WatchId"];
+            readonly seq?: components["schemas"]["WatchSeq"];
         };
         /** @description All changes up to `revision` have been sent. This message is ordered with the events. */
         readonly WatchProgress: {
@@ -5152,6 +5169,7 @@ export type Hello = components['schemas']['Hello'];
 export type WatchOpen = components['schemas']['WatchOpen'];
 export type WatchOpenAck = components['schemas']['WatchOpenAck'];
 export type WatchSnapshot = components['schemas']['WatchSnapshot'];
+export type WatchSeq = components['schemas']['WatchSeq'];
 export type WatchAsksAck = components['schemas']['WatchAsksAck'];
 export type WatchSynced = components['schemas']['WatchSynced'];
 export type WatchEvents = components['schemas']['WatchEvents'];

@@ -119,6 +119,7 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
     tls: apiTlsOf(config, certificates),
     hostNames: hostNamesOf(config),
     certificateDaysLeft: certificates.daysLeft,
+    hasPeerCertificate: certificates.peers !== undefined,
     noLeaderAdvice: () => adviceFor(config, service.membership()),
   }).catch(async (error: unknown) => {
     await closeAll();

@@ -2,6 +2,7 @@
  * This file tests the requests that make a node parse large values: they take turns with batches, so that peers are served in between.
  */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import * as jsonText from "../../api/contract/json-text.ts";
 import { exactJson } from "../../src/base/exact-json.ts";
 import { callsOf, outcomeOf } from "./calls.ts";
 import { callEtcd, startEtcdApi } from "./etcd-calls.ts";
@@ -21,11 +22,11 @@ test("of references and patches that come together, one large value is parsed in
   const keys = ["a", "b", "c", "d"];
   for (const key of keys) await put(key, { text: "x".repeat(20_000) });
   await put("all", [{ $ref: "keyhold:a" }, { $ref: "keyhold:b" }]);
-  const { parse } = exactJson;
+  const { parse } = JSON;
   let turn = 0;
   const parsedIn: number[] = [];
-  const spy = vi.spyOn(exactJson, "parse").mockImplementation((text) => {
-    if (text.length > 20_000) {
+  const spy = vi.spyOn(JSON, "parse").mockImplementation((text) => {
+    if (text.startsWith('{"text":') && !text.endsWith('"n":1}')) {
       parsedIn.push(turn);
       process.nextTick(() => void turn++);
     }
@@ -71,12 +72,17 @@ test("a large patch parses the value, parses itself and writes the result, each 
   const large = "x".repeat(40_000);
   await send(counting, "PUT", "/v1/config/k", { body: { a: large } });
   const { parse, stringify } = exactJson;
+  const parseParts = jsonText.parseParts;
   const doneIn: number[] = [];
   const noted = (text: string) => {
     if (text.length > 40_000) doneIn.push(turnsEnded());
     return text;
   };
   using _parses = vi.spyOn(exactJson, "parse").mockImplementation((text) => parse(noted(text)));
+  using _stored = vi.spyOn(jsonText, "parseParts").mockImplementation((bytes, around) => {
+    noted(bytes.toString());
+    return parseParts(bytes, around);
+  });
   using _writes = vi.spyOn(exactJson, "stringify").mockImplementation((value) => noted(stringify(value)));
   expect((await send(counting, "PATCH", "/v1/config/k", { body: { b: large } })).status).toBe(200);
   expect([doneIn.length, new Set(doneIn).size]).toEqual([3, 3]);
@@ -108,10 +114,10 @@ test("a patch waits as bytes, and is parsed anew when it is merged", async () =>
   expect(parsedForMerge).toBe(1);
 });
 
-test("a patch makes no value that a put could not have written", async () => {
+test("a patch makes no value that is too costly to patch again", async () => {
   const numbers = `[${Array(30_000).fill("1e400")}]`;
   await put("grown", {});
   expect(await outcomeOf(patch("grown", `{"a":${numbers}}`))).toBe(200);
-  expect((await patch("grown", `{"b":${numbers}}`)).body["detail"]).toMatch(/ 50000 items/);
+  expect((await patch("grown", `{"b":${numbers}}`)).body["detail"]).toMatch(/^The patched value .* 50000 items/);
   expect(await outcomeOf(patch("grown", `{"a":null,"b":${numbers}}`))).toBe(200);
 });

@@ -192,12 +192,12 @@ export function describeHostile(api: () => TestApi): void {
         expect(answer.body["code"], body.slice(0, 40)).toBe("invalid_request");
       }
       expect((await sendRaw(api(), "POST", "/v1/leases", { body: "{}" })).status).toBe(415);
-      for (const charset of ["utf-7", "iso-8859-1", "utf-16", '"utf-7"', ""]) {
+      for (const charset of ["utf-7", "utf-16", '"utf-7"', ""]) {
         const type = { "content-type": `application/json; charset=${charset}` };
         expect((await sendRaw(api(), "POST", "/v1/leases", { headers: type, body: '{"ttlMs":1000}' })).status, charset).toBe(415);
         expect((await sendRaw(api(), "PUT", "/v1/config/charset", { headers: type, body: "1" })).status, charset).toBe(415);
       }
-      for (const charset of ["utf-8", "UTF-8", '"utf-8"', "us-ascii"]) {
+      for (const charset of ["utf-8", "UTF-8", '"utf-8"', "us-ascii", "ISO-8859-1"]) {
         const type = { "content-type": `application/json; charset=${charset}` };
         expect((await sendRaw(api(), "POST", "/v1/leases", { headers: type, body: '{"ttlMs":1000}' })).status, charset).toBe(201);
       }

@@ -48,7 +48,7 @@ test("incomplete messages count, and the connection that holds most is cut off",
   small.write(large.subarray(0, 30 * kib));
   for (let i = 0; i < 20; i += 1) (await open()).write(large.subarray(0, 60 * kib));
   await expect
-    .poll(() => api.logged.filter(({ message }) => message.includes("too much waits")).length)
+    .poll(() => api.logged.filter(({ message }) => message.includes("backlog of unhandled")).length)
     .toBeGreaterThanOrEqual(14);
   await expect.poll(backlog).toSatisfy((bytes) => bytes > 250 * kib && bytes <= 400 * kib);
   expect(small.destroyed).toBe(false);

@@ -215,3 +215,14 @@ test("a connection ends when the key of its JWT is withdrawn", async () => {
   await expect(stream.text()).rejects.toThrow();
   await client.until(() => client.socket.disconnected);
 });
+
+test("a socket without auth.token is authenticated by its Authorization header", async () => {
+  const outcomeWith = (token: string) => {
+    const client = new WatchClient(api.on, { extraHeaders: { authorization: `Bearer ${token}` } });
+    clients.push(client);
+    return new Promise((resolve) => {
+      client.socket.on("hello", () => resolve("hello")).on("connect_error", ({ message }) => resolve(message));
+    });
+  };
+  expect([await outcomeWith(api.admin), await outcomeWith("wrong")]).toEqual(["hello", "unauthenticated"]);
+});

@@ -29,7 +29,7 @@ describe("a connection", () => {
     const other = keep(new WatchClient(watched.api));
     const root = other.socket.io.socket("/");
     const refused = new Promise<Error>((resolve) => root.on("connect_error", resolve));
-    expect((await refused).message).toBe("the namespace is /watch");
+    expect((await refused).message).toBe("unknown namespace: connect to /watch");
   });
 
   test("from a page of another origin is refused, and from the node's own is not", async () => {

@@ -121,7 +121,7 @@ export class RawWatcher {
     else if (head === "2") this.#send("3");
     else if (head.startsWith("40/watch,")) {
       for (let index = 0; index < this.#unsynced; index++)
-        this.emit("watch:open", { watchId: `w${index || ""}`, ...this.#options.open });
+        this.emit("watch:open", { watchId: `w${index || ""}`, timeoutMs: 5_000, ...this.#options.open });
       if (this.#options.silent === true) this.#socket.pause();
     } else if (head.startsWith('42/watch,["watch:synced"')) this.synced = --this.#unsynced <= 0;
     else if (head.startsWith('42/watch,["watch:error"')) this.ended = head;

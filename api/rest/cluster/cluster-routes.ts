@@ -24,7 +24,7 @@ export function bindClusterRoutes(router: Router, context: ApiContext): void {
     "getCluster",
     ({ caller }) => {
       const status = look(caller);
-      return status.ok ? json(clusterShape(status.value, context.certificateDaysLeft())) : status;
+      return status.ok ? json(clusterShape(status.value, context)) : status;
     },
     { waitsForRoom: "never" },
   );

@@ -34,7 +34,7 @@ export function createNodeViews(context: ApiContext): (credentials: Credentials)
 }
 
 async function askAll(context: ApiContext, credentials: Credentials): Promise<readonly NodeView[]> {
-  const own = clusterShape(context.service.status(), context.certificateDaysLeft());
+  const own = clusterShape(context.service.status(), context);
   const views = context.service.status().members.map(async (member): Promise<NodeView> => {
     const { id, kind, address } = member;
     const status = id === own.nodeId ? own : await ask(context, member, { clusterId: own.clusterId, credentials });

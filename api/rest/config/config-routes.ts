@@ -22,7 +22,7 @@ import {
 import type { ApiContext } from "../../context.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { matchesRevision } from "../../contract/entity-tags.ts";
-import { parseJson } from "../../contract/json-text.ts";
+import { checkJsonSyntax } from "../../contract/json-text.ts";
 import { keyOf } from "../../contract/labels.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
 import { invalidRequest, type Problem, unsupportedMediaType } from "../../contract/problem.ts";
@@ -342,8 +342,8 @@ export function checkValue(header: string | undefined, bytes: Buffer): Result<st
   }
   switch (kind) {
     case "json": {
-      const parsed = parseJson(bytes);
-      return parsed.ok ? ok(contentType) : parsed;
+      const problem = checkJsonSyntax(bytes);
+      return problem === null ? ok(contentType) : err(problem);
     }
     case "text":
       return isUtf8(bytes)

@@ -6,7 +6,7 @@ import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { ConfigRecord } from "../../../src/node/service.ts";
 import { mergePatch } from "../../contract/json-patches.ts";
-import { parseJson } from "../../contract/json-text.ts";
+import { parseJson, parseParts } from "../../contract/json-text.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
 import { valueKindOf } from "../../contract/wire-format.ts";
 import { type BulkTurns, plainBytesMax } from "../bulk-turns.ts";
@@ -32,7 +32,7 @@ export async function mergedInto(
     for (let turn = await takeTurn(); ; turn = isLarge ? await takeTurn() : turn) {
       if (!turn.ok) return turn;
       const step = steps.next();
-      if (step.done) return ok(step.value);
+      if (step.done) return step.value;
     }
   };
   // What is parsed is kept from turn to turn, and takes twenty times its bytes.
@@ -45,7 +45,7 @@ export async function mergedInto(
   return err(invalidRequest(`The patched value is invalid: ${checked.error.detail}`, "body"));
 }
 
-/** Whether `bytes` are JSON that a put could write. Keeps nothing of what it parses, for many patches may wait. */
+/** Whether `bytes` are JSON within the limits of a patch. Keeps nothing of what it parses, for many patches may wait. */
 export async function checkInTurn(bytes: Buffer, { bulkTurns, leftMs }: Pace): Promise<Result<null, Problem>> {
   const turn = await bulkTurns({ bytes: bytes.length, timeoutMs: leftMs() });
   const parsed = turn.ok ? parseJson(bytes) : turn;
@@ -53,13 +53,15 @@ export async function checkInTurn(bytes: Buffer, { bulkTurns, leftMs }: Pace): P
 }
 
 /** Yields between steps, each of which may take as long as to check a put of these bytes. */
-function* mergeSteps(value: Uint8Array, patch: Buffer): Generator<void, Buffer | null> {
-  const before = exactJson.parse(Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString());
+function* mergeSteps(value: Uint8Array, patch: Buffer): Generator<void, Result<Buffer | null, Problem>> {
+  const before = parseParts(Buffer.from(value.buffer, value.byteOffset, value.byteLength), 0);
+  if (!before.ok)
+    return err(invalidRequest("The stored value is too deeply nested, or has too many items, to patch. Use PUT.", "path/key"));
   yield;
   const changes = exactJson.parse(patch.toString());
   yield;
-  const merged = mergePatch(before, changes);
-  if (merged === undefined) return null;
+  const merged = mergePatch(before.value.value, changes);
+  if (merged === undefined) return ok(null);
   yield;
-  return Buffer.from(exactJson.stringify(merged));
+  return ok(Buffer.from(exactJson.stringify(merged)));
 }

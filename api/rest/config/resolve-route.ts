@@ -6,6 +6,7 @@ import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { nameBytesMax, nameFault, type ReadOptions, toRevision } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
+import { parseParts } from "../../contract/json-text.ts";
 import { type Problem, referenceBroken } from "../../contract/problem.ts";
 import { valueKindOf } from "../../contract/wire-format.ts";
 import { jsonText, readHeaders, readOptionsOf, timeLeft } from "../exchange-options.ts";
@@ -83,13 +84,15 @@ class Resolution {
     this.#bytes += value.byteLength;
     if (this.#bytes > valueBytesMax)
       return broken(from ?? key, key, `makes the resolved value larger than ${valueBytesMax} bytes`);
-    const text = Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString();
+    const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
     const kind = valueKindOf(contentType);
-    if (kind === "text") return ok(text);
+    if (kind === "text") return ok(bytes.toString());
     if (kind === "bytes") return broken(from ?? key, key, "is neither JSON nor text");
     const turn = await this.#context.bulkTurns({ bytes: value.byteLength, timeoutMs: this.#options.timeoutMs });
     if (!turn.ok) return turn;
-    const top = { value: exactJson.parse(text) };
+    const parsed = parseParts(bytes, 0);
+    if (!parsed.ok) return broken(from ?? key, key, "is too deeply nested, or has too many items, to resolve");
+    const top = { value: parsed.value.value };
     for (const reference of referencesIn(top)) {
       // Nothing can have such a name, and the state is not asked for it.
       if (nameFault(reference.key) !== null) return broken(key, reference.key.slice(0, nameBytesMax), "is not a valid key");

@@ -25,6 +25,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
   const learners = members.filter(({ kind }) => kind === "learner");
   // A node of an earlier version says nothing of it.
   const expiring = members.filter(({ own }) => (own?.certificateDaysLeft ?? certificateDaysMin) < certificateDaysMin);
+  const plaintext = members.filter(({ peerUrl }) => peerUrl.startsWith("http:"));
   const names = (some: readonly { readonly id: string }[]) => some.map(({ id }) => id).join(", ");
   const urls = members.map(({ apiUrl }) => apiUrl);
   const strange = endpoints.filter((endpoint) => !urls.includes(endpoint));
@@ -62,6 +63,11 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       lagging.length > 0,
       `more than ${lagMax} entries behind the leader: ${names(lagging)}`,
       "check the node's disk and network",
+    ),
+    ...warnIf(
+      plaintext.length > 0 && members.some(({ own }) => own?.hasPeerCertificate === true),
+      `peer traffic is NOT ENCRYPTED despite peer certificates; members with an http:// peer URL: ${names(plaintext)}`,
+      "replace each with a new member that has an https:// peer URL (`keyhold member replace`)",
     ),
     ...expiring.map(({ id, own }) => ({
       level: "warning" as const,

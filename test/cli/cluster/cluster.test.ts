@@ -112,6 +112,20 @@ describe("the picture of a cluster", () => {
     ]);
   });
 
+  test("doctor warns about http:// peer URLs only when a node has a peer certificate", () => {
+    const healthy = view([true, true, true]);
+    const problems = (hasPeerCertificate: boolean, plain: readonly string[]) => {
+      const members = healthy.members.map((one) => ({
+        ...one,
+        peerUrl: `${plain.includes(one.id) ? "http" : "https"}://${one.id}:7101`,
+        own: { ...status(one.id), hasPeerCertificate },
+      }));
+      return findingsOf({ ...healthy, members }, ["http://n1"]).filter(({ level }) => level !== "ok");
+    };
+    expect(problems(true, ["n1", "n3"])).toMatchObject([{ what: expect.stringMatching(/NOT ENCRYPTED.*n1, n3$/) }]);
+    expect([problems(true, []), problems(false, ["n1", "n2", "n3"])]).toEqual([[], []]);
+  });
+
   test("the doctor finds nothing in a healthy cluster, and names what is wrong in another", () => {
     expect(findingsOf(view([true, true, true]), ["http://n1"]).map(({ level }) => level)).toEqual(["ok"]);
     const [majority, silent, ...others] = findingsOf(view([true, true, false]), ["http://n1"]);

@@ -183,6 +183,7 @@ export class SimApi {
       hostNames: [hostName],
       noLeaderAdvice: () => undefined,
       certificateDaysLeft: () => null,
+      hasPeerCertificate: false,
       onInternalError,
     });
     const { context } = assembly;
