@@ -89,7 +89,9 @@ test.each([
     console.log(all.filter((one) => typeof one === "function").length);`,
   );
   const flags = `--strict --exactOptionalPropertyTypes --target es2022 --types node --module ${module} --moduleResolution ${resolution}`;
-  await run(project, ["node_modules/.bin/tsc", `typed.${source}`, "--lib", "es2023,esnext.disposable", ...flags.split(" ")]);
+  // Checking the declaration files themselves takes most of the time, so only the strictest mode does it.
+  const lib = ["--lib", "es2023,esnext.disposable", module === "node16" ? "--skipDefaultLibCheck" : "--skipLibCheck"];
+  await run(project, ["node_modules/.bin/tsc", `typed.${source}`, ...lib, ...flags.split(" ")]);
   expect(await run(project, ["node", `typed.${output}`])).toBe("7\n");
 });
 
