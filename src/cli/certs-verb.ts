@@ -1,12 +1,14 @@
 /**
  * This file is `keyhold certs`: a CA and certificates for a cluster that has no other way to get them.
  */
+
 import { type Command, InvalidArgumentError } from "commander";
 import { options } from "../config/options.ts";
 import { certifyClient, certifyNode } from "./made-certificates.ts";
 import { exitCodes } from "./terminal/exit-codes.ts";
 import { integer, principalName } from "./terminal/flag-values.ts";
 import { examples, fail, say } from "./terminal/messages.ts";
+import { writeLines } from "./terminal/output.ts";
 
 type Flags = { readonly dir: string; readonly days: number };
 
@@ -14,11 +16,11 @@ type Flags = { readonly dir: string; readonly days: number };
 export function define(command: Command): void {
   command
     .command("node")
-    .description("make the certificate of a node, and print the settings that use it; the first one makes the CA, too")
-    .argument("<id>", "the id of the node", nodeId)
-    .argument("[hosts...]", "the names and addresses by which clients and nodes call it, besides localhost")
-    .option("--dir <dir>", "where the CA and the certificates are", "certs")
-    .option("--days <count>", "how long it is valid", integer(1, 3650), 365)
+    .description("create a node certificate and print the settings that use it; the first run also creates the CA")
+    .argument("<id>", "node ID", nodeId)
+    .argument("[hosts...]", "DNS names and IP addresses of the node, in addition to localhost")
+    .option("--dir <dir>", "directory for the CA and the certificates", "certs")
+    .option("--days <count>", "validity period in days", integer(1, 3650), 365)
     .addHelpText("after", examples("keyhold certs node n1 10.0.0.1 n1.example.org > n1.env"))
     .action((id: string, hosts: readonly string[], { dir, days }: Flags) =>
       make(id, () => certifyNode(id, { dir, hosts, days })),
@@ -26,11 +28,11 @@ export function define(command: Command): void {
   command
     .command("client")
     .description(
-      "make the certificate of a principal, which needs no token at nodes with KEYHOLD_API_CLIENT_CA_FILE, and print the settings that use it",
+      "create a client certificate and print the settings that use it; nodes with KEYHOLD_API_CLIENT_CA_FILE accept it in place of a token",
     )
-    .argument("<principal>", "whom nodes take its owner for", principalName)
-    .option("--dir <dir>", "where the CA and the certificates are", "certs")
-    .option("--days <count>", "how long it is valid", integer(1, 3650), 365)
+    .argument("<principal>", "principal that the certificate authenticates", principalName)
+    .option("--dir <dir>", "directory for the CA and the certificates", "certs")
+    .option("--days <count>", "validity period in days", integer(1, 3650), 365)
     .addHelpText("after", examples("keyhold certs client invoices --days 30 > invoices.env"))
     .action((name: string, flags: Flags) => make(name, () => certifyClient(name, flags)));
 }
@@ -41,11 +43,11 @@ type Made = { readonly ca: string; readonly isNewCa: boolean; readonly settings:
 function make(whom: string, certify: () => Made): void {
   try {
     const { ca, isNewCa, settings } = certify();
-    if (isNewCa) say(`Made a CA: ${ca}. Give this file to every node and client, and ca.key to nobody.`);
-    for (const [name, value] of Object.entries(settings)) console.log(`${name}=${value}`);
+    if (isNewCa) say(`Created a CA: ${ca}. Copy this file to every node and client. Keep ca.key secret.`);
+    writeLines(Object.entries(settings).map(([name, value]) => `${name}=${value}`));
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    process.exitCode = exitCodes[fail("noRoom", `the certificate of ${whom} was not made: ${why}`)];
+    process.exitCode = exitCodes[fail("noRoom", `cannot create the certificate for ${whom}: ${why}`)];
   }
 }
 

@@ -1,16 +1,24 @@
 /**
- * This file is `keyhold completion`: a few lines for the shell, which ask this command what fits at the cursor. So they never grow old.
+ * `keyhold completion`. The scripts ask the CLI for candidates on every Tab, so a saved script does not go out of date.
  */
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
+import { bashReplies } from "./completion-bash.ts";
 import { examples } from "./terminal/messages.ts";
+import { writeData, writeLines } from "./terminal/output.ts";
+import { isPlainWord } from "./terminal/shell.ts";
 import type { Verb } from "./verb.ts";
 
 const shells = ["bash", "zsh", "fish"] as const;
+type Shell = (typeof shells)[number];
 
-const scripts: Readonly<Record<(typeof shells)[number], string>> = {
+const scripts: Readonly<Record<Shell, string>> = {
   bash: `_keyhold() {
-  local IFS=$'\\n'
-  COMPREPLY=($(keyhold completion words -- "\${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
+  local reply
+  COMPREPLY=()
+  while IFS= read -r reply; do
+    COMPREPLY+=("$reply")
+  done <<< "$(keyhold completion words --shell bash -- "\${COMP_LINE:0:COMP_POINT}" "$2" 2>/dev/null)"
+  [[ \${#COMPREPLY[@]} == 1 && -z \${COMPREPLY[0]} ]] && COMPREPLY=()
   [[ \${COMPREPLY[0]-} == */ ]] && compopt -o nospace
 }
 complete -o default -F _keyhold keyhold
@@ -18,38 +26,43 @@ complete -o default -F _keyhold keyhold
   zsh: `#compdef keyhold
 _keyhold() {
   local -a found
-  found=("\${(@f)$(keyhold completion words -- "\${(@)words[2,CURRENT]}" 2>/dev/null)}")
-  compadd -Q -- $found
+  found=(\${(f)"$(keyhold completion words --shell zsh -- "\${(@Q)words[2,CURRENT-1]}" "\${(Q)PREFIX}" 2>/dev/null)"})
+  compadd -S '' -- \${(M)found:#*/}
+  compadd -- \${found:#*/}
 }
 compdef _keyhold keyhold
 `,
-  fish: `complete -c keyhold -f -a '(keyhold completion words -- (commandline -opc)[2..] (commandline -ct) 2>/dev/null)'
+  fish: `complete -c keyhold -f -a '(keyhold completion words --shell fish -- (commandline -opc)[2..] (commandline -ct) 2>/dev/null)'
 `,
 };
 
-/** Describes the verbs. */
+const setup: Readonly<Record<Shell, string>> = {
+  bash: "source <(keyhold completion bash)   # in ~/.bashrc",
+  zsh: "source <(keyhold completion zsh)   # in ~/.zshrc, after compinit",
+  fish: "keyhold completion fish | source   # in ~/.config/fish/config.fish",
+};
+
+/** Defines the subcommands. */
 export function define(command: Command, verbs: readonly Verb[]): void {
-  const lines = {
-    bash: "source <(keyhold completion bash)",
-    zsh: "source <(keyhold completion zsh)",
-    fish: "keyhold completion fish | source",
-  };
   for (const shell of shells) {
     command
       .command(shell)
-      .description(`print the lines for ${shell}`)
-      .addHelpText("after", examples(`${lines[shell]}   # in the file that ${shell} reads when it starts`))
-      .action(() => {
-        process.stdout.write(scripts[shell]);
-      });
+      .description(`print the completion script for ${shell}`)
+      .addHelpText("after", examples(setup[shell]))
+      .action(() => writeData(scripts[shell]));
   }
   command
     .command("words", { hidden: true })
-    .description("print what fits at the end of a command line, a line each")
-    .argument("[words...]", "after --: the words so far, the last one unfinished")
+    .description("print the completions of a command line, one per line")
+    .argument("[words...]", "the words typed so far, after --; for bash, the line and the text to replace")
+    .addOption(new Option("--shell <name>", "shell that will insert them").choices(shells))
     .addHelpText("after", examples("keyhold completion words -- get app/"))
-    .action(async (words: readonly string[]) => {
+    .action(async (words: readonly string[], { shell }: { readonly shell?: Shell }) => {
       const { wordsFor } = await import("./completion-words.ts");
-      process.stdout.write((await wordsFor(words, verbs)).map((word) => `${word}\n`).join(""));
+      const complete = (typed: readonly string[]) => wordsFor(typed, verbs);
+      const [line = "", replaced = ""] = words;
+      const found = await (shell === "bash" ? bashReplies({ line, replaced }, complete) : complete(words));
+      // Scripts saved from earlier releases pass no --shell, and insert candidates without quoting them.
+      writeLines(shell === undefined ? found.filter(isPlainWord) : found);
     });
 }

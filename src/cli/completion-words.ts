@@ -1,9 +1,11 @@
 /**
  * This file finds the words that fit at the end of a command line: verbs, flags, their choices, and the names in the cluster.
  */
+
 import { Command, type Option } from "commander";
 import { placeOf } from "./cluster/contexts.ts";
 import { openClient } from "./cluster/open-client.ts";
+import { printable } from "./terminal/text.ts";
 import type { Verb } from "./verb.ts";
 
 /** Somebody waits with a finger on the key. */
@@ -47,6 +49,9 @@ async function namesIn(what: "config" | "locks", prefix: string): Promise<readon
   const page = what === "config" ? await client.config.list({ ...options, keysOnly: true }) : await client.locks.list(options);
   client.close();
   if (!page.ok) return [];
-  const names = page.value.items.map((item) => ("key" in item ? item.key : item.name));
+  // A name with a leading dash would be read as a flag, and one with direction marks would disguise the command line.
+  const names = page.value.items
+    .map((item) => ("key" in item ? item.key : item.name))
+    .filter((name) => !name.startsWith("-") && printable(name) === name);
   return [...new Set(names.map((name) => name.slice(0, name.indexOf("/", prefix.length) + 1 || name.length + 1)))];
 }

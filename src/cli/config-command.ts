@@ -1,6 +1,7 @@
 /**
  * This file is `keyhold config check` and `keyhold config print`.
  */
+
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import type { Result } from "../base/result.ts";
@@ -8,6 +9,8 @@ import { reachAdvice } from "../config/address-advice.ts";
 import { type Config, loadConfig } from "../config/config.ts";
 import { type OptionName, options } from "../config/options.ts";
 import type { ConfigError } from "../config/values.ts";
+import { fail, say } from "./terminal/messages.ts";
+import { writeLines } from "./terminal/output.ts";
 
 /** The configuration of this process: `flags` as commander parsed them, the environment, the file they name. */
 export function configOf(flags: Record<string, unknown>): Result<Config, ConfigError> {
@@ -35,16 +38,16 @@ export function checkConfig(flags: Record<string, unknown>): number {
   const config = configOf(flags);
   if (config.ok) {
     const { nodeId, members, clusterName, join } = config.value;
-    console.log(
+    writeLines([
       join === ""
         ? `ok: node ${nodeId} in cluster ${JSON.stringify(clusterName)} (initial members: ${members.length})`
         : `ok: node ${nodeId} will join the cluster at ${join}`,
-    );
+    ]);
     for (const warning of [...config.value.warnings, reachAdvice(config.value)])
-      if (warning !== undefined) console.error(`keyhold: warning: ${warning}`);
+      if (warning !== undefined) say(`keyhold: warning: ${warning}`);
     return 0;
   }
-  console.error(`keyhold: ${config.error.message}`);
+  fail("usage", config.error.message);
   return config.error.exitCode;
 }
 
@@ -55,7 +58,7 @@ export function printConfig(flags: Record<string, unknown>): number {
   for (const name of Object.keys(options) as OptionName[]) {
     const value = config.value[name];
     const shown = options[name].kind === "secret" ? (value === "" ? "not set" : "set") : JSON.stringify(value);
-    console.log(`${`${name}: ${shown}`.padEnd(40)} # ${config.value.optionSources[name]}`);
+    writeLines([`${`${name}: ${shown}`.padEnd(40)} # ${config.value.optionSources[name]}`]);
   }
   return 0;
 }

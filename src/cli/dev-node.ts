@@ -1,13 +1,15 @@
 /**
  * This file runs one node of `keyhold dev` as a child process and passes its output on, line by line, under its name.
  */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { styleText } from "node:util";
 import { askNode } from "./cluster/ask-node.ts";
+import { say, styled } from "./terminal/messages.ts";
+import { printable } from "./terminal/text.ts";
 
 /** Milliseconds between SIGTERM and SIGKILL; longer than the default shutdown grace. */
 const stopMsMax = 15_000;
@@ -101,14 +103,15 @@ export class DevNode {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       detached: true,
     });
-    child.once("error", (error) => console.error(`keyhold: cannot start or signal ${this.id}: ${error.message}`));
+    child.once("error", (error) => say(`keyhold: cannot start or signal ${this.id}: ${error.message}`));
     const color = colors[this.#plan.apiPort % colors.length] ?? "cyan";
-    const label = process.stdout.isTTY ? styleText(color, this.id) : this.id;
+    const label = styled(process.stdout, color, this.id);
     for (const [stream, target] of [
       [child.stdout, process.stdout],
       [child.stderr, process.stderr],
     ] as const) {
-      if (stream !== null) createInterface({ input: stream }).on("line", (line) => target.write(`${label} | ${line}\n`));
+      if (stream !== null)
+        createInterface({ input: stream }).on("line", (line) => target.write(`${label} | ${printable(line)}\n`));
     }
     return child;
   }

@@ -2,8 +2,8 @@
  * This file is `keyhold dev`: a whole cluster on this machine for trying things out. Every node is a process of its own with a
  * folder of its own, exactly as in production, with this process as supervisor.
  */
+
 import { setTimeout as delay } from "node:timers/promises";
-import { styleText } from "node:util";
 import { at } from "../base/at.ts";
 import { defaultEndpoints } from "./cluster/contexts.ts";
 import { adminTokenFileIn } from "./dev-admin.ts";
@@ -11,6 +11,9 @@ import { devDataAdvice } from "./dev-data.ts";
 import { DevNode } from "./dev-node.ts";
 import { devTrust } from "./dev-trust.ts";
 import { describeTakenPort, isPortFree } from "./ports.ts";
+import { say } from "./terminal/messages.ts";
+import { writeLines } from "./terminal/output.ts";
+import { shellWord } from "./terminal/shell.ts";
 
 const host = "127.0.0.1";
 const readyMsMax = 60_000;
@@ -37,12 +40,12 @@ export async function runDev(options: DevOptions): Promise<number> {
   const plans = planNodes(options);
   const otherData = devDataAdvice(options.dataDir, plans);
   if (otherData !== undefined) {
-    console.error(`keyhold: ${otherData}`);
+    say(`keyhold: ${otherData}`);
     return 2;
   }
   for (const port of plans.flatMap((plan) => [plan.apiPort, plan.peerPort])) {
     if (await isPortFree(host, port)) continue;
-    console.error(
+    say(
       `keyhold: ${describeTakenPort(port)}. Stop that process, or start a new cluster on other ports with --base-port (now ${options.basePort}) and --data-dir (make run BASE_PORT=8000 DATA=/tmp/keyhold)`,
     );
     return 1;
@@ -58,7 +61,7 @@ export async function runDev(options: DevOptions): Promise<number> {
   try {
     const failure = await untilReady(nodes, stop);
     if (failure !== undefined) {
-      console.error(`keyhold: ${failure}. See its log above for the cause`);
+      say(`keyhold: ${failure}. See its log above for the cause`);
       resumeHint = "";
       return 1;
     }
@@ -71,7 +74,7 @@ export async function runDev(options: DevOptions): Promise<number> {
     return 0;
   } finally {
     await Promise.all(nodes.map((node) => node.stop()));
-    console.log(`All nodes have stopped. Their data is in ${options.dataDir}.${resumeHint}`);
+    writeLines([`All nodes have stopped. Their data is in ${options.dataDir}.${resumeHint}`]);
   }
 }
 
@@ -140,16 +143,14 @@ async function supervise(node: DevNode, stop: AbortSignal): Promise<void> {
     await node.untilEnd(stop);
     if (stop.aborted) return;
     if (node.ageMs < restartAgeMsMin) {
-      console.error(
-        `keyhold: ${node.id} exited within ${restartAgeMsMin / 1000} s of starting (${node.ending}) and will not be restarted`,
-      );
+      say(`keyhold: ${node.id} exited within ${restartAgeMsMin / 1000} s of starting (${node.ending}) and will not be restarted`);
       return;
     }
-    console.log(`keyhold: ${node.id} exited (${node.ending}); restarting it in ${restartDelayMs / 1000} s`);
+    writeLines([`keyhold: ${node.id} exited (${node.ending}); restarting it in ${restartDelayMs / 1000} s`]);
     await delay(restartDelayMs, undefined, { signal: stop }).catch(() => undefined);
     if (stop.aborted) return;
     node.start();
-    console.log(`keyhold: restarted ${node.id} as process ${node.pid}`);
+    writeLines([`keyhold: restarted ${node.id} as process ${node.pid}`]);
   }
 }
 
@@ -160,20 +161,22 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
   const last = at(nodes, nodes.length - 1).apiUrl;
   const urls = nodes.map((node) => node.apiUrl);
   const caFile = at(nodes, 0).caFile;
-  const token = auth ? ` -H "Authorization: Bearer $(cat ${tokenFile ?? "TOKEN-FILE"})"` : "";
-  const curl = `curl${caFile === undefined ? "" : ` --cacert ${caFile}`}${token}`;
-  const settings = `KEYHOLD_ENDPOINTS=${urls.join(",")}${caFile === undefined ? "" : ` KEYHOLD_CA_FILE=${caFile}`}`;
-  const folders = nodes.map((node) => `${dataDir}/${node.id}`).join(" ");
-  const bold = (text: string) => (process.stdout.isTTY ? styleText("bold", text) : text);
-  const lines = [
-    "",
-    bold(
+  const token = auth ? ` -H "Authorization: Bearer $(cat ${shellWord(tokenFile ?? "TOKEN-FILE")})"` : "";
+  const curl = `curl${caFile === undefined ? "" : ` --cacert ${shellWord(caFile)}`}${token}`;
+  const settings = `KEYHOLD_ENDPOINTS=${urls.join(",")}${caFile === undefined ? "" : ` KEYHOLD_CA_FILE=${shellWord(caFile)}`}`;
+  const folders = nodes.map((node) => shellWord(`${dataDir}/${node.id}`)).join(" ");
+  writeLines(
+    [
+      "",
       `Keyhold is ready: ${nodes.length} ${nodes.length === 1 ? "node" : "nodes"} started in ${(tookMs / 1000).toFixed(1)} s. Data directory: ${dataDir}`,
-    ),
+    ],
+    "bold",
+  );
+  const lines = [
     "",
     ...nodes.map((node) => `  ${node.id}  ${node.apiUrl}  (process ${node.pid})`),
     "",
-    `Web UI: ${bold(`${first}/ui`)}`,
+    `Web UI: ${first}/ui`,
     "",
     "Write a key, read it back and acquire a lock. Any node accepts any request:",
     "",
@@ -182,17 +185,22 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
     `  ${curl} -X POST ${first}/v1/locks/deploy/acquire -H 'content-type: application/json' -d '{"ttlMs":30000,"owner":"me"}'`,
     "",
     ...(defaultEndpoints.includes(first) ? [] : [`To point the CLI at this cluster: export ${settings}`, ""]),
-    ...(tokenFile === undefined ? [] : [`To use the CLI as the administrator: export KEYHOLD_TOKEN=@${tokenFile}`, ""]),
+    ...(tokenFile === undefined
+      ? []
+      : [`To use the CLI as the administrator: export KEYHOLD_TOKEN=@${shellWord(tokenFile)}`, ""]),
     ...(auth && tokenFile === undefined
       ? [
           `Replace TOKEN-FILE with the path of your token. If you have lost all administrator tokens, stop the nodes and run: npx keyhold recover ${folders}`,
           "",
         ]
       : []),
-    nodes.length < 3
-      ? "Press Ctrl-C to stop."
-      : `To see a failover, kill a node (kill -9 <process>). The others keep serving, and it restarts after ${restartDelayMs / 1000} s.\nPress Ctrl-C to stop the cluster.`,
+    ...(nodes.length < 3
+      ? []
+      : [
+          `To see a failover, kill a node (kill -9 <process>). The others keep serving, and it restarts after ${restartDelayMs / 1000} s.`,
+        ]),
+    "Press Ctrl-C to stop.",
     "",
   ];
-  console.log(lines.join("\n"));
+  writeLines(lines);
 }

@@ -2,8 +2,10 @@
  * This file makes the logger of a node: one JSON object a line for machines, or one readable line for people. What is
  * logged never contains a value or a secret; the redaction below is only a second safeguard.
  */
+
 import pino, { type Logger } from "pino";
 import type { Config } from "../config/config.ts";
+import { printable } from "./terminal/text.ts";
 
 /** A logger to standard output. It writes synchronously, so that the last line before a crash is not lost. */
 export function createLogger(config: Pick<Config, "logLevel" | "logFormat" | "nodeId">): Logger {
@@ -15,16 +17,18 @@ export function createLogger(config: Pick<Config, "logLevel" | "logFormat" | "no
     redact: ["authorization", "peerSecret", "secret", "token", "value", "*.authorization", "*.peerSecret", "*.secret", "*.value"],
   };
   const output = pino.destination({ fd: 1, sync: true });
-  if (config.logFormat === "json") return pino(settings, output);
-  return pino(settings, { write: (line: string) => output.write(readable(line)) });
+  // JSON.stringify leaves C1 controls and direction marks as they are. Escaped, they are still the same JSON.
+  const format = config.logFormat === "json" ? (line: string) => `${printable(line.trimEnd())}\n` : readable;
+  return pino(settings, { write: (line: string) => output.write(format(line)) });
 }
 
-/** `08:15:30.123 info  became leader term=3` of one JSON line. */
+/** Formats a JSON record as `08:15:30.123 info  became leader term=3`. Only a stack trace adds lines, and those are indented. */
 export function readable(line: string): string {
   const { time, level, msg, node: _node, err, ...fields } = JSON.parse(line) as Record<string, unknown>;
   const rest = Object.entries(fields).map(
-    ([name, value]) => `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`,
+    ([name, value]) => `${name}=${typeof value === "string" && /^[^\s"]+$/.test(value) ? value : JSON.stringify(value)}`,
   );
-  const stack = typeof err === "object" && err !== null && "stack" in err ? `\n${String(err.stack)}` : "";
-  return `${[String(time).slice(11, 23), String(level).padEnd(5), msg, ...rest].join(" ")}${stack}\n`;
+  const stack = typeof err === "object" && err !== null && "stack" in err ? String(err.stack).split("\n") : [];
+  const head = [String(time).slice(11, 23), String(level).padEnd(5), msg, ...rest].join(" ");
+  return `${[head, ...stack].map(printable).join("\n  ")}\n`;
 }

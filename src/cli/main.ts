@@ -1,13 +1,14 @@
 #!/usr/bin/env node
-/**
- * This file is the `keyhold` command: it finds the verb that is meant, imports only that one's file, and sees to what all verbs have in
- * common: help, suggestions, exit codes, and an output that can no longer be written.
- */
 import { readFileSync } from "node:fs";
 import { Command } from "commander";
 import { addPlaceFlags, placeFlags } from "./cluster/place-flags.ts";
 import { exitCodes } from "./terminal/exit-codes.ts";
 import { fail, isColoured } from "./terminal/messages.ts";
+/**
+ * This file is the `keyhold` command: it finds the verb that is meant, imports only that one's file, and sees to what all verbs have in
+ * common: help, suggestions, exit codes, and an output that can no longer be written.
+ */
+import { forTerminal } from "./terminal/text.ts";
 import { verbs } from "./verb-list.ts";
 
 process.stdout.on("error", endWithoutOutput);
@@ -18,16 +19,16 @@ await keyhold.parseAsync().catch((error: unknown) => {
 
 async function program(args: readonly string[]): Promise<Command> {
   const root = new Command("keyhold")
-    .description("Distributed locks with fences, and versioned config, agreed on by Raft.")
+    .description("Distributed locks with fencing tokens and versioned configuration, replicated with Raft.")
     .version(version(), "-V, --version")
     .showSuggestionAfterError()
-    .showHelpAfterError("(--help shows what is possible)")
+    .showHelpAfterError("(run with --help for usage)")
     .configureOutput({
-      outputError: (text, write) => write(text),
+      outputError: (text, write) => write(forTerminal(text)),
       getOutHasColors: () => isColoured(process.stdout),
       getErrHasColors: () => isColoured(process.stderr),
     })
-    .addHelpText("after", "\nBegin here:\n  keyhold dev --one\n  keyhold put app/theme dark\n  keyhold get app/theme");
+    .addHelpText("after", "\nGetting started:\n  keyhold dev --one\n  keyhold put app/theme dark\n  keyhold get app/theme");
   addPlaceFlags(root.enablePositionalOptions());
   const wanted = verbIn(args);
   for (const { name, summary, group, load } of verbs) {
@@ -53,7 +54,7 @@ function withSubcommands(command: Command): readonly Command[] {
 /** `keyhold ls | head -1` is no failure; a full disk under `keyhold export > file` is one. */
 function endWithoutOutput(error: NodeJS.ErrnoException): never {
   if (error.code === "EPIPE") process.exit(process.exitCode ?? exitCodes.ok);
-  console.error(`keyhold: the output cannot be written: ${error.message}`);
+  fail("noRoom", `cannot write to standard output: ${error.message}`);
   process.exit(exitCodes.noRoom);
 }
 

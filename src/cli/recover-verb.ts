@@ -1,24 +1,26 @@
 /**
  * This file is `keyhold recover`: another admin for a cluster whose admins have lost their tokens.
  */
+
 import type { Command } from "commander";
 import { type Exit, exitCodes } from "./terminal/exit-codes.ts";
 import { principalName } from "./terminal/flag-values.ts";
 import { examples, fail, say } from "./terminal/messages.ts";
+import { writeLines } from "./terminal/output.ts";
 
 type Flags = { readonly principal: string; readonly approve?: string };
 
 /** Describes the verb. */
 export function define(command: Command): void {
   command
-    .argument("<folders...>", "the data folders of stopped nodes on this machine")
-    .option("--principal <name>", "who is to be an admin; made if there is none of that name", principalName, "admin")
-    .option("--approve <word>", "on further machines: the word that the first one printed")
+    .argument("<folders...>", "data directories of the stopped nodes on this machine")
+    .option("--principal <name>", "principal to make an administrator; created if it does not exist", principalName, "admin")
+    .option("--approve <word>", "approval code printed by the first machine; pass it on each other machine")
     .addHelpText(
       "after",
       examples(
         "keyhold recover /var/lib/keyhold",
-        "keyhold recover /var/lib/keyhold --approve WORD",
+        "keyhold recover /var/lib/keyhold --approve CODE",
         "keyhold recover .keyhold/n1 .keyhold/n2 .keyhold/n3",
       ),
     )
@@ -30,18 +32,19 @@ export function define(command: Command): void {
 async function recover(folders: readonly string[], { principal, approve }: Flags): Promise<Exit> {
   const { approvalText, approveToken, parseApproval } = await import("../composition/recovery.ts");
   const approved = approve === undefined ? undefined : parseApproval(approve);
-  if (approve !== undefined && approved === undefined) return fail("usage", `${approve} is no word that keyhold recover printed`);
+  if (approve !== undefined && approved === undefined)
+    return fail("usage", `${approve} is not an approval code from keyhold recover`);
   try {
     const { wanted, tokenPath } = await approveToken(folders, { principal, wanted: approved });
     if (tokenPath !== undefined) {
-      say(`The token is in ${tokenPath}. It counts once most members have approved it and were started again.`);
+      say(`Wrote the new token to ${tokenPath}. It becomes valid once a majority of members have approved it and restarted.`);
       say(
-        "If that takes members on other machines, run there, with their nodes stopped: keyhold recover FOLDER --approve, and this word:",
+        "To approve it on another machine, stop the node there and run `keyhold recover DATA_DIR --approve CODE` with this code:",
       );
-      console.log(approvalText(wanted));
+      writeLines([approvalText(wanted)]);
     }
     return "ok";
   } catch (error) {
-    return fail("usage", `nothing was approved: ${error instanceof Error ? error.message : String(error)}`);
+    return fail("usage", `recovery was not approved: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

@@ -21,7 +21,7 @@ export function define(command: Command): void {
 
 /** Adds a flag for every option in the table that may have one. */
 export function withNodeOptions(command: Command): Command {
-  command.option("--config <file>", "YAML or JSON file with option values (KEYHOLD_CONFIG)");
+  command.option("--config <file>", "YAML or JSON settings file (KEYHOLD_CONFIG)");
   for (const spec of Object.values<OptionSpec>(options)) {
     if (spec.kind === "secret") continue;
     const argument = spec.kind === "boolean" ? "" : ` <${placeholder(spec)}>`;

@@ -2,12 +2,14 @@
  * This file is `keyhold server`: one node as a process. It handles what belongs to a process: signals, the exit code, and the
  * last line after a failure.
  */
+
 import type { Logger } from "pino";
 import type { NodeRetired, RunningNode } from "../composition/start-node.ts";
 import { configOf } from "./config-command.ts";
 import { createLogger } from "./log.ts";
 import { describeTakenPort } from "./ports.ts";
 import { exitCodes } from "./terminal/exit-codes.ts";
+import { fail, say } from "./terminal/messages.ts";
 
 /** `noRoom` and `refused` tell a supervisor that starting again helps only after a repair, or never; `stoppedItself`, that it helps. */
 const { ok: exitStopped, failed: exitFailed, noRoom: exitNoRoom, stoppedItself: exitBroken, refused: exitRefused } = exitCodes;
@@ -16,7 +18,7 @@ const { ok: exitStopped, failed: exitFailed, noRoom: exitNoRoom, stoppedItself: 
 export async function runServer(flags: Record<string, unknown>): Promise<void> {
   const config = configOf(flags);
   if (!config.ok) {
-    console.error(`keyhold: ${config.error.message}`);
+    fail("usage", config.error.message);
     process.exitCode = config.error.exitCode;
     return;
   }
@@ -31,15 +33,15 @@ export async function runServer(flags: Record<string, unknown>): Promise<void> {
     retire = resolve;
   });
   try {
-    const host = { logger, onFatal: broken("the node has stopped"), onRetired: retire, signal: starting.signal };
+    const host = { logger, onFatal: broken("the node stopped after a fatal error"), onRetired: retire, signal: starting.signal };
     node = await startNode(config.value, host);
   } catch (error) {
     if (starting.signal.aborted) {
-      logger.info("stopped before it began");
+      logger.info("stopped during startup");
       process.exit(exitStopped);
     }
-    logger.fatal(fieldsOf(error), "did not start");
-    console.error(`keyhold: ${describeStartFailure(error)}`);
+    logger.fatal(fieldsOf(error), "failed to start");
+    fail("failed", describeStartFailure(error));
     process.exit(exitCodeOf(error, exitFailed));
   }
   const stop = endOnSignals(node, logger);
@@ -60,7 +62,7 @@ function endOnBreakage(logger: Logger): (what: string) => (error: unknown) => ne
     (what: string) =>
     (error: unknown): never => {
       logger.fatal(fieldsOf(error), what);
-      console.error(`keyhold: stopping: ${error instanceof Error ? error.message : String(error)}`);
+      fail("failed", `stopping: ${error instanceof Error ? error.message : String(error)}`);
       // After a write that LMDB failed at, an orderly exit may itself crash; nothing is lost by leaving at once.
       if (error instanceof Error && "atOnce" in error && error.atOnce === true) process.kill(process.pid, "SIGKILL");
       process.exit(exitCodeOf(error, exitBroken));
@@ -93,7 +95,7 @@ function endOnSignals(node: RunningNode, logger: Logger): Stop {
   const stop: Stop = (reason, end) => {
     if (stopping) {
       if (end !== undefined) return;
-      logger.warn({ reason }, "stopping at once");
+      logger.warn({ reason }, "stopping immediately");
       process.exit(exitFailed);
     }
     stopping = true;
@@ -101,11 +103,11 @@ function endOnSignals(node: RunningNode, logger: Logger): Stop {
     node.stop().then(
       () => {
         logger.info("stopped");
-        if (end !== undefined) console.error(end.lastLine);
+        if (end !== undefined) say(end.lastLine);
         process.exit(end?.code ?? exitStopped);
       },
       (error: unknown) => {
-        logger.fatal({ err: error }, "did not stop in order");
+        logger.fatal({ err: error }, "graceful shutdown failed");
         process.exit(exitBroken);
       },
     );
@@ -113,7 +115,7 @@ function endOnSignals(node: RunningNode, logger: Logger): Stop {
   process.on("SIGTERM", () => stop("SIGTERM"));
   process.on("SIGINT", () => stop("SIGINT"));
   if (process.connected) {
-    process.on("disconnect", () => stop("the parent process ended"));
+    process.on("disconnect", () => stop("the parent process exited"));
     process.channel?.unref();
   }
   return stop;

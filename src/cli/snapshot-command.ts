@@ -18,6 +18,7 @@ import { contentOf, masterKeysOf } from "./snapshot-file.ts";
 import type { KeyFlags, RestoreFlags } from "./snapshot-verb.ts";
 import type { Exit } from "./terminal/exit-codes.ts";
 import { fail, failWith, say } from "./terminal/messages.ts";
+import { writeLines } from "./terminal/output.ts";
 
 type SaveFlags = KeyFlags & { readonly stale?: true; readonly timeout: number };
 
@@ -32,7 +33,7 @@ export const save = onCluster<SaveFlags, [string]>(async ({ place, flags }, file
     timeoutMs: flags.timeout,
     tls: tls.value,
   });
-  if (!answer.ok) return failWith("the snapshot", answer.error);
+  if (!answer.ok) return failWith("snapshot download", answer.error);
   const draft = `${file}.${process.pid}.part`;
   let handle: FileHandle | undefined;
   try {
@@ -54,10 +55,11 @@ export const save = onCluster<SaveFlags, [string]>(async ({ place, flags }, file
     await handle?.close().catch(() => undefined);
     await rm(draft, { force: true }).catch(() => undefined);
     if (error instanceof BrokenOff || error instanceof BadSnapshot) {
-      const why = "the node broke it off, or is gone: its log says why. A store that changes fast must be read fast";
-      return fail("unavailable", `nothing was saved: what came ${error.message}; ${why}`);
+      const why =
+        "the node closed the connection or went down; check its log. A busy cluster drops snapshot downloads that are too slow";
+      return fail("unavailable", `no snapshot was saved: the download ${error.message}; ${why}`);
     }
-    return fail("noRoom", `nothing was saved: ${file} cannot be written: ${reasonOf(error)}`);
+    return fail("noRoom", `no snapshot was saved: cannot write ${file}: ${reasonOf(error)}`);
   }
 });
 
@@ -68,16 +70,14 @@ export async function inspect(file: string, flags: KeyFlags): Promise<void> {
   const contents = await checked(file, keys.value);
   if (contents === undefined) return;
   const { head, leasedKeys, heldLocks, leases, lastWriteAt } = contents;
-  console.log(
-    [
-      `${file}: complete and undamaged`,
-      `  store      ${head.storeId} of cluster ${head.clusterId}, cluster version ${head.clusterVersion}`,
-      `  revision   ${head.revision}, as ${head.nodeId} had it`,
-      `  keys       ${contents.keys}${leasedKeys === 0 ? "" : `, ${leasedKeys} of them with a lease`}; ${contents.valueBytes} bytes of values`,
-      `  last write ${lastWriteAt ?? "none"}`,
-      `  locks      ${heldLocks} held; ${leases} ${leases === 1 ? "lease" : "leases"}`,
-    ].join("\n"),
-  );
+  writeLines([
+    `${file}: complete, checksum verified`,
+    `  store      ${head.storeId} of cluster ${head.clusterId}, cluster version ${head.clusterVersion}`,
+    `  revision   ${head.revision}, taken from ${head.nodeId}`,
+    `  keys       ${contents.keys}${leasedKeys === 0 ? "" : `, ${leasedKeys} attached to a lease`}; ${contents.valueBytes} bytes of values`,
+    `  last write ${lastWriteAt ?? "none"}`,
+    `  locks      ${heldLocks} held; ${leases} ${leases === 1 ? "lease" : "leases"}`,
+  ]);
 }
 
 /** `keyhold snapshot restore`. */
@@ -104,11 +104,11 @@ export async function restore(file: string, flags: RestoreFlags): Promise<void> 
         logSegmentBytes: options.logSegmentBytes.default,
       },
     );
-    console.log(made.folders.join("\n"));
-    const left = leasedKeys === 0 ? "" : `; ${leasedKeys} with a lease were left out`;
+    writeLines(made.folders);
+    const left = leasedKeys === 0 ? "" : `; skipped ${keysOf(leasedKeys)} attached to a lease`;
     say(
-      `${keysOf(contents.keys - leasedKeys)}, store ${made.storeId}, revision ${made.revision}${left}. Move each folder to the machine of its node ` +
-        "(never start a copy), and start all nodes on them.",
+      `Restored ${keysOf(contents.keys - leasedKeys)} as store ${made.storeId}, revision ${made.revision}${left}. Move each data directory to its node's machine, ` +
+        "then start all nodes. Never start two copies of one directory.",
     );
   } catch (error) {
     setExit(restoreFailure(file, error));
@@ -116,22 +116,22 @@ export async function restore(file: string, flags: RestoreFlags): Promise<void> 
 }
 
 function restoreFailure(file: string, error: unknown): Exit {
-  if (error instanceof FolderExists) return fail("usage", `${error.message}: nothing was made. Choose another folder with --to`);
-  if (error instanceof BadSnapshot) return fail("usage", `${file} ${error.message}; nothing was made`);
-  if (error instanceof ClockBehind)
-    return fail("usage", `nothing was made: ${error.message}. Set the clock of this machine right`);
-  return fail("noRoom", `nothing was made: ${reasonOf(error)}`);
+  if (error instanceof FolderExists)
+    return fail("usage", `nothing was restored: ${error.message}. Choose another directory with --to`);
+  if (error instanceof BadSnapshot) return fail("usage", `nothing was restored: ${file} ${error.message}`);
+  if (error instanceof ClockBehind) return fail("usage", `nothing was restored: ${error.message}. Correct this machine's clock`);
+  return fail("noRoom", `nothing was restored: ${reasonOf(error)}`);
 }
 
 /** What is in a file; undefined, and said, when it is not a whole snapshot. */
 async function checked(file: string, masterKeys: Keyring | undefined): Promise<Contents | undefined> {
   try {
     const reader = readSnapshot();
-    const warn = () => masterKeys && say(`${file} is not encrypted, so the key does not prove where it is from.`);
+    const warn = () => masterKeys && say(`${file} is not encrypted, so the encryption key cannot verify its origin.`);
     for await (const piece of contentOf(file, masterKeys, warn)) reader.take(piece);
     return reader.end();
   } catch (error) {
-    const what = error instanceof BadSnapshot ? `${file} ${error.message}` : `${file} cannot be read: ${reasonOf(error)}`;
+    const what = error instanceof BadSnapshot ? `${file} ${error.message}` : `cannot read ${file}: ${reasonOf(error)}`;
     setExit(fail("usage", what));
     return undefined;
   }
@@ -165,7 +165,7 @@ async function* piecesOf(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Ar
   try {
     yield* body;
   } catch (cause) {
-    throw new BrokenOff("is not complete", { cause });
+    throw new BrokenOff("is incomplete", { cause });
   }
 }
 

@@ -18,7 +18,7 @@ export function masterKeysOf({ encryptionKeyFile: path }: KeyFlags): Result<Keyr
     const keys = parseKeyFile(readFileSync(path, "utf8"));
     return keys.ok ? keys : err(`${path}: ${keys.error}`);
   } catch (error) {
-    return err(`${path} cannot be read: ${error instanceof Error ? error.message : String(error)}`);
+    return err(`cannot read ${path}: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 
@@ -35,7 +35,7 @@ export async function* contentOf(file: string, masterKeys: Keyring | undefined, 
     if (!streamMark.equals(first.value.subarray(0, streamMark.byteLength))) {
       onPlain?.();
       yield* all;
-    } else if (masterKeys === undefined) throw new BadSnapshot("is encrypted: name its key with --encryption-key-file");
+    } else if (masterKeys === undefined) throw new BadSnapshot("is encrypted: pass its key with --encryption-key-file");
     else yield* decryptStream(all, masterKeys);
   } catch (cause) {
     throw cause instanceof UndecryptableStream ? new BadSnapshot(cause.message, { cause }) : cause;

@@ -10,27 +10,30 @@ const keyFile = (what: string) => new Option("--encryption-key-file <file>", wha
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("save"))
-    .description("write everything that the store holds at one moment to a file, while the cluster serves")
-    .argument("<file>", "replaced only once the new snapshot is complete")
-    .option("--stale", "take what the node has, without asking a leader: for the last node of a lost cluster")
+    .description("save a consistent snapshot of the store while the cluster keeps serving")
+    .argument("<file>", "output file; an existing file is replaced only when the snapshot is complete")
+    .option("--stale", "save the node's local state without contacting a leader, for use after quorum loss")
     .addOption(keyFile("encrypt the snapshot with the first key in this file"))
     .addHelpText("after", examples("keyhold snapshot save store.keyhold"))
     .action(async (...given: readonly unknown[]) => (await import("./snapshot-command.ts")).save(...given));
   command
     .command("inspect")
-    .description("check a snapshot, and say what is in it")
-    .argument("<file>")
-    .addOption(keyFile("a file with the key that the snapshot is encrypted with"))
+    .description("verify a snapshot and summarize its contents")
+    .argument("<file>", "snapshot file")
+    .addOption(keyFile("key file for an encrypted snapshot"))
     .addHelpText("after", examples("keyhold snapshot inspect store.keyhold"))
     .action(async (file: string, flags: KeyFlags) => (await import("./snapshot-command.ts")).inspect(file, flags));
   command
     .command("restore")
-    .description("make the data folders of a new cluster that goes on from a snapshot")
-    .argument("<file>")
-    .requiredOption("--to <folder>", "where the folders are made, one for each member; none of them may exist")
-    .requiredOption("--members <list>", "who is to begin: id=peerUrl|apiUrl, with commas, as in KEYHOLD_INITIAL_CLUSTER")
-    .option("--cluster-name <name>", "as the nodes are given it", "keyhold")
-    .addOption(keyFile("encrypt the folders with the first key in this file; any of its keys may open the snapshot"))
+    .description("create the data directories of a new cluster from a snapshot")
+    .argument("<file>", "snapshot file")
+    .requiredOption("--to <directory>", "parent of the new data directories, one per member; they must not exist yet")
+    .requiredOption(
+      "--members <list>",
+      "members of the new cluster, as comma-separated id=peerUrl|apiUrl (like KEYHOLD_INITIAL_CLUSTER)",
+    )
+    .option("--cluster-name <name>", "cluster name that the nodes will be started with", "keyhold")
+    .addOption(keyFile("key file: any of its keys can decrypt the snapshot, and the first encrypts the new data directories"))
     .addHelpText(
       "after",
       examples("keyhold snapshot restore store.keyhold --to restored --members 'n1=http://127.0.0.1:7101|http://127.0.0.1:7001'"),

@@ -66,7 +66,7 @@ test("what was given is listed, and taken back", { timeout: 120_000 }, async () 
 test("who did that is told, and exported line by line", async () => {
   const shown = await keyhold("audit", "--action", "tokenRevoked");
   expect(shown.stdout).toMatch(
-    /^NUMBER +AT +BY +ACTION +TARGET +ABOUT +FROM *\n *\d+ +\S+Z +admin +tokenRevoked +\S+ +guest +127\.0\.0\.1 *\n$/,
+    /^NUMBER +TIME +PRINCIPAL +ACTION +TARGET +DETAILS +ADDRESS *\n *\d+ +\S+Z +admin +tokenRevoked +\S+ +guest +127\.0\.0\.1 *\n$/,
   );
   const lines = (await keyhold("audit", "--after", "2", "-o", "jsonl")).stdout.trim().split("\n");
   const numbers = lines.map((line) => (JSON.parse(line) as { readonly number: number }).number);
@@ -91,11 +91,11 @@ test("a new token does not change the roles of older ones, and a collector is to
   expect(await keyhold("token", "create", "collector", "--role", "billing")).toMatchObject({
     status: 2,
     stdout: "",
-    stderr: expect.stringContaining("has other roles (admin)"),
+    stderr: expect.stringContaining("with different roles (admin)"),
   });
   expect(await keyhold("audit", "--follow", "--after", "1200")).toMatchObject({
     status: 2,
-    stderr: expect.stringContaining("it ends with record"),
+    stderr: expect.stringContaining("the last record is"),
   });
 });
 
@@ -113,12 +113,12 @@ test("a context knows the token of its cluster, in a file of its owner alone", a
 
 test("what is no grant is refused with the words that there are", async () => {
   const refused = await keyhold("role", "set", "x", "reed:config");
-  expect(refused).toMatchObject({ status: 2, stderr: expect.stringContaining("verbs are read,write") });
+  expect(refused).toMatchObject({ status: 2, stderr: expect.stringContaining("actions: read, write") });
 });
 
 test("a name that looks like a prefix is granted as one name, which is said", async () => {
   const set = await keyhold("role", "set", "narrow", "read:config:billing/");
-  expect(set).toMatchObject({ status: 0, stderr: expect.stringContaining("write billing/*") });
+  expect(set).toMatchObject({ status: 0, stderr: expect.stringContaining("write 'billing/*'") });
 });
 
 test("no log holds a token, or a value, at any level", () => {
@@ -133,7 +133,7 @@ test("keyhold dev says how a lost token is recovered, and then where the new one
   const args = ["dev", "--one", "--auth", "--data-dir", data, "--base-port", String(await freeBasePort(1))];
   const greeting = async () => {
     const running = new Running(args, {});
-    await until("the node is ready", 60_000, () => running.stdout.includes("Ctrl-C stops it") || undefined);
+    await until("the node is ready", 60_000, () => running.stdout.includes("Press Ctrl-C to stop") || undefined);
     await running.end();
     return running.stdout;
   };

@@ -49,23 +49,25 @@ test.skipIf(!hasRedisServer)(
       await isThere(value);
     };
     const first = await start("Mirroring");
-    const second = await start("waits");
+    const second = await start("standby");
     await put(1);
     first.child.kill("SIGKILL");
     await put(2);
     await expect.poll(() => second.stderr).toContain("Mirroring");
-    const third = await start("waits", "--metrics-port", String(metricsPort));
+    const third = await start("standby", "--metrics-port", String(metricsPort));
     second.child.kill("SIGSTOP");
     await put(3);
     await expect.poll(() => third.stderr).toContain("Mirroring");
     second.child.kill("SIGCONT");
-    await until("the paused one has noticed", 30_000, () => (second.stderr.includes("lock was lost") ? true : undefined));
+    await until("the paused one has noticed", 30_000, () =>
+      second.stderr.includes("Lost the bridge's lock") ? true : undefined,
+    );
     await put(4);
 
     // Redis goes away, and comes back with nothing.
     await server[Symbol.asyncDispose]();
     await client.config.put("app/size", 5);
-    await until("the bridge says so", 30_000, () => (third.stderr.includes("Trying again") ? true : undefined));
+    await until("the bridge says so", 30_000, () => (third.stderr.includes("Retrying") ? true : undefined));
     server = await startRedisServer({ port });
     await isThere(5);
     const metrics = await (await fetch(`http://127.0.0.1:${metricsPort}/metrics`)).text();
@@ -86,5 +88,5 @@ test.skipIf(!hasRedisServer)("keys come from a Redis, and none is overwritten", 
   expect(await client.config.get("new/b")).toMatchObject({ value: { value: "two" } });
   expect(await client.config.get("new/a")).toMatchObject({ value: { value: 7 } });
   const away = await keyhold(["import", "redis", "--from", "redis://127.0.0.1:9"], { env });
-  expect([away.status, away.stderr]).toEqual([5, expect.stringContaining("Redis cannot be read")]);
+  expect([away.status, away.stderr]).toEqual([5, expect.stringContaining("cannot read from Redis")]);
 });

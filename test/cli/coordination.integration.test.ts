@@ -30,9 +30,9 @@ async function outputOf(line: string, script?: string): Promise<string> {
 
 test("a program leads, or is a member, for as long as it runs", async () => {
   expect(await outputOf("elect run boss", "keyhold elect proclaim ready; keyhold elect leader boss")).toMatch(
-    /ready leads boss under/,
+    /the leader of boss is ready \(fence/,
   );
-  expect(await keyhold("elect leader boss")).toMatchObject({ status: 3, stdout: "nobody leads boss\n" });
+  expect(await keyhold("elect leader boss")).toMatchObject({ status: 3, stdout: "boss has no leader\n" });
   expect(await outputOf("group join workers w1 --value here", "keyhold group ls workers")).toMatch(/w1 +here/);
 });
 
@@ -54,10 +54,10 @@ test("values are rolled out, approved, compared and rolled back, until the past 
   await outputOf("rollout start app/size 2 --steps 5:1h,50");
   expect(await outputOf("rollout show app/size -o raw")).toBe("5");
   await outputOf("rollout promote app/size");
-  expect(await outputOf("history app/size")).toContain("1, and 2 for 5 %");
+  expect(await outputOf("history app/size")).toContain("1, and 2 for 5%");
   const approved = await outputOf(`staged approve app/new ${await outputOf("staged put app/new 3 -o raw")} -o raw`);
   expect(await outputOf(`history app/size --diff ${before}`)).toMatch(/\(all\) +1 +2/);
-  expect((await keyhold(`rollback app/size --to ${before}`)).stderr).toContain("For one key");
+  expect((await keyhold(`rollback app/size --to ${before}`)).stderr).toContain("For a single key");
   expect(await outputOf(`rollback app/ --to ${before}`)).toMatch(/app\/size +restored\napp\/new +deleted/);
   await outputOf(`compact ${approved}`);
   expect((await keyhold(`rollback app/ --to ${before}`)).stderr).toContain("compacted");

@@ -62,7 +62,7 @@ describe("help", () => {
   test("keyhold --help lists the commands, and --version is the package's", () => {
     const { status, stdout } = keyhold(["--help"]);
     expect(status).toBe(0);
-    expect(stdout).toMatch(/dev.*run a whole cluster[\s\S]*server.*run one node[\s\S]*config/);
+    expect(stdout).toMatch(/dev.*run a local cluster[\s\S]*server.*run one node[\s\S]*config/);
     expect(keyhold(["--version"]).stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
   });
 

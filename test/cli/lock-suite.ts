@@ -47,13 +47,13 @@ export function lockSuite(placeOf: () => Place): void {
       const refused = await keyhold("lock", "run", "jobs/b", "--", "true");
       expect([refused.status, refused.stderr]).toEqual([
         4,
-        expect.stringMatching(/held by \S+ process \d+ under fence \d+, for another/),
+        expect.stringMatching(/held by \S+ process \d+ with fence \d+, which expires/),
       ]);
       expect((await keyhold("lock", "ls", "jobs/b", "-o", "raw")).stdout).toBe("jobs/b\n");
       expect((await keyhold("lock", "show", "jobs/b", "-o", "raw")).stdout).not.toBe("");
       const second = start("lock", "run", "jobs/b", "--wait", "1m", "--", "echo", "my turn");
       await until("it is said for whom is waited", 60_000, () =>
-        /^Waiting for jobs\/b: held by \S+ process \d+ under fence \d+\.$/m.test(second.stderr) ? true : undefined,
+        /^Waiting for jobs\/b: held by \S+ process \d+ \(fence \d+\)\.$/m.test(second.stderr) ? true : undefined,
       );
       first.child.kill("SIGTERM");
       expect((await second.ended()).stdout).toBe("my turn\n");
@@ -65,13 +65,13 @@ export function lockSuite(placeOf: () => Place): void {
       const running = start("lock", "run", "jobs/asked", "--ttl", "1500ms", "--", "sh", "-c", script);
       await hasPid("asked.pid");
       const asked = await keyhold("lock", "ask", "jobs/asked", "--by", "ann", "--reason", "a release");
-      expect(asked.stdout).toContain("told at its next renewal");
+      expect(asked.stdout).toContain("notified at its next renewal");
       await until(
         "it is told",
         20_000,
-        () => running.stderr.includes("ann asks for the lock jobs/asked: a release") || undefined,
+        () => running.stderr.includes("ann requests the release of the lock jobs/asked: a release") || undefined,
       );
-      expect((await keyhold("lock", "show", "jobs/asked")).stdout).toContain("was asked to let go by ann");
+      expect((await keyhold("lock", "show", "jobs/asked")).stdout).toContain("release requested by ann");
       await keyhold("lock", "break", "jobs/asked");
       expect((await keyhold("lock", "ask", "jobs/free")).status).toBe(4);
     });
@@ -83,7 +83,7 @@ export function lockSuite(placeOf: () => Place): void {
       start(...share, "echo $$ > second-share.pid; sleep 60");
       await hasPid("second-share.pid");
       const first = await keyhold("lock", "break", "jobs/shared");
-      expect(first).toMatchObject({ status: 0, stderr: expect.stringMatching(/still held under fence \d+: each break/) });
+      expect(first).toMatchObject({ status: 0, stderr: expect.stringMatching(/still held with fence \d+\. Each break/) });
       expect(await keyhold("lock", "break", "jobs/shared")).toMatchObject({ status: 0, stderr: "" });
     });
 
@@ -157,7 +157,7 @@ async function openLink(port: number): Promise<{ readonly url: string; readonly 
 }
 
 /** Whether a process runs; one that has ended and was not yet collected does not. */
-function isAlive(pid: number): boolean {
+export function isAlive(pid: number): boolean {
   try {
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
   } catch {

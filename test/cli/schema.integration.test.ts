@@ -39,7 +39,7 @@ test("a schema is checked, set, shown, kept by what is written, and taken away",
   expect(refused.stderr).toContain("--force");
   expect(await keyhold("schema", "set", "pools/", "pool.json", "--force", "-m", "sizes")).toMatchObject({
     status: 0,
-    stdout: "the schema of pools/ is set\n",
+    stdout: "created the schema for pools/\n",
   });
   expect(await keyhold("schema", "check", "pools/")).toMatchObject(broken);
   expect(await keyhold("put", "pools/b", "{}")).toMatchObject(broken);
@@ -70,7 +70,7 @@ test("a policy is set, shown, asked of writes, and taken away", { timeout: 120_0
     "-m",
     "few",
   ];
-  expect(await keyhold(...set)).toMatchObject({ status: 0, stdout: "the policy of flags/ is set\n" });
+  expect(await keyhold(...set)).toMatchObject({ status: 0, stdout: "created the policy for flags/\n" });
   expect((await keyhold("policy", "get", "flags/")).stdout).toBe(
     '{"preconditionRequired":true,"keysMax":1,"keptVersionsMax":50,"keptMsMax":86400000}\n',
   );
@@ -97,11 +97,11 @@ test("a policy is set, shown, asked of writes, and taken away", { timeout: 120_0
 test("what a policy refuses is told with the way out for the command", { timeout: 120_000 }, async () => {
   await keyhold("put", "strict/a", "1");
   await keyhold("policy", "set", "strict/", "--needs-condition", "--needs-comment");
-  expect((await keyhold("del", "strict/a")).stderr).toContain("; --if-revision says it");
-  expect((await keyhold("put", "strict/b", "1", "--create")).stderr).toContain("; give one with -m");
+  expect((await keyhold("del", "strict/a")).stderr).toContain("; pass --if-revision");
+  expect((await keyhold("put", "strict/b", "1", "--create")).stderr).toContain("; add a comment with -m");
   await keyhold("policy", "set", "reviewed/", "--needs-approval");
   expect(await keyhold("put", "reviewed/a", "1")).toMatchObject({
     status: 8,
-    stderr: expect.stringContaining("nodes that ask for tokens"),
+    stderr: expect.stringContaining("approval requires authentication"),
   });
 });

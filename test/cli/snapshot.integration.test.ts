@@ -58,19 +58,19 @@ test("what is no whole snapshot is refused in one sentence, and nothing is made 
     stderr: expect.stringMatching(/^whole: revision \d+, 3 keys/),
   });
   expect((await snapshot("inspect", "whole")).stdout).toMatch(
-    /complete and undamaged[\s\S]*3, 1 of them with a lease[\s\S]*1 held/,
+    /complete, checksum verified[\s\S]*3, 1 attached to a lease[\s\S]*1 held/,
   );
   const whole = readFileSync(join(folder, "whole"));
   const flipped = Buffer.from(whole);
   const place = flipped.indexOf("xxxx") + 100_000;
   flipped.writeUInt8(flipped.readUInt8(place) ^ 1, place);
   const cases = [
-    { name: "half", bytes: whole.subarray(0, whole.length / 2), says: "is not complete" },
-    { name: "without-end", bytes: whole.subarray(0, whole.lastIndexOf("\n", whole.length - 2) + 1), says: "is not complete" },
-    { name: "flipped", bytes: flipped, says: "is damaged: its checksum is wrong" },
-    { name: "longer", bytes: Buffer.concat([whole, whole]), says: "is damaged: something follows its end" },
-    { name: "foreign", bytes: Buffer.from('{"a":1}\n'), says: "is no snapshot of Keyhold" },
-    { name: "empty", bytes: Buffer.alloc(0), says: "is no snapshot of Keyhold" },
+    { name: "half", bytes: whole.subarray(0, whole.length / 2), says: "is incomplete" },
+    { name: "without-end", bytes: whole.subarray(0, whole.lastIndexOf("\n", whole.length - 2) + 1), says: "is incomplete" },
+    { name: "flipped", bytes: flipped, says: "is corrupt: the checksum does not match" },
+    { name: "longer", bytes: Buffer.concat([whole, whole]), says: "is corrupt: it has data after the end marker" },
+    { name: "foreign", bytes: Buffer.from('{"a":1}\n'), says: "is not a Keyhold snapshot" },
+    { name: "empty", bytes: Buffer.alloc(0), says: "is not a Keyhold snapshot" },
     { name: "later", bytes: Buffer.from('{"kind":"keyhold","format":2}\n'), says: "has format 2" },
   ];
   for (const { name, bytes, says } of cases) {
@@ -78,7 +78,7 @@ test("what is no whole snapshot is refused in one sentence, and nothing is made 
     const restored = await snapshot("restore", name, "--to", "never", "--members", membersOf(running()));
     expect(restored, name).toEqual({ status: 2, stdout: "", stderr: expect.stringContaining(`${name} ${says}`) });
   }
-  expect((await snapshot("inspect", "absent")).stderr).toContain("absent cannot be read");
+  expect((await snapshot("inspect", "absent")).stderr).toContain("cannot read absent");
   expect(readdirSync(folder)).not.toContain("never");
 });
 
@@ -90,7 +90,7 @@ test("a save for which the disk has no room leaves the older file, and no other"
   const { status, stderr } = spawnSync("bash", limited, { cwd: folder, env, encoding: "utf8" });
   expect({ status, stderr }).toEqual({
     status: 73,
-    stderr: expect.stringContaining("nothing was saved: daily cannot be written"),
+    stderr: expect.stringContaining("no snapshot was saved: cannot write daily"),
   });
   expect(readFileSync(join(folder, "daily"), "utf8")).toBe("yesterday");
   expect(readdirSync(folder)).toEqual(before);

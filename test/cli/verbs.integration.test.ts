@@ -128,7 +128,7 @@ describe("values", () => {
     const first = (await outputOf("put", "values/past", "old", "-o", "raw")).trim();
     await outputOf("put", "values/past", "new", "-m", "worse");
     expect(await outputOf("history", "values/past")).toMatch(/^REVISION .*\n +\d+ +"new" .* worse .*\n +\d+ +"old" /);
-    expect(await outputOf("history", "values/past", "--restore", first)).toContain(`as it was at revision ${first}`);
+    expect(await outputOf("history", "values/past", "--restore", first)).toContain(`its value at revision ${first}`);
     expect(await outputOf("get", "values/past")).toBe("old\n");
     for (const never of [before, "9999999"]) {
       expect((await keyhold("history", "values/past", "--restore", never)).status).toBe(3);
@@ -180,7 +180,7 @@ describe("config as a file", () => {
     await outputOf("put", "file/pool", '{"size":24,"idle":1}');
     const refused = await keyhold("apply", "file.yaml");
     expect([refused.status, refused.stdout]).toEqual([4, ""]);
-    expect(refused.stderr).toMatch(/^\.size +20 +24 +30 +both changed it$/m);
+    expect(refused.stderr).toMatch(/^\.size +20 +24 +30 +conflict$/m);
     expect(await outputOf("get", "file/theme")).toBe("dark\n");
 
     expect(await outputOf("apply", "file.yaml", "--force", "--dry-run", "-o", "raw")).toBe("file/pool\nfile/theme\n");
@@ -201,7 +201,7 @@ describe("config as a file", () => {
     while ((await keyhold("get", "many/0")).status !== 0) expect(apply.hasEnded).toBe(false);
     apply.child.kill("SIGINT");
     const { status, stderr } = await apply.ended();
-    const [, written] = /^(\d+) of 3000 changes were written; the same command goes on/m.exec(stderr) ?? [];
+    const [, written] = /^(\d+) of 3000 changes were written\. Run the same command again/m.exec(stderr) ?? [];
     const keys = (await outputOf("ls", "many/", "-o", "raw")).trim().split("\n");
     expect([status, Number(written)]).toEqual([130, keys.length]);
   });
@@ -235,8 +235,8 @@ test("an edit is written back, unless somebody else wrote meanwhile: then both c
   expect(await outputOf("get", "edited")).toBe('{"size":21}\n');
   const other = `${process.execPath} ${keyholdMain} put edited '{"size":22}'`;
   const { status, stderr } = await edit(`sed -i s/21/23/ "$1"; ${other}`);
-  expect([status, stderr]).toEqual([4, expect.stringMatching(/^\.size +21 +22 +23 +both changed it$/m)]);
-  const [, kept = ""] = /Your text is in (\S+);/.exec(stderr) ?? [];
+  expect([status, stderr]).toEqual([4, expect.stringMatching(/^\.size +21 +22 +23 +conflict$/m)]);
+  const [, kept = ""] = /Your edit is saved in (\S+)\. /.exec(stderr) ?? [];
   expect(JSON.parse(readFileSync(kept, "utf8"))).toEqual({ size: 23 });
   rmSync(join(kept, ".."), { recursive: true });
   // As a terminal does at Ctrl-C: everybody in the foreground gets it, and an editor goes on.
@@ -244,7 +244,7 @@ test("an edit is written back, unless somebody else wrote meanwhile: then both c
   expect((await run(["edit", "edited"], { env: { ...env, EDITOR: editor }, isGroup: true })).status).toBe(0);
   expect(await outputOf("get", "edited")).toBe('{"size":24}\n');
   const nowhere = await run(["edit", "edited"], { env: { ...env, EDITOR: "", VISUAL: "" } });
-  expect([nowhere.status, nowhere.stderr]).toEqual([2, expect.stringContaining("there is no terminal and no EDITOR")]);
+  expect([nowhere.status, nowhere.stderr]).toEqual([2, expect.stringContaining("no editor is available")]);
 });
 
 test("a program finds config in its environment, and is started again when that changes", async () => {
@@ -296,7 +296,7 @@ describe("the cluster", () => {
     expect(await outputOf("member", "add", "n4", ...urls, "-o", "raw")).toContain("n4");
     const early = await keyhold("member", "promote", "n4");
     expect([early.status, early.stderr]).toEqual([4, expect.stringContaining("keyhold status")]);
-    expect(await keyhold("doctor")).toMatchObject({ status: 10, stdout: expect.stringContaining("n4 does not answer") });
+    expect(await keyhold("doctor")).toMatchObject({ status: 10, stdout: expect.stringContaining("n4 is unreachable") });
     expect(await outputOf("member", "remove", "n4", "-o", "raw")).toBe("n1\nn2\nn3\n");
     expect((await keyhold("member", "replace", "n1", "--by", "n9")).status).toBe(4);
   });

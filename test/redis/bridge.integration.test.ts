@@ -126,7 +126,7 @@ function exercise(open: () => Promise<Opened>): void {
     await shows("gone", null);
     await opened.redis.flushall();
     await shows("a", "2");
-    expect(said.join()).toContain("made anew");
+    expect(said.join()).toContain("will be rebuilt");
   });
 
   test("is made anew for another prefix", async () => {
@@ -164,7 +164,7 @@ function exercise(open: () => Promise<Opened>): void {
     await until("the first is at work", 10_000, () => (first.counts.isActive ? true : undefined));
     const second = start();
     await until("the second waits", 10_000, () => (second.said.length > 0 ? true : undefined));
-    expect([second.said, second.counts.isActive]).toEqual([[expect.stringContaining("waits")], false]);
+    expect([second.said, second.counts.isActive]).toEqual([[expect.stringContaining("standby")], false]);
     first.stop.abort();
     await until("the second is at work", 10_000, () => (second.counts.isActive ? true : undefined));
     await client.config.put(`${folder}/a`, 1);

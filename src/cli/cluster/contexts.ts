@@ -42,7 +42,7 @@ export function readContexts(file: string): Result<Contexts, string> {
     text = readFileSync(file, "utf8");
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return ok({ current: null, contexts: {} });
-    return err(`${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`);
+    return err(`cannot read ${file}: ${error instanceof Error ? error.message : String(error)}`);
   }
   try {
     const parsed: unknown = JSON.parse(text);
@@ -50,7 +50,7 @@ export function readContexts(file: string): Result<Contexts, string> {
   } catch {
     // The same sentence says it.
   }
-  return err(`${file} is damaged; correct it, or remove it and name the contexts again`);
+  return err(`${file} is not a valid contexts file; fix it, or delete it and run \`keyhold context set\` again`);
 }
 
 /** Writes the contexts as a whole, for their owner alone, so that a reader never sees a part. Throws when the file cannot be written. */
@@ -76,7 +76,7 @@ export function placeOf(flags: PlaceFlags, env: Environment): Result<Place, stri
   try {
     return ok({ ...place, tokenFile, token: readFileSync(tokenFile, "utf8").trim() });
   } catch (error) {
-    return err(`the token cannot be read: ${error instanceof Error ? error.message : String(error)}`);
+    return err(`cannot read the token file: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 
@@ -98,8 +98,8 @@ function namedPlace(flags: PlaceFlags, env: Environment): Result<Place, string> 
   const context = Object.hasOwn(read.value.contexts, name) ? read.value.contexts[name] : undefined;
   if (context !== undefined) return ok({ ...context, from: `context ${name}` });
   const known = Object.keys(read.value.contexts);
-  const there = known.length === 0 ? "there is none yet: keyhold context set NAME URLS" : `there are ${known.join(", ")}`;
-  return err(`no context is called ${name}; ${there}`);
+  const hint = known.length === 0 ? "create it with `keyhold context set NAME URLS`" : `known contexts: ${known.join(", ")}`;
+  return err(`context ${name} does not exist; ${hint}`);
 }
 
 function isContexts(value: unknown): value is Contexts {

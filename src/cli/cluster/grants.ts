@@ -20,7 +20,9 @@ export function parseGrant(text: string): Result<Grant, string> {
   const asked = listed.split(",");
   const granted = verbs.filter((verb) => asked.includes(verb));
   if (kind === undefined || granted.length !== asked.length)
-    return err(`${text} is no grant such as read,write:config:billing/*: verbs are ${verbs.join()}, kinds ${kinds.join()}`);
+    return err(
+      `invalid permission ${text}: expected ACTIONS:KIND[:NAME], such as read,write:config:billing/* (actions: ${verbs.join(", ")}; kinds: ${kinds.join(", ")})`,
+    );
   return ok({ kind, verbs: granted, ...scopeOf(name) });
 }
 
@@ -36,7 +38,7 @@ export function parseDeed(verb: string, kind: string, name = ""): Result<Deed, s
   if (!grant.ok) return grant;
   const { exact, prefix } = grant.value;
   const [first] = grant.value.verbs;
-  if (first === undefined || grant.value.verbs.length > 1) return err("ask for one verb at a time");
+  if (first === undefined || grant.value.verbs.length > 1) return err("check one action at a time");
   const scope = { ...(exact === undefined ? {} : { name: exact }), ...(prefix === undefined ? {} : { prefix }) };
   return ok({ verb: first, kind: grant.value.kind, ...scope });
 }

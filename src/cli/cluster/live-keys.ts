@@ -39,6 +39,6 @@ export async function* liveKeys(
     clearTimeout(timer);
   }
   if (present === undefined && !signal.aborted) {
-    yield { ok: false, error: { code: "unreachable", detail: `no node showed the keys within ${firstMsMax} ms` } };
+    yield { ok: false, error: { code: "unreachable", detail: `no node responded within ${firstMsMax} ms` } };
   }
 }

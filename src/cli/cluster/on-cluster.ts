@@ -31,9 +31,9 @@ type CommonFlags = {
 /** Adds the flags that every verb over a cluster has. `output`: the form of the data when the user does not choose; none for verbs without data. */
 export function withClusterFlags(command: Command, output?: Format): Command {
   if (output !== undefined) {
-    command.addOption(new Option("-o, --output <format>", "the form of what is printed").choices(formats).default(output));
+    command.addOption(new Option("-o, --output <format>", "output format").choices(formats).default(output));
   }
-  return addPlaceFlags(command).addOption(timeOption("--timeout <time>", "how long to ask for an answer", "10s"));
+  return addPlaceFlags(command).addOption(timeOption("--timeout <time>", "request timeout, including retries", "10s"));
 }
 
 /**

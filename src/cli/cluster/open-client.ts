@@ -32,7 +32,7 @@ export function tlsOf({ ca }: Place): Result<PlaceTls, string> {
     try {
       tls[name] = readFileSync(path, "utf8");
     } catch (error) {
-      return err(`${path} cannot be read: ${error instanceof Error ? error.message : String(error)}`);
+      return err(`cannot read ${path}: ${error instanceof Error ? error.message : String(error)}`);
     }
   }
   return ok(tls);

@@ -18,10 +18,10 @@ export type PlaceFlags = {
 /** Adds them to the whole command, or to a verb. */
 export function addPlaceFlags(command: Command): Command {
   return command
-    .option("--endpoints <urls>", "URLs of the cluster's nodes, with commas (KEYHOLD_ENDPOINTS)", urls)
-    .option("--context <name>", "a cluster that keyhold context knows (KEYHOLD_CONTEXT)")
-    .option("--ca <file>", "the CA of its certificates, in PEM (KEYHOLD_CA_FILE)")
-    .option("--token <token>", "who you are: a token, or @ and the file that has it (KEYHOLD_TOKEN)");
+    .option("--endpoints <urls>", "comma-separated API URLs of the nodes (KEYHOLD_ENDPOINTS)", urls)
+    .option("--context <name>", "connect with a saved context (KEYHOLD_CONTEXT)")
+    .option("--ca <file>", "PEM file of the CA that signed the nodes' certificates (KEYHOLD_CA_FILE)")
+    .option("--token <token>", "authentication token, or @FILE to read it from a file (KEYHOLD_TOKEN)");
 }
 
 /**

@@ -13,7 +13,7 @@ export async function fetchSnapshot(
   { endpoints, token }: Pick<Place, "endpoints" | "token">,
   { isStale, timeoutMs, tls }: { readonly isStale: boolean; readonly timeoutMs: number; readonly tls: PlaceTls },
 ): Promise<Result<AsyncIterable<Uint8Array>, Failure>> {
-  let failure: Failure = { code: "unreachable", detail: `no node answered at ${endpoints.join(", ")}` };
+  let failure: Failure = { code: "unreachable", detail: `no node responded at ${endpoints.join(", ")}` };
   for (const endpoint of endpoints) {
     const asked = new AbortController();
     const timer = setTimeout(() => asked.abort(), timeoutMs);
@@ -42,5 +42,5 @@ async function failureOf(response: IncomingMessage): Promise<Failure> {
   } catch {
     // Whatever answers there, it is no node.
   }
-  return { code: "bad_response", detail: `status ${response.statusCode}` };
+  return { code: "bad_response", detail: `unexpected HTTP status ${response.statusCode}` };
 }

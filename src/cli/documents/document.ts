@@ -15,8 +15,8 @@ export type Document = {
 };
 
 const heading = [
-  " Config of Keyhold. `keyhold diff FILE` shows what differs, `keyhold apply FILE` writes it.",
-  " A key that somebody else changes after the revision below is a conflict then.",
+  " Keyhold export. Compare it with `keyhold diff FILE`, and write it with `keyhold apply FILE`.",
+  " Apply reports a conflict for a key that changed both here and in the store after the revision below.",
 ].join("\n");
 
 /** The text of a file with `items`. Values that are not JSON stand under `other`, with their content type. */
@@ -44,19 +44,19 @@ export function readDocument(text: string): Result<Document, string> {
   } catch (error) {
     return err(`is neither YAML nor JSON: ${(reasonOf(error).split("\n", 1)[0] ?? "").replace(/:$/, "")}`);
   }
-  if (!isObject(parsed)) return err("holds no keys: it must be an object such as {app/theme: dark}");
+  if (!isObject(parsed)) return err("contains no keys: expected a map such as {app/theme: dark}");
   const { store, revision, prefix, config, other } = parsed;
   if (!isExport(parsed)) {
     return ok({ exportedFrom: undefined, entries: new Map(Object.entries(parsed).map(([key, value]) => [key, { value }])) });
   }
   // Without its prefix, --prune would delete what the export never had.
   if (typeof store !== "string" || typeof revision !== "number" || typeof prefix !== "string") {
-    return err("is an export that lacks its store, revision or prefix: export again, or keep only the keys under config");
+    return err("is an export without its store, revision or prefix field: export again, or keep only the keys under config");
   }
-  if (!isObject(config ?? {})) return err("holds no keys under config: they must be an object such as {app/theme: dark}");
+  if (!isObject(config ?? {})) return err("has an invalid config field: expected a map such as {app/theme: dark}");
   const entries = new Map<string, Typed>(Object.entries(config ?? {}).map(([key, value]) => [key, { value }]));
   for (const [key, typed] of Object.entries(isObject(other) ? other : {})) {
-    if (!isObject(typed) || typeof typed["contentType"] !== "string") return err(`has no content type for ${key}`);
+    if (!isObject(typed) || typeof typed["contentType"] !== "string") return err(`has no contentType for ${key}`);
     const { contentType, base64, value } = typed;
     entries.set(key, { contentType, value: typeof base64 === "string" ? Buffer.from(base64, "base64") : value });
   }
@@ -69,7 +69,7 @@ export function readEnvironmentFile(text: string): Result<Document, string> {
   for (const [index, line] of text.split(/\r?\n/).entries()) {
     if (/^\s*(#.*)?$/.test(line)) continue;
     const [, name, value = ""] = /^\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*=\s*(.*?)\s*$/.exec(line) ?? [];
-    if (name === undefined) return err(`has no NAME=value in line ${index + 1}`);
+    if (name === undefined) return err(`has an invalid line ${index + 1}: expected NAME=value`);
     entries.set(name, { value: /^(["']).*\1$/.test(value) ? value.slice(1, -1) : value });
   }
   return ok({ exportedFrom: undefined, entries });

@@ -19,9 +19,10 @@ export function variablesOf(
       .toUpperCase();
     const text = rawOf(value);
     const other = keys.get(name);
-    if (name === "") return err(`${key} gives no name for a variable: end the prefix earlier`);
-    if (other !== undefined) return err(`${other} and ${key} both mean ${name}`);
-    if (typeof text !== "string" || text.includes("\0")) return err(`${key} holds bytes, which no variable can`);
+    if (name === "") return err(`${key} has no variable name after the prefix; use a shorter prefix`);
+    if (other !== undefined) return err(`${other} and ${key} both map to the variable ${name}`);
+    if (typeof text !== "string" || text.includes("\0"))
+      return err(`${key} has a binary value, which an environment variable cannot hold`);
     keys.set(name, key);
     variables[/^\d/.test(name) ? `_${name}` : name] = text;
   }

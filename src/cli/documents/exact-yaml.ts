@@ -28,7 +28,7 @@ const noNumber: yaml.ScalarTag = {
   tag: "tag:yaml.org,2002:float",
   default: true,
   test: /^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/,
-  resolve: (text, refuse) => refuse(`${text} is a number that JSON does not have`),
+  resolve: (text, refuse) => refuse(`${text} cannot be represented in JSON`),
 };
 
 function customTags(tags: yaml.Tags): yaml.Tags {

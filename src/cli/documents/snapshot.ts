@@ -44,10 +44,11 @@ export function readSnapshot(): SnapshotReader {
   let contents: Contents | undefined;
 
   const takeLine = (bytes: Uint8Array): SnapshotKey | undefined => {
-    if (isOver) throw new BadSnapshot("is damaged: something follows its end");
+    if (isOver) throw new BadSnapshot("is corrupt: it has data after the end marker");
     const line = parseLine(bytes, lines);
     if (line.kind === "end") {
-      if (line.lines !== lines || line.sha256 !== hash.digest("hex")) throw new BadSnapshot("is damaged: its checksum is wrong");
+      if (line.lines !== lines || line.sha256 !== hash.digest("hex"))
+        throw new BadSnapshot("is corrupt: the checksum does not match");
       isOver = true;
       return undefined;
     }
@@ -69,13 +70,14 @@ export function readSnapshot(): SnapshotReader {
         at = end + 1;
       }
       rest = Buffer.from(bytes.subarray(at));
-      if (rest.length > lineBytesMax) throw lines === 0 ? foreign() : new BadSnapshot("is damaged: a line has no end");
+      if (rest.length > lineBytesMax)
+        throw lines === 0 ? foreign() : new BadSnapshot(`is corrupt: a line exceeds ${lineBytesMax} bytes`);
       return keys;
     },
     end() {
       if (lines === 0) throw foreign();
       if (!isOver || rest.length > 0 || contents === undefined) {
-        throw new BadSnapshot(`is not complete: it ends after ${lines} lines, without the last one`);
+        throw new BadSnapshot(`is incomplete: it stops after ${lines} lines, without an end marker`);
       }
       return contents;
     },
@@ -83,7 +85,7 @@ export function readSnapshot(): SnapshotReader {
 }
 
 function foreign(): BadSnapshot {
-  return new BadSnapshot("is no snapshot of Keyhold");
+  return new BadSnapshot("is not a Keyhold snapshot");
 }
 
 function parseLine(bytes: Uint8Array, before: number): SnapshotLine {
@@ -92,11 +94,12 @@ function parseLine(bytes: Uint8Array, before: number): SnapshotLine {
     // The checksum in the last line proves that a node wrote it, in the form of the document.
     line = JSON.parse(Buffer.from(bytes).toString("utf8")) as SnapshotLine;
   } catch {
-    throw before === 0 ? foreign() : new BadSnapshot(`is damaged: line ${before + 1} is no JSON`);
+    throw before === 0 ? foreign() : new BadSnapshot(`is corrupt: line ${before + 1} is not valid JSON`);
   }
   if (before > 0) return line;
   if (typeof line !== "object" || line === null || line.kind !== "keyhold") throw foreign();
-  if (line.format !== 1) throw new BadSnapshot(`has format ${String(line.format)}, and this version reads 1: use a newer one`);
+  if (line.format !== 1)
+    throw new BadSnapshot(`has format ${String(line.format)}, but this version reads only format 1: upgrade Keyhold`);
   return line;
 }
 
@@ -121,6 +124,6 @@ function counted(before: Contents | undefined, line: Exclude<SnapshotLine, { rea
       };
     }
     default:
-      throw new BadSnapshot(`is damaged: there are no lines such as ${JSON.stringify(line).slice(0, 80)}`);
+      throw new BadSnapshot(`is corrupt: unknown record ${JSON.stringify(line).slice(0, 80)}`);
   }
 }

@@ -4,6 +4,7 @@
  *   {{ app/theme }}                  the value: a string as it is, other JSON as JSON
  *   {{ payments/pool .size }}        a field of it, also .hosts.0
  *   {{ payments/pool .size | 10 }}   what stands there when there is none: JSON
+ *   {{ "{{" }}                       two literal opening braces
  */
 import { exactJson } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
@@ -26,7 +27,8 @@ export function parseTemplate(text: string): Result<Template, string> {
   let end = 0;
   for (const match of text.matchAll(/\{\{([\s\S]*?)\}\}/g)) {
     const line = text.slice(0, match.index).split("\n").length;
-    const place = placeOf((match[1] ?? "").trim(), line);
+    const inner = (match[1] ?? "").trim();
+    const place = inner === '"{{"' ? ok("{{") : placeOf(inner, line);
     if (!place.ok) return place;
     parts.push(text.slice(end, match.index), place.value);
     end = match.index + match[0].length;
@@ -45,9 +47,10 @@ export function render({ parts }: Template, values: ReadonlyMap<string, unknown>
     }
     const found = fieldOf(values.get(part.key), part.fields) ?? part.fallback?.value;
     const what = [part.key, ...part.fields].join(" .");
-    if (found === undefined) return err(`line ${part.line}: there is no ${what}; {{ ${what} | "..." }} gives it a default`);
+    if (found === undefined)
+      return err(`line ${part.line}: ${what} does not exist; create it, or set a default with {{ ${what} | "..." }}`);
     const raw = rawOf(found);
-    if (typeof raw !== "string") return err(`line ${part.line}: ${part.key} holds bytes, not text`);
+    if (typeof raw !== "string") return err(`line ${part.line}: ${part.key} has a binary value, which a template cannot include`);
     text += raw;
   }
   return ok(text);
@@ -55,13 +58,16 @@ export function render({ parts }: Template, values: ReadonlyMap<string, unknown>
 
 function placeOf(text: string, line: number): Result<Place, string> {
   const [, key, path = "", fallback] = /^([^\s|]+)(?:\s+((?:\.[^\s.|]+)+))?(?:\s*\|\s*([\s\S]+))?$/.exec(text) ?? [];
-  if (key === undefined) return err(`line ${line}: {{ ${text} }} is not of the form {{ key .field | default }}`);
+  if (key === undefined)
+    return err(
+      `line ${line}: invalid placeholder {{ ${text} }}; expected {{ key .field | default }}, or {{ "{{" }} for literal braces`,
+    );
   const fields = path.split(".").slice(1);
   if (fallback === undefined) return ok({ key, fields, fallback: undefined, line });
   try {
     return ok({ key, fields, fallback: { value: exactJson.parse(fallback) }, line });
   } catch {
-    return err(`line ${line}: the default ${fallback} is not JSON; a string needs quotes`);
+    return err(`line ${line}: the default ${fallback} is not valid JSON; put a string in double quotes`);
   }
 }
 

@@ -18,7 +18,7 @@ export function typedArgument(text: string): Result<Typed, string> {
     return ok({ value: exactJson.parse(text) });
   } catch (error) {
     if (!/^\s*[[{"]/.test(text)) return ok({ value: text });
-    return err(`the value begins like JSON and is none (${reasonOf(error)}); --string takes it as it is`);
+    return err(`the value looks like JSON but is not valid (${reasonOf(error)}); use --string to store it as text`);
   }
 }
 
@@ -34,7 +34,7 @@ export function typedFile(name: string, bytes: Uint8Array, contentType: string |
   try {
     return ok({ value: exactJson.parse(text), contentType: type });
   } catch (error) {
-    return err(`${name} is not JSON: ${reasonOf(error)}`);
+    return err(`${name} is not valid JSON: ${reasonOf(error)}`);
   }
 }
 

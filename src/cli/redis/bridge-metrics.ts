@@ -19,11 +19,15 @@ export async function serveMetrics(port: number, counts: BridgeCounts): Promise<
         },
       }),
     );
-  add("active", "1 while this bridge is the one that writes", () => (counts.isActive ? 1 : 0));
-  add("revision", "Newest revision that this bridge knows to be in Redis", () => counts.revision);
-  add("writes", "Revisions and snapshots that this bridge has written", () => counts.writes);
-  add("failures", "Times that this bridge had to begin again", () => counts.failures);
-  add("last_write_timestamp_seconds", "When this bridge last saw Redis up to date", () => counts.lastWriteMs / 1000);
+  add("active", "1 if this bridge holds the lock and writes to Redis, 0 if it is on standby", () => (counts.isActive ? 1 : 0));
+  add("revision", "Latest revision that this bridge has confirmed in Redis", () => counts.revision);
+  add("writes", "Number of revisions and full copies that this bridge has written to Redis", () => counts.writes);
+  add("failures", "Number of times that mirroring failed and was restarted", () => counts.failures);
+  add(
+    "last_write_timestamp_seconds",
+    "Unix time at which this bridge last confirmed that Redis was up to date",
+    () => counts.lastWriteMs / 1000,
+  );
   const server = createServer((request, response) => {
     if (request.url !== "/metrics") return void response.writeHead(404).end();
     void registry.metrics().then((text) => response.writeHead(200, { "Content-Type": registry.contentType }).end(text));

@@ -42,17 +42,17 @@ export async function runBridge(options: BridgeOptions): Promise<Result<void, st
   while (!signal.aborted) {
     let acquired = await client.locks.acquire(lock, { ttlMs, owner, signal });
     if (!acquired.ok && acquired.error.code === "lock_held") {
-      say("Another bridge is at work; this one waits to take its place.");
+      say("Another bridge is active. Waiting on standby.");
       acquired = await client.locks.acquire(lock, { ttlMs, waitMs, owner, signal });
     }
     if (!acquired.ok) {
       if (signal.aborted) break;
-      if (acquired.error.code !== "wait_timeout") say(`The lock ${lock} cannot be had: ${acquired.error.detail}`);
+      if (acquired.error.code !== "wait_timeout") say(`Cannot acquire the lock ${lock}: ${acquired.error.detail}`);
       await pause(signal);
       continue;
     }
     const hold = acquired.value;
-    say(`Mirroring ${prefix === "" ? "all keys" : prefix} into ${into} under fence ${hold.fence}.`);
+    say(`Mirroring ${prefix === "" ? "all keys" : prefix} into ${into} (fence ${hold.fence}).`);
     counts.isActive = true;
     const ended = await whileHeld(hold, options);
     counts.isActive = false;
@@ -74,11 +74,11 @@ async function whileHeld(hold: Hold, options: BridgeOptions): Promise<Result<voi
     if (over.aborted) break;
     if (kind === "fatal") return err(why);
     counts.failures += 1;
-    if (why !== said) say(`${why}. Trying again.`);
+    if (why !== said) say(`${why}. Retrying.`);
     said = why;
     await pause(over);
   }
-  if (!signal.aborted) say("The lock was lost; another bridge may go on.");
+  if (!signal.aborted) say("Lost the bridge's lock. Another bridge may take over.");
   return ok(undefined);
 }
 
@@ -97,7 +97,7 @@ async function mirrorOnce(hold: Hold, options: BridgeOptions, over: AbortSignal)
   });
   const end = await follow(client.watch({ prefix, ...startAt(claimed.value, hold), resync: true, signal }), mirror, progress);
   round.abort();
-  return end ?? (await beating) ?? { kind: "again", why: "The watch ended" };
+  return end ?? (await beating) ?? { kind: "again", why: "The watch was closed" };
 }
 
 function startAt(position: MirrorPosition, { storeId }: Hold): Pick<WatchOptions, "from" | "storeId"> {
@@ -126,13 +126,13 @@ async function follow(
   return undefined;
 }
 
-const emptied: RoundEnd = { kind: "again", why: "Redis has lost the mirror or a part of it, which is made anew" };
+const emptied: RoundEnd = { kind: "again", why: "Redis lost all or part of the mirror, so it will be rebuilt" };
 
 function endOf(error: FencedError): RoundEnd {
   if (error.code === "redis_failed") return { kind: "again", why: error.detail };
   // A later bridge writes already; the hold is about to notice.
   if (error.code === "stale_fence") return { kind: "again", why: error.detail };
-  return { kind: "fatal", why: `${error.detail.split(";")[0]}: --adopt-store goes on with this store` };
+  return { kind: "fatal", why: `${error.detail.split(";")[0]}: pass --adopt-store to mirror this store instead` };
 }
 
 /** How far the mirror is. It tells Redis so now and then, unless a snapshot is being written. */

@@ -29,7 +29,7 @@ export async function readRedis(
       }
     } while (cursor !== "0");
   } catch (error) {
-    return err(`Redis cannot be read: ${reasonOf(error)}`);
+    return err(`cannot read from Redis: ${reasonOf(error)}`);
   }
   return ok(entries);
 }
@@ -39,7 +39,7 @@ async function readString(redis: Redis, key: string): Promise<Typed | undefined>
   // It has expired since it was found.
   if (type === "none") return undefined;
   if (type !== "string") {
-    say(`${key} is left out: it is no string, but a ${type}.`);
+    say(`Skipped ${key}: its Redis type is ${type}, and only strings are imported.`);
     return undefined;
   }
   const bytes = await redis.getBuffer(key);

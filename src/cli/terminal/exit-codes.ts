@@ -5,26 +5,30 @@ import type { KeyholdErrorCode } from "../../../openapi/client/index.ts";
 
 /** Every way in which the command ends, but for the code of a program that it ran. `by`: a node, or any other verb. */
 export const exits = {
-  ok: { code: 0, by: "both", meaning: "done" },
-  failed: { code: 1, by: "both", meaning: "something unexpected; the line says what" },
-  usage: { code: 2, by: "both", meaning: "a flag, an argument, a setting or a file is wrong" },
-  notFound: { code: 3, by: "verb", meaning: "there is no such key, lease, lock, ticket, member, role, principal or token" },
-  conflict: { code: 4, by: "verb", meaning: "somebody else was faster: the key has changed, or the lock is held" },
-  unavailable: { code: 5, by: "verb", meaning: "no node answered, or the cluster has no leader; nothing was written" },
-  unknown: { code: 6, by: "verb", meaning: "the write may or may not have happened: look before you repeat it" },
-  full: { code: 7, by: "verb", meaning: "the store is full, or another limit of it is reached; deleting makes room" },
+  ok: { code: 0, by: "both", meaning: "success" },
+  failed: { code: 1, by: "both", meaning: "unexpected error; see the message on standard error" },
+  usage: { code: 2, by: "both", meaning: "invalid flag, argument, setting or input file" },
+  notFound: { code: 3, by: "verb", meaning: "the key, lease, lock, ticket, member, role, principal or token does not exist" },
+  conflict: { code: 4, by: "verb", meaning: "conflict: a precondition failed, or the lock is held" },
+  unavailable: { code: 5, by: "verb", meaning: "no node is reachable, or the cluster has no leader; nothing was written" },
+  unknown: { code: 6, by: "verb", meaning: "the write may or may not have been applied; check before you retry" },
+  full: { code: 7, by: "verb", meaning: "the store is full, or a quota or another limit was reached" },
   denied: {
     code: 8,
     by: "verb",
-    meaning: "the cluster wants a valid token, no role of the caller grants this, or the change needs an approval",
+    meaning: "authentication failed, permission was denied, or the change requires approval",
   },
-  found: { code: 10, by: "verb", meaning: "`diff` found a difference, `doctor` something to repair" },
-  stoppedItself: { code: 70, by: "node", meaning: "the node stopped itself, because it could not go on safely" },
-  noRoom: { code: 73, by: "both", meaning: "a file or folder cannot be written, or its disk is full" },
-  lockLost: { code: 75, by: "verb", meaning: "`lock run` lost the lock and ended the program" },
-  refused: { code: 78, by: "node", meaning: "a setting is refused as unsafe, or the node must not take part" },
-  notExecutable: { code: 126, by: "verb", meaning: "the program cannot be executed" },
-  noProgram: { code: 127, by: "verb", meaning: "there is no such program" },
+  found: { code: 10, by: "verb", meaning: "`diff` found a difference, or `doctor` found a problem" },
+  stoppedItself: { code: 70, by: "node", meaning: "the node stopped because it could not continue safely" },
+  noRoom: { code: 73, by: "both", meaning: "a file or directory cannot be written, or the disk is full" },
+  lockLost: { code: 75, by: "verb", meaning: "`lock run`, `elect run` or `group join` lost its lock and stopped the program" },
+  refused: {
+    code: 78,
+    by: "node",
+    meaning: "a setting is unsafe, or the node must not join the cluster with this data directory",
+  },
+  notExecutable: { code: 126, by: "verb", meaning: "the program is not executable" },
+  noProgram: { code: 127, by: "verb", meaning: "the program was not found" },
 } as const satisfies Record<string, { code: number; by: "node" | "verb" | "both"; meaning: string }>;
 
 /** How a verb ended. */

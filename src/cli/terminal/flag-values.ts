@@ -10,7 +10,8 @@ const dayMs = 86_400_000;
 export function duration(text: string): number {
   const [, amount = "", unit = ""] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text) ?? [];
   const ms = Math.round(Number(amount) * (msOfUnit[unit] ?? Number.NaN));
-  if (amount === "" || !(ms <= dayMs)) throw new InvalidArgumentError(`${text} is no time such as 500ms, 15s, 2m or 24h.`);
+  if (amount === "" || !(ms <= dayMs))
+    throw new InvalidArgumentError("Expected a duration with a unit, such as 500ms, 15s or 2m, of at most 24h.");
   return ms;
 }
 
@@ -18,7 +19,7 @@ export function duration(text: string): number {
 export function lifetime(text: string): number {
   const [, days] = /^(\d{1,4})d$/.exec(text) ?? [];
   if (days === undefined || Number(days) === 0) return duration(text);
-  if (Number(days) > 3650) throw new InvalidArgumentError(`${text} is longer than 3650d.`);
+  if (Number(days) > 3650) throw new InvalidArgumentError("The maximum is 3650d.");
   return Number(days) * dayMs;
 }
 
@@ -44,7 +45,9 @@ export const revision = integer(0, Number.MAX_SAFE_INTEGER);
 /** The name of a principal. */
 export function principalName(text: string): string {
   if (/^[A-Za-z0-9][A-Za-z0-9._:@+-]{0,127}$/.test(text)) return text;
-  throw new InvalidArgumentError("It must be the name of a principal: letters, digits and ._:@+- (at most 128).");
+  throw new InvalidArgumentError(
+    "A principal name starts with a letter or digit, and has at most 128 letters, digits or ._:@+- characters.",
+  );
 }
 
 /** The http(s) URLs of a list with commas. */
@@ -52,7 +55,9 @@ export function urls(text: string): readonly string[] {
   const found = text.split(",").map((part) => part.trim().replace(/\/+$/, ""));
   for (const url of found) {
     if (!/^https?:\/\/./.test(url) || !URL.canParse(url)) {
-      throw new InvalidArgumentError(`${url === "" ? "an empty endpoint" : url} is no URL such as http://10.0.0.1:7001.`);
+      throw new InvalidArgumentError(
+        `${url === "" ? "An empty endpoint" : url} is not an HTTP or HTTPS URL, such as http://10.0.0.1:7001.`,
+      );
     }
   }
   return found;
@@ -61,7 +66,7 @@ export function urls(text: string): readonly string[] {
 /** A URL such as `redis://user:password@10.0.0.9:6379/2`, or `rediss://` with TLS. The message never shows it: it may hold a password. */
 export function redisUrl(text: string): string {
   if (URL.canParse(text) && /^rediss?:$/.test(new URL(text).protocol)) return text;
-  throw new InvalidArgumentError("It is no URL such as redis://127.0.0.1:6379.");
+  throw new InvalidArgumentError("Expected a Redis URL, such as redis://127.0.0.1:6379.");
 }
 
 /** The flags that were given, as options of a call. */
@@ -72,6 +77,7 @@ export function given<Flags extends object>(flags: Flags): { [Name in keyof Flag
 /** A lock and its fence, as in `reports/nightly@44`. */
 export function guard(text: string): { readonly name: string; readonly fence: number } {
   const [, name, fence] = /^(.+)@([0-9]+)$/.exec(text) ?? [];
-  if (name === undefined || fence === undefined) throw new InvalidArgumentError(`${text} is no hold such as reports/nightly@44.`);
+  if (name === undefined || fence === undefined)
+    throw new InvalidArgumentError("Expected LOCK@FENCE, such as reports/nightly@44.");
   return { name, fence: revision(fence) };
 }

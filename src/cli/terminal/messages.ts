@@ -15,9 +15,9 @@ export function styled(stream: NodeJS.WriteStream, format: Parameters<typeof sty
   return isColoured(stream) ? styleText(format, text) : text;
 }
 
-/** Tells people how it goes on. */
-export function say(message: string): void {
-  console.error(printable(message));
+/** Writes a message to stderr. Each argument is exactly one line, whatever characters it contains. */
+export function say(...lines: readonly string[]): void {
+  console.error(lines.map(printable).join("\n"));
 }
 
 /** Says in one line why the verb ends, and returns how. */
@@ -30,39 +30,36 @@ export function fail(exit: Exit, message: string): Exit {
 export type Failure = { readonly code: string; readonly detail?: string; readonly title?: string };
 
 /** What helps after an error, where the error itself does not say it. */
-const wayOut: Readonly<Record<string, string>> = {
-  unreachable: "start a cluster (keyhold dev), or name yours: --endpoints, KEYHOLD_ENDPOINTS, --context",
-  no_leader: "a majority of the nodes must be up; see keyhold status",
-  revision_mismatch: "read it again, and decide anew",
-  outcome_unknown: "it may have been written: read before you write again",
-  precondition_required: "--if-revision says it; for a new key, put has --create and txn --if-absent",
-  approval_required: "keyhold staged approve takes the token of another principal, and nodes that ask for tokens",
-  quota_exceeded: "delete what is not needed; see keyhold status",
-  lock_held: "wait for it with --wait 1m, or see keyhold lock show",
-  not_caught_up: "wait and try again; keyhold status shows how far it is",
-  instance_unknown: "start the node and try again; keyhold status shows whether it answers",
+const hints: Readonly<Record<string, string>> = {
+  unreachable: "start a local cluster with `keyhold dev`, or select yours with --endpoints, KEYHOLD_ENDPOINTS or --context",
+  no_leader: "a quorum of voters must be running; see `keyhold status`",
+  revision_mismatch: "read the key again, then retry with its current revision",
+  outcome_unknown: "the write may have been applied, so check before you retry",
+  precondition_required: "pass --if-revision, or for a new key use `put --create` or `txn --if-absent`",
+  approval_required: "use `keyhold staged`; approval requires authentication and a second principal",
+  quota_exceeded: "delete unused keys; `keyhold status` shows storage use",
+  lock_held: "wait for it with --wait 1m, or inspect it with `keyhold lock show`",
+  not_caught_up: "retry when the node has caught up; `keyhold status` shows its lag",
+  instance_unknown: "start the node and retry; `keyhold status` shows whether it is reachable",
   unauthenticated:
-    "name a token, or @ and its file: --token, KEYHOLD_TOKEN, or keyhold context set --token; the first one is in the data folder of a node",
-  permission_denied: "keyhold whoami shows what you may do",
-  compacted: "the oldest revision that is kept is shown by keyhold status -o json (compactRevision)",
-  not_found: "the node is older or newer than this command",
-  method_not_allowed: "the node is older or newer than this command",
-  bad_response: "is the endpoint a Keyhold node?",
+    "pass a token or @FILE with --token, KEYHOLD_TOKEN or `keyhold context set --token`; the initial token is in the file admin-token in one node's data directory",
+  permission_denied: "`keyhold whoami` lists your permissions",
+  compacted: "`keyhold status -o json` shows the oldest available revision as compactRevision",
+  not_found: "the node and the CLI may be different versions",
+  method_not_allowed: "the node and the CLI may be different versions",
+  bad_response: "check that the endpoint is a Keyhold node",
 };
 
-/** The same for errors that share their code with others, and are known by words of their detail. */
-const wayOutByWords = [
-  ["certificate is refused", "name the CA that signed it: --ca"],
-  ["certificate verification failed", "name the CA that signed it: --ca"],
-  ["requires a comment on every write", "give one with -m"],
-  // The wording of nodes older than 0.2.0.
-  ["asks each write for a comment", "give one with -m"],
+/** Hints for errors that share their code with others. Each pattern also matches the wording of nodes older than 0.2.0. */
+const hintsByDetail = [
+  [/certificate (verification failed|is refused)/, "pass the CA that signed the node's certificate with --ca"],
+  [/requires a comment on every write|asks each write for a comment/, "add a comment with -m"],
 ] as const;
 
 /** Says in one line what went wrong with `subject`, and returns how the verb ends. */
 export function failWith(subject: string, error: Failure): Exit {
   const what = error.detail ?? error.title ?? "failed";
-  const help = wayOutByWords.find(([words]) => what.includes(words))?.[1] ?? wayOut[error.code];
+  const help = hintsByDetail.find(([words]) => words.test(what))?.[1] ?? hints[error.code];
   return fail(exitOf(error.code), `${subject}: ${what} (${error.code})${help === undefined ? "" : `; ${help}`}`);
 }
 

@@ -17,7 +17,7 @@ export function patience(): ClientHooks {
   const sayOnce = () => {
     if (last === undefined || isSaid || performance.now() - beganMs < silenceMsMax) return;
     isSaid = true;
-    say(`No answer yet: ${last.detail.replace(/\.$/, "")}. Trying on; Ctrl-C ends it.`);
+    say(`Still waiting for a response: ${last.detail.replace(/\.$/, "")}. Retrying; press Ctrl-C to cancel.`);
   };
   return {
     call: () => {
@@ -33,7 +33,7 @@ export function patience(): ClientHooks {
       }
       if (performance.now() - saidAtMs < watchLineMsMin) return;
       saidAtMs = performance.now();
-      say(`The watch lost ${setback.endpoint} (${setback.detail}). It goes on where it was when a node answers.`);
+      say(`The watch lost its connection to ${setback.endpoint} (${setback.detail}). It will resume when a node is reachable.`);
     },
   };
 }

@@ -5,14 +5,23 @@
 /** Everything that a terminal could take for a command, or that reorders what is read: control characters, and marks of direction. */
 const unsafe = /[\p{Cc}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/gu;
 
-/** `text` with such characters written out, as `\u001b`; line breaks stay. */
-export function printable(text: string): string {
-  return text.replace(unsafe, (char) => (char === "\n" ? char : `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`));
+function escaped(char: string): string {
+  return char === "\n" ? "\\n" : `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
-/** The same on one line of at most `lengthMax` characters. */
+/** Makes `text` one harmless line by writing such characters as JSON escapes: `\n`, `\u001b`. */
+export function printable(text: string): string {
+  return text.replace(unsafe, escaped);
+}
+
+/** Like `printable`, but keeps tabs and line ends (LF and CRLF). For documents and values that a terminal shows. */
+export function forTerminal(text: string): string {
+  return text.replace(unsafe, (char, at: number) => (/^(\t|\r?\n)/.test(text.slice(at, at + 2)) ? char : escaped(char)));
+}
+
+/** Like `printable`, shortened to at most `lengthMax` characters. */
 export function inOneLine(text: string, lengthMax: number): string {
-  const line = printable(text.replaceAll("\n", "\\n"));
+  const line = printable(text);
   const characters = [...line];
   return characters.length <= lengthMax ? line : `${characters.slice(0, lengthMax - 3).join("")}...`;
 }

@@ -13,11 +13,11 @@ const anyNumber = integer(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "raw")
-    .argument("<key>", "its value is a whole number; one that does not exist counts as 0")
-    .option("--by <number>", "what is added; 1 by default", anyNumber)
-    .option("--min <number>", "the least that the sum may be", anyNumber)
-    .option("--max <number>", "the most that the sum may be", anyNumber)
-    .option("-m, --comment <text>", "why, for the people who look later")
+    .argument("<key>", "key with an integer value; a missing key starts at 0")
+    .option("--by <number>", "amount to add, which may be negative (default: 1)", anyNumber)
+    .option("--min <number>", "fail if the result would be less than this", anyNumber)
+    .option("--max <number>", "fail if the result would be greater than this", anyNumber)
+    .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText("after", examples("keyhold add builds/number", "keyhold add tickets/left --by -1 --min 0"))
     .action(
       onCluster<Flags, [string]>(async ({ client, flags, print }, key) => {

@@ -11,18 +11,18 @@ type Flags = { readonly dryRun?: true; readonly prune?: true; readonly force?: t
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("<file>", "from keyhold export, or {key: value} in YAML or JSON; - is standard input")
-    .option("-n, --dry-run", "show what would be written, and write nothing")
-    .option("--prune", "delete keys under the export's prefix that the file does not have")
-    .option("--force", "write over what others have changed")
-    .option("-m, --comment <text>", "why, for the people who look later")
-    .addHelpText("after", examples("keyhold apply payments.yaml --dry-run", "keyhold apply payments.yaml -m 'as of the release'"))
+    .argument("<file>", "output of keyhold export, or a YAML or JSON map of keys to values; - reads standard input")
+    .option("-n, --dry-run", "show the changes without writing them")
+    .option("--prune", "delete keys under the export's prefix that are not in the file")
+    .option("--force", "overwrite keys that changed after the export")
+    .option("-m, --comment <text>", "comment to record in the history")
+    .addHelpText("after", examples("keyhold apply payments.yaml --dry-run", "keyhold apply payments.yaml -m 'release 1.4'"))
     .action(
       onCluster<Flags, [string]>(async ({ client, flags, print }, path) => {
         const document = documentAt(path);
         if (!document.ok) return fail("usage", document.error);
         if (flags.prune === true && document.value.exportedFrom === undefined) {
-          return fail("usage", "--prune needs a file from keyhold export: another one does not say what it leaves out");
+          return fail("usage", "--prune requires a file from keyhold export, which records the prefix to prune");
         }
         const planned = await planFor(client, document.value, { prune: flags.prune === true, force: flags.force === true });
         if ("exit" in planned) return planned.exit;

@@ -11,24 +11,21 @@ import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
+import { writeData } from "../terminal/output.ts";
 
 type Flags = Pick<AuditOptions, "principal" | "action" | "after"> & { readonly follow?: true };
 
 /** Milliseconds between two questions of `--follow`. */
 const followMs = 1_000;
-const heads = ["NUMBER", "AT", "BY", "ACTION", "TARGET", "ABOUT", "FROM"];
+const heads = ["NUMBER", "TIME", "PRINCIPAL", "ACTION", "TARGET", "DETAILS", "ADDRESS"];
 
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .option("--principal <name>", "only what this one did")
-    .option("--action <action>", "only this, such as tokenCreated or lockBroken")
-    .option(
-      "--after <number>",
-      "only records with higher numbers: what is new since the last export",
-      integer(0, Number.MAX_SAFE_INTEGER),
-    )
-    .option("--follow", "print the oldest first, and go on with new records as they come")
+    .option("--principal <name>", "show only this principal's actions")
+    .option("--action <action>", "show only this action, such as tokenCreated or lockBroken")
+    .option("--after <number>", "show only records after this record number", integer(0, Number.MAX_SAFE_INTEGER))
+    .option("--follow", "print records oldest first, then stream new ones")
     .addHelpText(
       "after",
       examples("keyhold audit --principal ann", "keyhold audit --follow --after 1200 -o jsonl >> audit.jsonl"),
@@ -38,9 +35,9 @@ export function define(command: Command): void {
 
 async function list(session: Session<Flags>): Promise<Exit> {
   const read = await recordsAfter(session.flags.after ?? 0, session);
-  if (!read.ok) return failWith("the audit trail", read.error);
+  if (!read.ok) return failWith("audit log", read.error);
   const { items } = read.value;
-  if (items.length === 0) say("There are no such records.");
+  if (items.length === 0) say("No matching audit records.");
   await session.print({
     data: items,
     items,
@@ -57,10 +54,10 @@ async function follow(session: Session<Flags>): Promise<Exit> {
   for (let after = session.flags.after ?? 0; ; ) {
     const read = await recordsAfter(after, session, { signal });
     if (signal.aborted) return "ok";
-    if (!read.ok) return failWith(`the audit trail after record ${after}`, read.error);
+    if (!read.ok) return failWith(`audit log after record ${after}`, read.error);
     for (const record of read.value.items.toReversed()) {
       await session.print({ data: record, raw: String(record.number), people: cellsOf(record).join(" ") });
-      if (session.format === "yaml") process.stdout.write("---\n");
+      if (session.format === "yaml") writeData("---\n");
       after = record.number;
     }
     await delay(followMs, undefined, { signal }).catch(() => undefined);
@@ -73,7 +70,7 @@ async function recordsAfter(after: number, { client, flags: { principal, action 
   const newest = await client.identity.audit({ limit: 1, ...options });
   if (!newest.ok) return newest;
   const last = newest.value.items[0]?.number ?? 0;
-  const detail = `it ends with record ${last}; that of a restored store begins with 1 again`;
+  const detail = `the last record is ${last}; numbering restarts at 1 after a restore`;
   if (after > last) return err({ code: "invalid_request", detail } as const);
   return allItems((next) => client.identity.audit({ ...asked, ...next }));
 }

@@ -21,13 +21,13 @@ type Flags = {
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command.command("redis"))
-    .description("mirror config into a Redis, one way, until it is stopped; several bridges take turns")
-    .requiredOption("--to <url>", "the Redis: redis://127.0.0.1:6379, rediss:// with TLS", redisUrl)
-    .option("--prefix <text>", "only keys that begin with it", "")
-    .option("--into <text>", "put this before every key in Redis", "keyhold:")
-    .addOption(timeOption("--ttl <time>", "after how long another bridge takes the place of one that died", "10s"))
-    .option("--metrics-port <port>", "serve /metrics at this port of 127.0.0.1", integer(1, 65_535))
-    .option("--adopt-store", "go on with a mirror of another store, for example after a restore")
+    .description("mirror keys into Redis until stopped; with several bridges, one is active and the rest stand by")
+    .requiredOption("--to <url>", "Redis URL, such as redis://127.0.0.1:6379; use rediss:// for TLS", redisUrl)
+    .option("--prefix <text>", "mirror only keys with this prefix", "")
+    .option("--into <text>", "prefix to add to each Redis key", "keyhold:")
+    .addOption(timeOption("--ttl <time>", "TTL of the bridge's lock: a standby takes over this long after a crash", "10s"))
+    .option("--metrics-port <port>", "serve Prometheus metrics at /metrics on this port of 127.0.0.1", integer(1, 65_535))
+    .option("--adopt-store", "take over a mirror made from another store, for example after a restore")
     .addHelpText("after", examples("keyhold bridge redis --to redis://127.0.0.1:6379 --prefix app/ --into cfg:"))
     .action(
       onCluster<Flags, []>(async ({ client, flags }) => {
@@ -35,7 +35,7 @@ export function define(command: Command): void {
         for (const name of ["SIGINT", "SIGTERM"] as const) process.once(name, () => stop.abort());
         const counts: BridgeCounts = { isActive: false, revision: 0, writes: 0, failures: 0, lastWriteMs: 0 };
         const metrics = flags.metricsPort === undefined ? undefined : await serveMetrics(flags.metricsPort, counts).catch(String);
-        if (typeof metrics === "string") return fail("failed", `/metrics cannot be served: ${metrics}`);
+        if (typeof metrics === "string") return fail("failed", `cannot serve /metrics: ${metrics}`);
         const { prefix, into, ttl: ttlMs, adoptStore = false } = flags;
         const redis = connectRedis(flags.to);
         try {

@@ -9,13 +9,13 @@ import { examples, failWith } from "../terminal/messages.ts";
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("<revision>", "the oldest one that stays; watchers that need older ones must begin anew", revision)
+    .argument("<revision>", "oldest revision to keep; watches that are further behind must resynchronize", revision)
     .addHelpText("after", examples("keyhold compact 41"))
     .action(
       onCluster<object, [number]>(async ({ client, print }, oldest) => {
         const begun = await client.cluster.compact(oldest);
-        if (!begun.ok) return failWith("the history", begun.error);
-        await print({ data: begun.value, raw: String(oldest), people: `revisions before ${oldest} are being dropped` });
+        if (!begun.ok) return failWith("compaction", begun.error);
+        await print({ data: begun.value, raw: String(oldest), people: `compacting history before revision ${oldest}` });
         return "ok";
       }),
     );

@@ -8,14 +8,18 @@ import { columns, inOneLine } from "../terminal/text.ts";
 const shownLengthMax = 40;
 
 /** A table with a line for each place that somebody changed. */
-export function conflictText(versions: { readonly base: unknown; readonly theirs: unknown; readonly yours: unknown }): string {
-  const shown = (value: unknown) => (value === undefined ? "(nothing)" : inOneLine(shownValue(value), shownLengthMax));
+export function conflictLines(versions: {
+  readonly base: unknown;
+  readonly theirs: unknown;
+  readonly yours: unknown;
+}): readonly string[] {
+  const shown = (value: unknown) => (value === undefined ? "(absent)" : inOneLine(shownValue(value), shownLengthMax));
   const rows = threeWay(versions).map(({ path, base, theirs, yours, isConflict }) => [
     path === "" ? "(value)" : path,
     shown(base),
     shown(theirs),
     shown(yours),
-    isConflict ? "both changed it" : "",
+    isConflict ? "conflict" : "",
   ]);
-  return columns(["FIELD", "BEFORE", "THEIRS", "YOURS", ""], rows).join("\n");
+  return columns(["FIELD", "BASE", "THEIRS", "YOURS", ""], rows);
 }

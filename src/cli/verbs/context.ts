@@ -14,15 +14,15 @@ import { type Format, formats, print } from "../terminal/output.ts";
 export function define(command: Command): void {
   command
     .command("ls")
-    .description("list the contexts; the one in use has a *")
-    .addOption(new Option("-o, --output <format>", "the form of what is printed").choices(formats).default("table"))
+    .description("list the contexts; * marks the current one")
+    .addOption(new Option("-o, --output <format>", "output format").choices(formats).default("table"))
     .addHelpText("after", examples("keyhold context ls"))
     .action(async ({ output }: { readonly output: Format }) => {
       const read = readContexts(contextsFile(process.env));
       if (!read.ok) return setExit(fail("usage", read.error));
       const { current, contexts } = read.value;
       const items = Object.entries(contexts).map(([name, { endpoints }]) => ({ name, current: name === current, endpoints }));
-      if (items.length === 0) say("There are no contexts yet: keyhold context set prod http://10.0.0.1:7001");
+      if (items.length === 0) say("No contexts are saved. Create one with: keyhold context set prod http://10.0.0.1:7001");
       await print(
         {
           data: items,
@@ -38,11 +38,11 @@ export function define(command: Command): void {
     });
   command
     .command("set")
-    .description("name a cluster, or change where it is; the first one is used from then on")
-    .argument("<name>")
-    .argument("<urls>", "URLs of its nodes, with commas", urls)
-    .option("--ca <file>", "the CA of its certificates, in PEM", (file) => resolve(file))
-    .option("--token <token>", "who you are there: a token, or @ and the file that has it", fullPath)
+    .description("create or replace a context; it becomes current if no other context is")
+    .argument("<name>", "context name")
+    .argument("<urls>", "comma-separated API URLs of the nodes", urls)
+    .option("--ca <file>", "PEM file of the CA that signed the nodes' certificates", (file) => resolve(file))
+    .option("--token <token>", "authentication token, or @FILE to read it from a file", fullPath)
     .addHelpText(
       "after",
       examples(
@@ -61,14 +61,14 @@ export function define(command: Command): void {
     );
   command
     .command("use")
-    .description("use this context where no other is asked for")
-    .argument("<name>")
+    .description("set the current context")
+    .argument("<name>", "context name")
     .addHelpText("after", examples("keyhold context use prod"))
     .action((name: string) => change(({ contexts }) => (Object.hasOwn(contexts, name) ? { current: name, contexts } : name)));
   command
     .command("rm")
-    .description("forget a context")
-    .argument("<name>")
+    .description("delete a context")
+    .argument("<name>", "context name")
     .addHelpText("after", examples("keyhold context rm prod"))
     .action((name: string) =>
       change(({ current, contexts }) => {
@@ -94,11 +94,11 @@ function changed(file: string, next: (contexts: Contexts) => Contexts | string):
   const read = readContexts(file);
   if (!read.ok) return fail("usage", read.error);
   const contexts = next(read.value);
-  if (typeof contexts === "string") return fail("notFound", `no context is called ${contexts}; see keyhold context ls`);
+  if (typeof contexts === "string") return fail("notFound", `context ${contexts} does not exist; see \`keyhold context ls\``);
   try {
     writeContexts(file, contexts);
   } catch (error) {
-    return fail("noRoom", `${file} cannot be written: ${error instanceof Error ? error.message : String(error)}`);
+    return fail("noRoom", `cannot write ${file}: ${error instanceof Error ? error.message : String(error)}`);
   }
   return "ok";
 }

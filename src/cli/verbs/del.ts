@@ -13,15 +13,20 @@ type Flags = { readonly ifRevision?: number; readonly ifHeld?: Guard; readonly i
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("<keys...>")
-    .option("--if-revision <number>", "only if the key still has this revision; for one key", revision)
-    .option("--if-held <lock@fence>", "only while this hold has its lock; under lock run: $KEYHOLD_LOCK@$KEYHOLD_FENCE", guard)
-    .option("--ignore-missing", "a key that does not exist is no error")
+    .argument("<keys...>", "keys to delete, one after another")
+    .option("--if-revision <number>", "delete only if the key is at this revision; requires a single key", revision)
+    .option(
+      "--if-held <lock@fence>",
+      'delete only while the lock is held with this fencing token; under lock run, pass "$KEYHOLD_LOCK@$KEYHOLD_FENCE"',
+      guard,
+    )
+    .option("--ignore-missing", "skip keys that do not exist")
     .addHelpText("after", examples("keyhold del app/theme", "keyhold del app/theme app/font --ignore-missing"))
     .action(
       onCluster<Flags, [readonly string[]]>(async ({ client, flags, print }, keys) => {
         const { ifRevision, ignoreMissing } = flags;
-        if (ifRevision !== undefined && keys.length > 1) return fail("usage", "--if-revision is the revision of one key");
+        if (ifRevision !== undefined && keys.length > 1)
+          return fail("usage", `--if-revision requires a single key, but got ${keys.length}`);
         const expect = ifRevision === undefined ? undefined : { revision: ifRevision };
         for (const key of keys) {
           const deleted = await client.config.delete(key, given({ expect, guard: flags.ifHeld }));

@@ -9,7 +9,7 @@ import { documentAt, planFor, reportOf } from "./planned.ts";
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("<file>", "from keyhold export, or {key: value} in YAML or JSON; - is standard input")
+    .argument("<file>", "output of keyhold export, or a YAML or JSON map of keys to values; - reads standard input")
     .addHelpText("after", examples("keyhold diff payments.yaml", "keyhold diff payments.yaml -o raw   # only the keys"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, path) => {

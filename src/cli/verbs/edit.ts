@@ -1,6 +1,7 @@
 /**
  * This file is `keyhold edit`: a value in the user's editor, written back only if nobody else wrote meanwhile.
  */
+
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,15 +13,16 @@ import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster
 import { typedFile } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
-import { conflictText } from "./conflicts.ts";
+import { commandLine } from "../terminal/shell.ts";
+import { conflictLines } from "./conflicts.ts";
 
 type Flags = { readonly comment?: string };
 
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command)
-    .argument("<key>", "a key that exists, or a new one")
-    .option("-m, --comment <text>", "why, for the people who look later")
+    .argument("<key>", "key to edit or create")
+    .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText(
       "after",
       examples("keyhold edit payments/pool", "EDITOR='code --wait' keyhold edit payments/pool -m 'more load'"),
@@ -30,11 +32,12 @@ export function define(command: Command): void {
 
 async function edit(session: Session<Flags>, key: string): Promise<Exit> {
   const editor = process.env["VISUAL"] || process.env["EDITOR"] || (process.stdin.isTTY ? "vi" : "");
-  if (editor === "") return fail("usage", "there is no terminal and no EDITOR; keyhold put writes without one");
+  if (editor === "") return fail("usage", "no editor is available: set EDITOR, or use `keyhold put`");
   const read = await session.client.config.get(key);
   if (!read.ok && read.error.code !== "key_not_found") return failWith(key, read.error);
   const base = read.ok ? read.value : undefined;
-  if (base?.value instanceof Uint8Array) return fail("usage", `${key} holds bytes; write it with keyhold put --file`);
+  if (base?.value instanceof Uint8Array)
+    return fail("usage", `${key} has a binary value, which cannot be edited; use \`keyhold put --file\``);
   const folder = mkdtempSync(join(tmpdir(), "keyhold-edit-"));
   const file = join(folder, `${key.replaceAll(/[^\w.-]+/g, "-")}${isText(base) ? ".txt" : ".json"}`);
   const before =
@@ -47,7 +50,9 @@ async function edit(session: Session<Flags>, key: string): Promise<Exit> {
   const { status } = spawnSync("/bin/sh", ["-c", `trap : INT; ${editor} "$1"`, "sh", file], { stdio: "inherit" });
   process.off("SIGINT", ignore);
   const exit =
-    status === 0 ? await write(session, { key, base, file, before }) : fail("failed", `${editor} failed; nothing was written`);
+    status === 0
+      ? await write(session, { key, base, file, before })
+      : fail("failed", `the editor ${editor} failed, so nothing was written`);
   // What could not be written is the user's work.
   if (exit === "ok" || status !== 0) rmSync(folder, { recursive: true, force: true });
   return exit;
@@ -58,11 +63,12 @@ type Edited = { readonly key: string; readonly base: ConfigEntry | undefined; re
 async function write({ client, flags }: Session<Flags>, { key, base, file, before }: Edited): Promise<Exit> {
   const bytes = readFileSync(file);
   if (bytes.toString("utf8") === before) {
-    say("Nothing was changed.");
+    say("No changes.");
     return "ok";
   }
   const typed = typedFile(file, bytes, base?.contentType ?? "application/json");
-  if (!typed.ok) return fail("usage", `${typed.error}; correct it there, then: keyhold put ${key} --file ${file}`);
+  const putFile = (...flags: readonly string[]) => commandLine("put", [key], ["--file", file, ...flags]);
+  if (!typed.ok) return fail("usage", `${typed.error}. Fix the file, then run: ${putFile()}`);
   const written = await client.config.put(key, typed.value.value, {
     expect: base === undefined ? "absent" : { revision: base.modRevision },
     contentType: base?.contentType ?? "application/json",
@@ -70,17 +76,17 @@ async function write({ client, flags }: Session<Flags>, { key, base, file, befor
     ...(flags.comment === undefined ? {} : { comment: flags.comment }),
   });
   if (written.ok) {
-    say(`${key} is at revision ${written.value.modRevision}.`);
+    say(`${key} saved at revision ${written.value.modRevision}.`);
     return "ok";
   }
-  if (written.error.code !== "revision_mismatch") return failWith(`${key} (your text is in ${file})`, written.error);
+  if (written.error.code !== "revision_mismatch") return failWith(`${key} (your edit is saved in ${file})`, written.error);
   const theirs = await client.config.get(key);
   const present = theirs.ok ? theirs.value : undefined;
-  say(conflictText({ base: base?.value, theirs: present?.value, yours: typed.value.value }));
-  const condition = present === undefined ? "--create" : `--if-revision ${present.modRevision}`;
+  say(...conflictLines({ base: base?.value, theirs: present?.value, yours: typed.value.value }));
+  const condition = present === undefined ? ["--create"] : ["--if-revision", String(present.modRevision)];
   return fail(
     "conflict",
-    `${key} was changed meanwhile. Your text is in ${file}; to write it over theirs: keyhold put ${key} --file ${file} ${condition}`,
+    `${key} changed while you were editing it. Your edit is saved in ${file}. To overwrite the other change, run: ${putFile(...condition)}`,
   );
 }
 

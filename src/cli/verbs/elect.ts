@@ -15,11 +15,11 @@ type RunFlags = { readonly ttl: number; readonly value?: string };
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("run"))
-    .description("stand for election, and run a program once this one leads; it is ended before another one can lead")
-    .argument("<name>", "the election")
-    .argument("<program...>", "after --, with its arguments")
-    .addOption(timeOption("--ttl <time>", "how long nobody leads after this machine died", "15s"))
-    .option("--value <text>", "what others are told of the leader; by default this machine and process")
+    .description("wait to become the leader, then run a program; it is stopped before another candidate can take over")
+    .argument("<name>", "election name")
+    .argument("<program...>", "program and its arguments, after --")
+    .addOption(timeOption("--ttl <time>", "lease TTL: another candidate takes over this long after a crash", "15s"))
+    .option("--value <text>", "value to publish as the leader, such as an address (default: host name and process ID)")
     .addHelpText("after", examples("keyhold elect run scheduler --value http://10.0.0.5:8080 -- node scheduler.js"))
     .action(
       onCluster<RunFlags, [string, readonly string[]]>(async (session, name, program) => {
@@ -33,14 +33,14 @@ export function define(command: Command): void {
       }),
     );
   withClusterFlags(command.command("proclaim"), "table")
-    .description("from a program under elect run: change what others are told of the leader")
-    .argument("<value>")
+    .description("change the leader's published value; call it from a program started by elect run")
+    .argument("<value>", "new value to publish")
     .addHelpText("after", examples("keyhold elect proclaim http://10.0.0.5:8080"))
     .action(onCluster<object, [string]>(proclaim));
   withClusterFlags(command.command("leader"), "table")
-    .description("show who leads")
-    .argument("<name>")
-    .option("--follow", "and go on with each change")
+    .description("show the current leader")
+    .argument("<name>", "election name")
+    .option("--follow", "keep running, and print each change of leader")
     .addHelpText("after", examples("keyhold elect leader scheduler", "keyhold elect leader scheduler --follow -o jsonl"))
     .action(
       onCluster<{ readonly follow?: true }, [string]>(async ({ client, flags, print }, name) => {
@@ -62,15 +62,18 @@ export function define(command: Command): void {
 
 async function proclaim({ client, print }: Session<object>, value: string): Promise<Exit> {
   const { KEYHOLD_LOCK: name, KEYHOLD_LEASE: leaseId, KEYHOLD_FENCE: fence, KEYHOLD_STORE: storeId } = process.env;
-  if (!name || !leaseId || !fence || !storeId) return fail("usage", "only a program under keyhold elect run can proclaim");
+  if (!name || !leaseId || !fence || !storeId)
+    return fail("usage", "elect proclaim must be called from a program started by `keyhold elect run`");
   const proclaimed = await client.elections.proclaim({ name, leaseId, storeId, fence: Number(fence) }, value);
   if (!proclaimed.ok) return failWith(name, proclaimed.error);
-  await print({ data: proclaimed.value, raw: value, people: `${value} leads ${name}` });
+  await print({ data: proclaimed.value, raw: value, people: `the leader of ${name} is ${value}` });
   return "ok";
 }
 
 function reportOf(name: string, leader: Leader | null): Report {
   const people =
-    leader === null ? `nobody leads ${name}` : `${leader.candidate ?? "somebody"} leads ${name} under fence ${leader.fence}`;
+    leader === null
+      ? `${name} has no leader`
+      : `the leader of ${name} is ${leader.candidate ?? "(unnamed)"} (fence ${leader.fence})`;
   return { data: { name, leader }, raw: leader?.candidate ?? "", people };
 }

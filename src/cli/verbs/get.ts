@@ -12,10 +12,10 @@ type Flags = { readonly revision?: number; readonly stale?: true; readonly resol
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "raw")
-    .argument("<key>")
-    .option("--revision <number>", "as it was at this revision", revision)
-    .option("--stale", "what the asked node has, also without a leader; it may be old")
-    .option("--resolve", 'with the values that it refers to, as {"$ref":"keyhold:payments/host"} does')
+    .argument("<key>", "key to read")
+    .option("--revision <number>", "read the value as of this revision", revision)
+    .option("--stale", "read the node's local copy, which works without a leader but may be out of date")
+    .option("--resolve", 'replace references such as {"$ref":"keyhold:payments/host"} with their values')
     .addHelpText(
       "after",
       examples("keyhold get app/theme", "keyhold get payments/pool -o json", "THEME=$(keyhold get app/theme)"),

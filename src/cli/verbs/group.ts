@@ -12,12 +12,12 @@ type JoinFlags = { readonly ttl: number; readonly value?: string };
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("join"))
-    .description("run a program as a member; it is ended when it cannot stay one")
-    .argument("<group>")
-    .argument("<member>", "a name that no other member has")
-    .argument("<program...>", "after --, with its arguments")
-    .addOption(timeOption("--ttl <time>", "how long it stays a member after this machine died", "15s"))
-    .option("--value <text>", "what others are told of it; by default this machine and process")
+    .description("join a group and run a program; it is stopped if the membership is lost")
+    .argument("<group>", "group name")
+    .argument("<member>", "member name, unique within the group")
+    .argument("<program...>", "program and its arguments, after --")
+    .addOption(timeOption("--ttl <time>", "lease TTL: the member leaves the group this long after a crash", "15s"))
+    .option("--value <text>", "value to publish, such as an address (default: host name and process ID)")
     .addHelpText("after", examples("keyhold group join workers w1 --value http://10.0.0.5:8080 -- node worker.js"))
     .action(
       onCluster<JoinFlags, [string, string, readonly string[]]>((session, group, member, program) => {
@@ -28,7 +28,7 @@ export function define(command: Command): void {
     );
   withClusterFlags(command.command("ls"), "table")
     .description("list the members of a group")
-    .argument("<group>")
+    .argument("<group>", "group name")
     .addHelpText("after", examples("keyhold group ls workers"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, group) => {

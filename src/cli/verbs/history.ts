@@ -19,10 +19,10 @@ const shownLengthMax = 60;
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("<key>")
-    .option("--restore <revision>", "write the value that the key had at this revision once more, as a new version", revision)
-    .option("--diff <revision>", "show what has changed in the value since this revision", revision)
-    .option("-m, --comment <text>", "with --restore: why, for the people who look later")
+    .argument("<key>", "key whose versions to show")
+    .option("--restore <revision>", "write the key's value at this revision as a new version", revision)
+    .option("--diff <revision>", "show how the value has changed since this revision", revision)
+    .option("-m, --comment <text>", "comment to record with --restore")
     .addHelpText(
       "after",
       examples("keyhold history payments/pool", "keyhold history payments/pool --restore 41 -m 'the new size was too small'"),
@@ -35,7 +35,7 @@ export function define(command: Command): void {
         const { items, revision: newest } = read.value;
         if (flags.restore !== undefined) {
           if (flags.restore > newest)
-            return fail("notFound", `there is no revision ${flags.restore} yet; the newest is ${newest}`);
+            return fail("notFound", `revision ${flags.restore} does not exist yet; the latest is ${newest}`);
           const restored = await restore(client, items, { ...flags, key, restore: flags.restore });
           if (typeof restored === "string") return fail("notFound", restored);
           if (!restored.ok) return failWith(key, restored.error);
@@ -43,17 +43,17 @@ export function define(command: Command): void {
           await print({
             data: restored.value,
             raw: String(modRevision),
-            people: `${key} is as it was at revision ${flags.restore}, from revision ${modRevision} on`,
+            people: `restored ${key} to its value at revision ${flags.restore}; the new revision is ${modRevision}`,
           });
           return "ok";
         }
-        if (items.length === 0) say("Nothing is known of this key: it never was, or its versions are no longer kept.");
+        if (items.length === 0) say("No history: the key never existed, or its versions were compacted.");
         await print({
           data: items,
           items,
           raw: items.map(({ modRevision }) => modRevision).join("\n"),
           people: {
-            heads: ["REVISION", "VALUE", "WRITTEN", "BY", "COMMENT", "ENDED"],
+            heads: ["REVISION", "VALUE", "UPDATED", "AUTHOR", "COMMENT", "END REVISION"],
             rows: items.map((item) => [
               item.modRevision,
               valuesOf(item),
@@ -71,7 +71,7 @@ export function define(command: Command): void {
 
 function valuesOf({ value, rollout }: ConfigVersion): string {
   const short = (one: unknown) => inOneLine(shownValue(one), shownLengthMax);
-  return rollout === undefined ? short(value) : `${short(value)}, and ${short(rollout.value)} for ${rollout.percent} %`;
+  return rollout === undefined ? short(value) : `${short(value)}, and ${short(rollout.value)} for ${rollout.percent}%`;
 }
 
 async function showDiff(
@@ -82,7 +82,7 @@ async function showDiff(
   if (!diff.ok) return failWith(key, diff.error);
   const { changes } = diff.value;
   const rows = changes.map(({ path, before, value }) => [path === "" ? "(all)" : path, shownValue(before), shownValue(value)]);
-  const people = rows.length === 0 ? `${key} is as it was at revision ${from}` : { heads: ["PATH", "BEFORE", "NOW"], rows };
+  const people = rows.length === 0 ? `${key} is unchanged since revision ${from}` : { heads: ["PATH", "BEFORE", "NOW"], rows };
   await print({ data: diff.value, items: changes, raw: changes.map(({ path }) => path).join("\n"), people });
   return "ok";
 }
@@ -91,13 +91,13 @@ async function showDiff(
 async function restore(
   client: KeyholdClient,
   items: readonly ConfigVersion[],
-  { key, restore: at, comment = `as at revision ${at}` }: Flags & { readonly key: string; readonly restore: number },
+  { key, restore: at, comment = `restored from revision ${at}` }: Flags & { readonly key: string; readonly restore: number },
 ) {
   const wanted = items.find(
     ({ modRevision, endRevision }) => modRevision <= at && (endRevision ?? Number.POSITIVE_INFINITY) > at,
   );
   if (wanted === undefined)
-    return `${key} did not exist at revision ${at}, or that is no longer kept; without --restore you see what is`;
+    return `${key} did not exist at revision ${at}, or that version was compacted; omit --restore to list the available versions`;
   const [newest] = items;
   const present = newest?.endRevision === null ? { revision: newest.modRevision } : "absent";
   // It ends with the same lease as before.

@@ -15,7 +15,7 @@ type RedisFlags = Flags & { readonly from: string; readonly match: string; reado
 /** Describes the verbs. */
 export function define(command: Command): void {
   withImportFlags(command)
-    .argument("<file>", "{key: value} in YAML or JSON, an export, or NAME=value lines in a file called .env; - is standard input")
+    .argument("<file>", "a YAML or JSON map of keys to values, an export, or a .env file; - reads standard input")
     .addHelpText(
       "after",
       examples("keyhold import settings.json --prefix payments/ --dry-run", "keyhold import .env --prefix web/"),
@@ -27,10 +27,10 @@ export function define(command: Command): void {
       }),
     );
   withImportFlags(command.command("redis"))
-    .description("create keys from the strings of a Redis")
-    .requiredOption("--from <url>", "the Redis: redis://127.0.0.1:6379, rediss:// with TLS", redisUrl)
-    .option("--match <pattern>", "only keys that match, as SCAN has it", "*")
-    .option("--strip <text>", "take this from the beginning of each key", "")
+    .description("create missing keys from the string values in Redis")
+    .requiredOption("--from <url>", "Redis URL, such as redis://127.0.0.1:6379; use rediss:// for TLS", redisUrl)
+    .option("--match <pattern>", "import only Redis keys that match this SCAN pattern", "*")
+    .option("--strip <text>", "prefix to remove from each Redis key", "")
     .addHelpText(
       "after",
       examples("keyhold import redis --from redis://127.0.0.1:6379 --match 'cfg:*' --strip cfg: --prefix app/ --dry-run"),
@@ -52,9 +52,9 @@ export function define(command: Command): void {
 
 function withImportFlags(command: Command): Command {
   return withClusterFlags(command, "table")
-    .option("--prefix <text>", "put this before every key", "")
-    .option("-n, --dry-run", "show what would be created, and write nothing")
-    .option("-m, --comment <text>", "why, for the people who look later");
+    .option("--prefix <text>", "prefix to add to each key", "")
+    .option("-n, --dry-run", "show the keys to be created without writing them")
+    .option("-m, --comment <text>", "comment to record in the history");
 }
 
 async function create({ client, flags, print }: Session<Flags>, given: Document["entries"]): Promise<Exit | number> {
@@ -69,5 +69,5 @@ async function create({ client, flags, print }: Session<Flags>, given: Document[
   const exit = await (flags.dryRun === true ? tryOut(client, steps) : carryOut(client, steps, flags.comment));
   if (exit !== "ok" || others.length === 0) return exit;
   const names = others.map(({ key }) => key).join(", ");
-  return fail("conflict", `other values are there already, and stay: ${names}; keyhold apply writes over them`);
+  return fail("conflict", `skipped keys that exist with a different value: ${names}. Use \`keyhold apply\` to overwrite them`);
 }

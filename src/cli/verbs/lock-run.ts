@@ -1,13 +1,15 @@
 /**
- * This file is `keyhold lock run`. The program must not go on when somebody else may hold the lock. So while renewals fail it is told to end
- * in time, and killed at the deadline of this process, which is before that of the cluster. When the lock is gone already, it is killed
- * at once. Against a machine that stands still only the fence helps, which the program finds in its environment.
+ * Runs a job under a lock. The lock is released only after all of the job's processes are gone.
+ *
+ * The job must not run while another client may hold the lock. If renewals fail, it gets SIGTERM `--grace` before the client's deadline, and
+ * SIGKILL at that deadline, which is earlier than the cluster's. If the lock is already lost, it is killed at once. Only the fencing token in
+ * its environment protects against a pause of the whole machine.
  */
-
 import { hostname } from "node:os";
 import type { Hold, HoldOfAll, KeyholdClient } from "../../../openapi/client/index.ts";
 import type { Session } from "../cluster/on-cluster.ts";
-import { Program, passSignals } from "../programs/program.ts";
+import { Job } from "../programs/job.ts";
+import { SignalRelay } from "../programs/signals.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { given } from "../terminal/flag-values.ts";
 import { type Failure, fail, failWith, say } from "../terminal/messages.ts";
@@ -25,103 +27,107 @@ export type LockRunFlags = {
   readonly also?: readonly string[];
 };
 
-/** How often is looked at what is left of the hold. */
-const lookEveryMs = 50;
-/** How long is tried to release a lock that was lost. */
+const checkEveryMs = 50;
+/** Timeout for releasing a lock that was lost. It expires anyway. */
 const lostReleaseMsMax = 1_000;
-/** After this time of waiting is said for whom. */
-const tellAfterMs = 1_000;
-/** How long is asked who has the lock. */
-const lookMsMax = 1_000;
+/** A wait that lasts this long is reported, with the lock's holder. */
+const reportWaitAfterMs = 1_000;
+const inspectMsMax = 1_000;
 
-/** Settles when the program has ended and the lock is released: with the program's exit code, or `lockLost`. */
+/** Resolves when the job has ended and the lock is released: with the program's exit code, or `lockLost`. */
 export async function runUnderLock(
   { client, flags }: Session<LockRunFlags>,
   name: string,
   command: readonly string[],
 ): Promise<Exit | number> {
   const { ttl, wait, grace = ttl / 5, owner = `${hostname()} process ${process.pid}`, limit = 1 } = flags;
-  if (grace > ttl / 3) return fail("usage", `--grace ${timeText(grace)} is more than a third of --ttl ${timeText(ttl)}`);
-  const giveUp = new AbortController();
-  let interrupted: NodeJS.Signals | undefined;
-  let program: Program | undefined;
-  const release = passSignals((signal) => {
-    if (program !== undefined) return program.signal(signal);
-    if (signal === "SIGWINCH") return;
-    interrupted ??= signal;
-    giveUp.abort();
-  });
-  const telling = setTimeout(() => void tellHolder(client, name, () => program === undefined), tellAfterMs);
+  if (grace > ttl / 3) return fail("usage", `--grace (${timeText(grace)}) must be at most a third of --ttl (${timeText(ttl)})`);
+  const relay = new SignalRelay();
+  const { stopped } = relay;
+  const reporting = setTimeout(() => void reportWait(client, name, () => relay.job === undefined), reportWaitAfterMs);
   try {
     const terms = given({ lockDelayMs: flags.lockDelay, reentryKey: flags.reentryKey });
-    const asked = { ttlMs: ttl, waitMs: wait, owner, signal: giveUp.signal };
+    const asked = { ttlMs: ttl, waitMs: wait, owner, signal: stopped };
     const acquired =
       flags.also === undefined
         ? await client.locks.acquire(name, { ...asked, limit, ...terms })
         : await client.locks.acquireAll([name, ...flags.also], asked);
-    clearTimeout(telling);
+    clearTimeout(reporting);
+    const interrupted = () => fail("failed", `${name}: interrupted by ${stopped.reason} while waiting for the lock`);
     if (!acquired.ok) {
-      if (interrupted !== undefined) return fail("failed", `${name}: ${interrupted} while waiting`);
-      return failWith(name, await withHolder(client, name, acquired.error));
+      const error = await withHolder(client, name, acquired.error);
+      return stopped.aborted ? interrupted() : failWith(name, error);
     }
     const hold: Hold & Partial<HoldOfAll> = acquired.value;
+    if (stopped.aborted) {
+      await hold.release();
+      return interrupted();
+    }
     hold.onReleaseAsked(({ by, reason }) =>
-      say(`${by ?? "Somebody"} asks for the lock ${name}${reason === null ? "." : `: ${reason}`}`),
+      say(`${by ?? "Another client"} requests the release of the lock ${name}${reason === null ? "." : `: ${reason}`}`),
     );
-    program = new Program(command, {
+    const variables = {
       KEYHOLD_LOCK: name,
       KEYHOLD_FENCE: String(hold.fences?.get(name) ?? hold.fence),
       KEYHOLD_LEASE: hold.leaseId,
       KEYHOLD_STORE: hold.storeId,
-    });
-    return await untilEnded(hold, program, grace);
+    };
+    const deadlineMs = hold.remainingMs();
+    if (deadlineMs === 0) return fail("lockLost", `the lock ${name} was lost before the program started`);
+    const job = new Job(command, { variables, deadlineMs });
+    relay.job = job;
+    return await untilEnded(hold, job, grace);
   } finally {
-    clearTimeout(telling);
-    release();
+    clearTimeout(reporting);
+    relay.close();
   }
 }
 
-/** Says for whom this process waits, if it still does when that is known. */
-async function tellHolder({ locks }: KeyholdClient, name: string, isWaiting: () => boolean): Promise<void> {
-  const read = await locks.inspect(name, { timeoutMs: lookMsMax });
+async function reportWait({ locks }: KeyholdClient, name: string, isWaiting: () => boolean): Promise<void> {
+  const read = await locks.inspect(name, { timeoutMs: inspectMsMax });
   const holder = read.ok ? read.value.holders[0] : undefined;
   if (holder !== undefined && isWaiting())
-    say(`Waiting for ${name}: held by ${holder.owner ?? holder.leaseId} under fence ${holder.fence}.`);
+    say(`Waiting for ${name}: held by ${holder.owner ?? holder.leaseId} (fence ${holder.fence}).`);
 }
 
-/** The error of an acquire with who has the lock, where that is why, and still so. */
+/** Adds the current holder to the error of an acquire that failed because the lock is held. */
 async function withHolder({ locks }: KeyholdClient, name: string, error: Failure): Promise<Failure> {
   if (error.code !== "lock_held" && error.code !== "wait_timeout") return error;
-  const read = await locks.inspect(name, { timeoutMs: lookMsMax });
+  const read = await locks.inspect(name, { timeoutMs: inspectMsMax });
   const holder = read.ok ? read.value.holders[0] : undefined;
   if (holder === undefined) return error;
   const { owner, leaseId, fence, remainingMs } = holder;
   return {
     ...error,
-    detail: `held by ${owner ?? leaseId} under fence ${fence}, for another ${timeText(remainingMs)} if not renewed`,
+    detail: `held by ${owner ?? leaseId} with fence ${fence}, which expires in ${timeText(remainingMs)} unless renewed`,
   };
 }
 
-async function untilEnded(hold: Hold, program: Program, graceMs: number): Promise<Exit | number> {
+async function untilEnded(hold: Hold, job: Job, graceMs: number): Promise<Exit | number> {
   let isLost = false;
-  const looking = setInterval(() => {
+  let deadline = performance.now() + hold.remainingMs();
+  const checking = setInterval(() => {
     const leftMs = hold.remainingMs();
-    if (leftMs === 0) {
-      program.signal("SIGKILL");
-    } else if (leftMs <= graceMs && !isLost) {
-      say(`The lock ${hold.name} cannot be renewed. The program is told to end, and killed in ${timeText(leftMs)}.`);
-      program.signal("SIGTERM");
-    } else return;
-    isLost = true;
-  }, lookEveryMs);
-  const code = await program.ended;
-  clearInterval(looking);
-  const reason = hold.remainingMs() === 0 ? String(hold.signal.reason?.message) : "no renewal was acknowledged";
-  // What the program left running must not go on either.
-  if (isLost) program.signal("SIGKILL");
-  // Without a way to the cluster, the lock ends by itself; nobody needs to wait for an answer.
+    if (isLost) {
+      // A late renewal does not revive a job that was told to stop.
+      if (leftMs === 0 || performance.now() >= deadline) job.signal("SIGKILL");
+    } else if (leftMs <= graceMs) {
+      isLost = true;
+      if (leftMs > 0) say(`Cannot renew the lock ${hold.name}. Sending SIGTERM now, and SIGKILL in ${timeText(leftMs)}.`);
+      job.signal(leftMs > 0 ? "SIGTERM" : "SIGKILL");
+    } else if (performance.now() + leftMs > deadline + checkEveryMs) {
+      deadline = performance.now() + leftMs;
+      job.extendDeadline(leftMs);
+    }
+  }, checkEveryMs);
+  const code = await job.ended;
+  clearInterval(checking);
+  // The watchdog may have killed the job while this process was suspended.
+  const hasExpired = hold.remainingMs() === 0;
+  isLost ||= hasExpired;
+  const reason = hasExpired ? String(hold.signal.reason?.message) : "no renewal was acknowledged";
   const released = await hold.release(isLost ? { timeoutMs: lostReleaseMsMax } : {});
-  if (isLost) return fail("lockLost", `the lock ${hold.name} was lost, and the program ended: ${reason}`);
-  if (!released.ok) say(`The lock ${hold.name} could not be released, and ends by itself within ${timeText(hold.ttlMs)}.`);
+  if (isLost) return fail("lockLost", `the lock ${hold.name} was lost, so the program was stopped: ${reason}`);
+  if (!released.ok) say(`Could not release the lock ${hold.name}. It will expire within ${timeText(hold.ttlMs)}.`);
   return code;
 }

@@ -15,28 +15,29 @@ import type { LockRunFlags } from "./lock-run.ts";
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("run"))
-    .description("run a program while holding a lock; it is ended before somebody else can get the lock")
-    .argument("<name>", "the lock")
-    .argument("<program...>", "after --, with its arguments")
-    .addOption(timeOption("--ttl <time>", "how long the lock outlives this machine", "15s"))
-    .addOption(timeOption("--wait <time>", "wait in the queue for so long; without it, try once", "0s"))
+    .description("run a program while holding a lock; it is stopped before another client can acquire the lock")
+    .argument("<name>", "lock name")
+    .argument("<program...>", "program and its arguments, after --")
+    .addOption(timeOption("--ttl <time>", "lease TTL: the lock expires this long after a crash", "15s"))
+    .addOption(timeOption("--wait <time>", "how long to wait for the lock; 0s tries once", "0s"))
     .option(
       "--grace <time>",
-      "how long the program has between SIGTERM and SIGKILL when the lock cannot be kept; a fifth of --ttl",
+      "time between SIGTERM and SIGKILL when the lock cannot be renewed (default: a fifth of --ttl)",
       duration,
     )
-    .option("--lock-delay <time>", "if this hold ends without a release, nobody gets the lock for so long; at most 1m", duration)
-    .option(
-      "--reentry-key <text>",
-      "whoever names the same key while this holds the lock gets it as well, such as a nested script",
-    )
+    .option("--lock-delay <time>", "keep the lock unavailable this long if it is lost without a release; at most 1m", duration)
+    .option("--reentry-key <text>", "make the lock reentrant: callers with the same key, such as nested scripts, share it")
     .addOption(
-      new Option("--also <names...>", "further locks: all are acquired, or none").conflicts(["limit", "lockDelay", "reentryKey"]),
+      new Option("--also <names...>", "more locks to acquire atomically: all or none").conflicts([
+        "limit",
+        "lockDelay",
+        "reentryKey",
+      ]),
     )
-    .option("--owner <text>", "who holds it, for people who look; by default this machine and process")
+    .option("--owner <text>", "owner to show in listings (default: host name and process ID)")
     .option(
       "--limit <number>",
-      "how many may hold the lock at once, if all of them say so; without it, this program alone",
+      "use the lock as a semaphore with this many holders; all must pass the same limit (default: 1)",
       integer(1, 100),
     )
     .addHelpText(
@@ -61,20 +62,20 @@ export function define(command: Command): void {
 
 function defineLs(command: Command): void {
   withClusterFlags(command.command("ls"), "table")
-    .description("list the locks that are held or waited for")
-    .argument("[prefix]", "only locks that begin with it", "")
+    .description("list locks that are held or have waiters")
+    .argument("[prefix]", "list only locks with this prefix", "")
     .addHelpText("after", examples("keyhold lock ls", "keyhold lock ls reports/ -o json"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, prefix) => {
         const read = await allItems((next) => client.locks.list({ prefix, limit: 1000, ...next }));
-        if (!read.ok) return failWith("the locks", read.error);
+        if (!read.ok) return failWith("listing locks", read.error);
         const { items } = read.value;
-        if (items.length === 0) say("No lock is held: keyhold lock run NAME -- PROGRAM");
+        if (items.length === 0) say("No locks are held.");
         await print({
           data: items,
           items,
           raw: items.map(({ name }) => name).join("\n"),
-          people: { heads: ["LOCK", "HOLDER", "FENCE", "ENDS IN", "WAITING"], rows: items.map(rowOf) },
+          people: { heads: ["LOCK", "HOLDER", "FENCE", "EXPIRES IN", "WAITING"], rows: items.map(rowOf) },
         });
         return "ok";
       }),
@@ -83,8 +84,8 @@ function defineLs(command: Command): void {
 
 function defineShow(command: Command): void {
   withClusterFlags(command.command("show"), "table")
-    .description("show a lock with its holder and its queue")
-    .argument("<name>")
+    .description("show a lock's holders and queue")
+    .argument("<name>", "lock name")
     .addHelpText("after", examples("keyhold lock show reports/nightly"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, name) => {
@@ -92,7 +93,7 @@ function defineShow(command: Command): void {
         if (!read.ok) return failWith(name, read.error);
         const { holders, queue, queueLength, delayMs } = read.value;
         const held = holders.map((holder) => [
-          holder.releaseAsked === undefined ? "holds it" : `was asked to let go by ${holder.releaseAsked.by ?? "somebody"}`,
+          holder.releaseAsked === undefined ? "holder" : `holder, release requested by ${holder.releaseAsked.by ?? "(unnamed)"}`,
           holder.owner ?? null,
           holder.leaseId,
           holder.fence,
@@ -100,20 +101,20 @@ function defineShow(command: Command): void {
         ]);
         if (delayMs !== undefined) held.push(["lock-delay", null, null, null, timeText(delayMs)]);
         const waiting = queue.map((waiter, place) => [
-          `waits, place ${place + 1}`,
+          `waiter ${place + 1}`,
           waiter.owner ?? null,
           waiter.leaseId,
           waiter.ticket,
           null,
         ]);
-        if (queueLength > queue.length) say(`${queueLength - queue.length} more wait.`);
+        if (queueLength > queue.length) say(`Waiters not shown: ${queueLength - queue.length}.`);
         await print({
           data: read.value,
           raw: holders.map(({ fence }) => fence).join("\n"),
           people:
             held.length + waiting.length === 0
               ? `${name} is free`
-              : { heads: ["", "OWNER", "LEASE", "FENCE OR TICKET", "ENDS IN"], rows: [...held, ...waiting] },
+              : { heads: ["", "OWNER", "LEASE", "FENCE OR TICKET", "EXPIRES IN"], rows: [...held, ...waiting] },
         });
         return "ok";
       }),
@@ -122,10 +123,13 @@ function defineShow(command: Command): void {
 
 function defineAsk(command: Command): void {
   withClusterFlags(command.command("ask"), "table")
-    .description("ask the holder of a lock to let go, and take nothing away")
-    .argument("<name>")
-    .option("-r, --reason <text>", "why, for the holder")
-    .option("--by <text>", "who asks; by default this user. Where nodes ask for tokens, the principal counts")
+    .description("ask the holder to release a lock, without forcing it")
+    .argument("<name>", "lock name")
+    .option("-r, --reason <text>", "reason to show to the holder")
+    .option(
+      "--by <text>",
+      "name to show to the holder (default: your user name); with authentication, your principal is used instead",
+    )
     .addHelpText("after", examples("keyhold lock ask reports/nightly --reason 'a new release is waiting'"))
     .action(
       onCluster<{ readonly reason?: string; readonly by?: string }, [string]>(async ({ client, flags, print }, name) => {
@@ -133,7 +137,7 @@ function defineAsk(command: Command): void {
         const asked = await client.locks.askForRelease(name, { by, ...(reason === undefined ? {} : { reason }) });
         if (!asked.ok) return failWith(name, asked.error);
         const fences = asked.value.fences.join(", ");
-        const people = `The holder of ${name} is told at its next renewal (fence ${fences}); keyhold lock show ${name}`;
+        const people = `requested the release of ${name} (fence ${fences}); the holder is notified at its next renewal`;
         await print({ data: asked.value, raw: fences, people });
         return "ok";
       }),
@@ -142,21 +146,21 @@ function defineAsk(command: Command): void {
 
 function defineBreak(command: Command): void {
   withClusterFlags(command.command("break"), "table")
-    .description("take a lock from its holder, who may not notice before its next renewal; of a shared lock, from the oldest")
-    .argument("<name>")
-    .option("-r, --reason <text>", "why, for the audit trail")
-    .addHelpText("after", examples("keyhold lock break reports/nightly --reason 'its machine is gone'"))
+    .description("force-release a lock, or the oldest hold of a shared lock; the holder may not notice until its next renewal")
+    .argument("<name>", "lock name")
+    .option("-r, --reason <text>", "reason to record in the audit log")
+    .addHelpText("after", examples("keyhold lock break reports/nightly --reason 'the host was decommissioned'"))
     .action(
       onCluster<{ readonly reason?: string }, [string]>(async ({ client, flags: { reason }, print }, name) => {
         const broken = await client.locks.break(name, given({ reason }));
         if (!broken.ok) return failWith(name, broken.error);
         const { fence, revision } = broken.value;
-        await print({ data: broken.value, raw: String(fence), people: `${name} was taken from the holder of fence ${fence}` });
+        await print({ data: broken.value, raw: String(fence), people: `force-released ${name} (fence ${fence})` });
         // Only a hint, so a caller who may not read the lock is not told. A waiter who got it by this break has a later fence.
         const read = await client.locks.inspect(name);
         const others = read.ok ? read.value.holders.map((holder) => holder.fence).filter((other) => other < revision) : [];
         if (others.length > 0)
-          say(`${name} is shared, and still held under fence ${others.join(", ")}: each break ends one hold.`);
+          say(`${name} is shared and still held with fence ${others.join(", ")}. Each break releases one holder.`);
         return "ok";
       }),
     );

@@ -13,16 +13,20 @@ const shownLengthMax = 60;
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("[prefix]", "only keys that begin with it", "")
-    .option("--keys", "leave the values out")
-    .addHelpText("after", examples("keyhold ls payments/", "keyhold ls payments/ -o raw | xargs keyhold del"))
+    .argument("[prefix]", "list only keys with this prefix", "")
+    .option("--keys", "omit the values")
+    .addHelpText(
+      "after",
+      examples("keyhold ls payments/", "keyhold ls payments/ -o raw | tr '\\n' '\\0' | xargs -0 -r keyhold del --"),
+    )
     .action(
       onCluster<{ readonly keys?: true }, [string]>(async ({ client, flags, print, format }, prefix) => {
         const keysOnly = flags.keys === true || format === "raw";
         const read = await allItems((next) => client.config.list({ prefix, keysOnly, limit: 1000, ...next }));
-        if (!read.ok) return failWith(prefix === "" ? "the keys" : prefix, read.error);
+        if (!read.ok) return failWith(prefix === "" ? "listing keys" : prefix, read.error);
         const { items } = read.value;
-        if (items.length === 0) say(prefix === "" ? "There are no keys yet: keyhold put app/theme dark" : "No key begins so.");
+        if (items.length === 0)
+          say(prefix === "" ? "No keys yet. Create one with: keyhold put app/theme dark" : `No keys start with ${prefix}`);
         const value = (item: (typeof items)[number]) => (keysOnly ? [] : [inOneLine(shownValue(item.value), shownLengthMax)]);
         await print({
           data: items,

@@ -20,7 +20,7 @@ export function define(command: Command): void {
     .action(
       onCluster<object, []>(async ({ client, print }) => {
         const status = await client.cluster.status();
-        if (!status.ok) return failWith("the cluster", status.error);
+        if (!status.ok) return failWith("cluster status", status.error);
         await print(reportOf(status.value.members));
         return "ok";
       }),

@@ -12,13 +12,13 @@ type Flags = { readonly comment?: string; readonly ifRevision?: number };
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("<key>")
+    .argument("<key>", "key with a JSON value")
     .argument(
       "<patch>",
-      "a JSON merge patch: its members replace those of the value, and null removes one; what is no object replaces all",
+      "JSON merge patch (RFC 7396): fields replace stored fields, null removes a field, and a non-object replaces the whole value",
     )
-    .option("--if-revision <number>", "only if the key still has this revision", revision)
-    .option("-m, --comment <text>", "why, for the people who look later")
+    .option("--if-revision <number>", "write only if the key is at this revision", revision)
+    .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText("after", examples(`keyhold patch payments/pool '{"size":24,"legacy":null}'`))
     .action(
       onCluster<Flags, [string, string]>(async ({ client, flags, print }, key, text) => {
@@ -29,7 +29,7 @@ export function define(command: Command): void {
         const written = await client.config.patch(key, patch.value.value, given({ comment: flags.comment, expect }));
         if (!written.ok) return failWith(key, written.error);
         const { modRevision } = written.value;
-        await print({ data: written.value, raw: String(modRevision), people: `${key} is at revision ${modRevision}` });
+        await print({ data: written.value, raw: String(modRevision), people: `${key} patched at revision ${modRevision}` });
         return "ok";
       }),
     );

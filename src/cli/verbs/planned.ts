@@ -13,7 +13,7 @@ import type { Exit } from "../terminal/exit-codes.ts";
 import { fail, failWith, say, showProgress } from "../terminal/messages.ts";
 import { type Report, shownValue } from "../terminal/output.ts";
 import { inOneLine } from "../terminal/text.ts";
-import { conflictText } from "./conflicts.ts";
+import { conflictLines } from "./conflicts.ts";
 
 const shownLengthMax = 50;
 
@@ -27,7 +27,7 @@ export function documentAt(path: string): Result<Document, string> {
     const read = /\.env$/.test(path) ? readEnvironmentFile(text) : readDocument(text);
     return read.ok ? read : { ok: false, error: `${path} ${read.error}` };
   } catch (error) {
-    return { ok: false, error: `${path} cannot be read: ${reasonOf(error)}` };
+    return { ok: false, error: `cannot read ${path}: ${reasonOf(error)}` };
   }
 }
 
@@ -38,14 +38,14 @@ export async function planFor(
   options: { readonly prune: boolean; readonly force: boolean },
 ): Promise<Planned> {
   const cluster = await client.cluster.status();
-  if (!cluster.ok) return { exit: failWith("the cluster", cluster.error) };
+  if (!cluster.ok) return { exit: failWith("cluster status", cluster.error) };
   // The revision of another store says nothing about this one.
   const isOfThisStore = document.exportedFrom?.storeId === cluster.value.storeId;
   const { entries } = document;
   const known: Document = { entries, exportedFrom: isOfThisStore ? document.exportedFrom : undefined };
   const prefix = prefixToRead(known);
   const read = await allItems((next) => client.config.list({ prefix, limit: 1000, ...next }));
-  if (!read.ok) return { exit: failWith("the keys", read.error) };
+  if (!read.ok) return { exit: failWith("listing keys", read.error) };
   const present = new Map<string, ConfigItem>(read.value.items.map((item) => [item.key, item]));
   const bases = new Map<string, Base>();
   for (const key of options.force ? [] : keysToCompare(known, present)) {
@@ -61,11 +61,11 @@ export async function planFor(
 /** Shows each conflict, three-way, and says how to go on; undefined when there is none. */
 export function refuseConflicts({ conflicts }: Plan): Exit | undefined {
   if (conflicts.length === 0) return undefined;
-  for (const { key, ...versions } of conflicts) say(`${key}\n${conflictText(versions)}\n`);
-  const keys = conflicts.length === 1 ? "1 key was" : `${conflicts.length} keys were`;
+  for (const { key, ...versions } of conflicts) say(key, ...conflictLines(versions), "");
+  const keys = conflicts.length === 1 ? "1 key has" : `${conflicts.length} keys have`;
   return fail(
     "conflict",
-    `${keys} changed since the revision that the file names, by somebody else or by an earlier apply; nothing is written. Export again, or --force`,
+    `nothing was written: ${keys} changed since the file's revision, through another client or an earlier apply. Export again, or overwrite with --force`,
   );
 }
 
@@ -78,7 +78,7 @@ export function reportOf({ steps, kept }: Plan): Report {
     after: step.after?.value ?? null,
   }));
   const shown = (value: unknown) => (value === undefined ? "" : inOneLine(shownValue(value), shownLengthMax));
-  for (const key of kept) say(`${key} stays as somebody else has changed it.`);
+  for (const key of kept) say(`Kept ${key}: it changed in the store after the export.`);
   return {
     data: items,
     items,
@@ -87,7 +87,7 @@ export function reportOf({ steps, kept }: Plan): Report {
       steps.length === 0
         ? "nothing differs"
         : {
-            heads: ["CHANGE", "KEY", "NOW", "THEN"],
+            heads: ["CHANGE", "KEY", "CURRENT", "NEW"],
             rows: steps.map((step) => [kindOf(step), step.key, shown(step.before?.value), shown(step.after?.value)]),
           },
   };
@@ -107,7 +107,7 @@ export async function tryOut(client: KeyholdClient, steps: readonly Step[]): Pro
     // What is wrong is not this value, and would be with the next one, too.
     if (checked.error.code !== "schema_violation" && checked.error.code !== "permission_denied") break;
   }
-  say("Nothing is written.");
+  say("Dry run: nothing was written.");
   return exit;
 }
 
@@ -143,14 +143,16 @@ async function writeTogether(client: KeyholdClient, steps: readonly Step[], comm
   // More than a transaction may hold; or some members do not know transactions yet.
   if (!done.ok && (done.error.code === "too_large" || done.error.code === "upgrade_in_progress"))
     return writeInTurn(client, steps, comment);
-  if (!done.ok) return failWith(steps.length === 1 ? (steps[0]?.key ?? "") : "the changes", done.error);
+  if (!done.ok) return failWith(steps.length === 1 ? (steps[0]?.key ?? "") : "applying the changes", done.error);
   if (done.value.succeeded) {
     const keys = steps.length === 1 ? "1 key" : `${steps.length} keys`;
-    say(`${keys} written at revision ${done.value.revision}. To edit the same file again, let it name this revision.`);
+    say(
+      `${keys} written at revision ${done.value.revision}. Before you edit and apply an exported file again, set its revision to ${done.value.revision}.`,
+    );
     return "ok";
   }
   const changed = steps[done.value.unmet ?? 0]?.key;
-  return fail("conflict", `${changed} was changed by somebody else meanwhile; nothing is written. The same command looks again`);
+  return fail("conflict", `nothing was written: another client changed ${changed} during this command. Run it again`);
 }
 
 async function writeInTurn(client: KeyholdClient, steps: readonly Step[], comment: string | undefined): Promise<Exit | number> {
@@ -164,7 +166,7 @@ async function writeInTurn(client: KeyholdClient, steps: readonly Step[], commen
       continue;
     }
     progress(steps.length);
-    say(`${index} of ${steps.length} changes were written; the same command goes on with the rest.`);
+    say(`${index} of ${steps.length} changes were written. Run the same command again to write the rest.`);
     return written === undefined ? 128 + constants.signals[signal ?? "SIGINT"] : failWith(step.key, written.error);
   }
   return "ok";

@@ -1,11 +1,13 @@
 /**
  * This file is `keyhold policy`: what all keys that begin alike ask of their writers, besides a schema.
  */
+
 import type { Command } from "commander";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
 import { integer, lifetime } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 import { shownValue } from "../terminal/output.ts";
+import { commandLine } from "../terminal/shell.ts";
 import { defineRuleVerbs, prefixText } from "./rules.ts";
 
 type SetFlags = {
@@ -23,16 +25,16 @@ const count = integer(0, Number.MAX_SAFE_INTEGER);
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("set"), "table")
-    .description("set the policy of a prefix, in place of the one that it has")
+    .description("create or replace the policy for a prefix")
     .argument("<prefix>", prefixText)
-    .option("--needs-condition", "refuse writes that do not say which version they expect")
-    .option("--needs-comment", "refuse values without a comment")
-    .option("--needs-approval", "refuse changes that no second principal has approved: keyhold staged")
-    .option("--keys <number>", "how many keys there may be", count)
-    .option("--bytes <number>", "how many bytes their values may have together", count)
-    .option("--keep-versions <number>", "how many old versions of a key stay when others are dropped", count)
-    .option("--keep-for <time>", "how long they stay then, such as 90d", lifetime)
-    .option("-m, --comment <text>", "why, for the people who look later")
+    .option("--needs-condition", "reject writes without a precondition, such as --if-revision")
+    .option("--needs-comment", "reject writes without a comment")
+    .option("--needs-approval", "require a second principal to approve each change (see keyhold staged)")
+    .option("--keys <number>", "maximum number of keys", count)
+    .option("--bytes <number>", "maximum total size of the values, in bytes", count)
+    .option("--keep-versions <number>", "number of old versions per key that survive compaction", count)
+    .option("--keep-for <time>", "how long old versions survive compaction, such as 90d", lifetime)
+    .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText(
       "after",
       examples(
@@ -53,21 +55,24 @@ export function define(command: Command): void {
           ...(keepFor === undefined ? {} : { keptMsMax: keepFor }),
         };
         if (Object.keys(policy).length === 0)
-          return fail("usage", `say what the policy asks for; to take it away: keyhold policy rm ${prefix}`);
+          return fail(
+            "usage",
+            `a policy needs at least one rule (see --help). To delete the policy, run: ${commandLine("policy rm", [prefix])}`,
+          );
         const written = await client.config.policies.set(prefix, policy, comment === undefined ? {} : { comment });
         if (!written.ok) return failWith(prefix, written.error);
-        const people = `the policy of ${prefix} is ${written.value.created ? "set" : "changed"}`;
+        const people = `${written.value.created ? "created" : "updated"} the policy for ${prefix}`;
         await print({ data: written.value, raw: String(written.value.modRevision), people });
         return "ok";
       }),
     );
   withClusterFlags(command.command("ls"), "table")
-    .description("list the policies, with the keys and bytes that there are")
+    .description("list policies with their current key counts and sizes")
     .addHelpText("after", examples("keyhold policy ls"))
     .action(
       onCluster<object, []>(async ({ client, print }) => {
         const read = await client.config.policies.usage();
-        if (!read.ok) return failWith("the policies", read.error);
+        if (!read.ok) return failWith("listing policies", read.error);
         const { items } = read.value;
         const rows = items.map(({ prefix, policy, keys, bytes }) => [prefix, keys, bytes, shownValue(policy)]);
         const raw = items.map(({ prefix }) => prefix).join("\n");

@@ -10,14 +10,14 @@ import { examples, failWith, say } from "../terminal/messages.ts";
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("ls"), "table")
-    .description("list the principals and their roles")
+    .description("list principals and their roles")
     .addHelpText("after", examples("keyhold principal ls"))
     .action(
       onCluster<object, []>(async ({ client, print }) => {
         const read = await allItems((next) => client.identity.principals({ limit: 1000, ...next }));
-        if (!read.ok) return failWith("the principals", read.error);
+        if (!read.ok) return failWith("listing principals", read.error);
         const { items } = read.value;
-        if (items.length === 0) say("There are no principals.");
+        if (items.length === 0) say("No principals.");
         await print({
           data: items,
           items,
@@ -35,41 +35,47 @@ export function define(command: Command): void {
       }),
     );
   withClusterFlags(command.command("set"), "table")
-    .description("make a principal, or replace its roles")
-    .argument("<name>")
-    .argument("[roles...]", "none: it may do nothing")
+    .description("create a principal, or replace its roles")
+    .argument("<name>", "principal name")
+    .argument("[roles...]", "roles to assign; without any, the principal has no permissions")
     .addHelpText("after", examples("keyhold principal set invoices billing"))
     .action(
       onCluster<object, [string, readonly string[]]>(async ({ client, print }, name, roles) => {
         const written = await client.identity.putPrincipal(name, roles);
         if (!written.ok) return failWith(name, written.error);
-        await print({ data: written.value, raw: name, people: `${name} ${written.value.created ? "is made" : "is changed"}` });
+        await print({
+          data: written.value,
+          raw: name,
+          people: `${written.value.created ? "created" : "updated"} principal ${name}`,
+        });
         return "ok";
       }),
     );
   withClusterFlags(command.command("limit"), "table")
-    .description("say how many leases a principal may have, those of its locks and waits among them")
-    .argument("<name>")
-    .argument("<leases>", "a number, or `none`", (text) => (text === "none" ? null : integer(0, 100_000)(text)))
+    .description("limit a principal's leases, including those for its locks and lock waits")
+    .argument("<name>", "principal name")
+    .argument("<leases>", 'maximum number of leases, or "none" for no limit', (text) =>
+      text === "none" ? null : integer(0, 100_000)(text),
+    )
     .addHelpText("after", examples("keyhold principal limit invoices 100", "keyhold principal limit invoices none"))
     .action(
       onCluster<object, [string, number | null]>(async ({ client, print }, name, leasesMax) => {
         const written = await client.identity.limitPrincipal(name, { leasesMax });
         if (!written.ok) return failWith(name, written.error);
-        const people = leasesMax === null ? `${name} may have any number of leases` : `${name} may have ${leasesMax} leases`;
+        const people = leasesMax === null ? `${name} has no lease limit` : `${name} has a lease limit of ${leasesMax}`;
         await print({ data: written.value, raw: name, people });
         return "ok";
       }),
     );
   withClusterFlags(command.command("rm"), "table")
-    .description("delete a principal with its tokens")
-    .argument("<name>")
+    .description("delete a principal and its tokens")
+    .argument("<name>", "principal name")
     .addHelpText("after", examples("keyhold principal rm invoices"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, name) => {
         const deleted = await client.identity.deletePrincipal(name);
         if (!deleted.ok) return failWith(name, deleted.error);
-        await print({ data: deleted.value, raw: name, people: `${name} is deleted, with its tokens` });
+        await print({ data: deleted.value, raw: name, people: `deleted principal ${name} and its tokens` });
         return "ok";
       }),
     );

@@ -25,16 +25,20 @@ type Flags = {
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("<key>")
-    .argument("[value]", "JSON, or else a string")
-    .option("-f, --file <path>", "take the value from a file; - is standard input")
-    .option("--string", "the value is a string, also when it looks like JSON")
-    .option("--type <content-type>", "the content type, such as text/plain; by default that of the file's name")
-    .option("--create", "only if the key does not exist")
-    .option("--if-revision <number>", "only if the key still has this revision", revision)
-    .option("--if-held <lock@fence>", "only while this hold has its lock; under lock run: $KEYHOLD_LOCK@$KEYHOLD_FENCE", guard)
-    .option("--lease <id>", "delete the key when this lease ends")
-    .option("-m, --comment <text>", "why, for the people who look later")
+    .argument("<key>", "key to write")
+    .argument("[value]", "parsed as JSON if valid, otherwise stored as a string")
+    .option("-f, --file <path>", "read the value from a file; - reads standard input")
+    .option("--string", "store the value as a string even if it looks like JSON")
+    .option("--type <content-type>", "content type, such as text/plain (default: inferred from the file extension)")
+    .option("--create", "write only if the key does not exist")
+    .option("--if-revision <number>", "write only if the key is at this revision", revision)
+    .option(
+      "--if-held <lock@fence>",
+      'write only while the lock is held with this fencing token; under lock run, pass "$KEYHOLD_LOCK@$KEYHOLD_FENCE"',
+      guard,
+    )
+    .option("--lease <id>", "attach the key to a lease, so that it is deleted when the lease expires or is revoked")
+    .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText(
       "after",
       examples(
@@ -61,7 +65,7 @@ export function define(command: Command): void {
         await print({
           data: written.value,
           raw: String(modRevision),
-          people: `${key} ${created ? "created" : "changed"} at revision ${modRevision}`,
+          people: `${key} ${created ? "created" : "updated"} at revision ${modRevision}`,
         });
         return "ok";
       }),
@@ -75,7 +79,7 @@ function expectationOf({ create, ifRevision }: Flags): Expectation | undefined {
 
 function givenValue(text: string | undefined, { file, string, type }: Flags): Result<Typed, string> {
   if ((text === undefined) === (file === undefined)) {
-    return { ok: false, error: "one value is needed: as an argument, or with --file (- is standard input)" };
+    return { ok: false, error: "pass exactly one value: as an argument, or with --file (- reads standard input)" };
   }
   if (text !== undefined) return string === true || type !== undefined ? ok(text, type) : typedArgument(text);
   const path = file ?? "-";
@@ -83,7 +87,7 @@ function givenValue(text: string | undefined, { file, string, type }: Flags): Re
     const bytes = readFileSync(path === "-" ? 0 : path);
     return string === true ? ok(bytes.toString("utf8"), type) : typedFile(path, bytes, type);
   } catch (error) {
-    return { ok: false, error: `${path === "-" ? "standard input" : path} cannot be read: ${reasonOf(error)}` };
+    return { ok: false, error: `cannot read ${path === "-" ? "standard input" : path}: ${reasonOf(error)}` };
   }
 }
 

@@ -1,29 +1,36 @@
 /**
- * This file is `keyhold render`: keeps a file that is made of a template and config, and runs a command after each change of it.
+ * `keyhold render` keeps a file up to date from a template, and runs a reload command after each change.
  */
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import type { Command } from "commander";
 import { liveKeys } from "../cluster/live-keys.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster.ts";
+import { replaceFile } from "../documents/replace-file.ts";
 import { parseTemplate, render } from "../documents/template.ts";
 import { reasonOf } from "../documents/values.ts";
+import { Job } from "../programs/job.ts";
+import { Latest } from "../programs/latest.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
+import { timeOption } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { writeData } from "../terminal/output.ts";
+import { timeText } from "../terminal/text.ts";
 
-type Flags = { readonly out?: string; readonly once?: true; readonly timeout: number };
+type Flags = { readonly out?: string; readonly once?: true; readonly reloadTimeout: number; readonly timeout: number };
 
-/** As many keys as one watch can name. */
+/** The limit on the targets of one watch. */
 const keysMax = 100;
+/** Time between SIGTERM and SIGKILL for a reload command. */
+const reloadGraceMs = 5_000;
 
-/** Describes the verb. */
+/** Defines the subcommand. */
 export function define(command: Command): void {
   withClusterFlags(command)
-    .argument("<template>", "a file with places such as {{ payments/pool .size | 10 }}")
-    .argument("[reload...]", "after --: a command to run when the file has changed")
-    .option("-o, --out <file>", "the file to keep; without it the text is printed once")
-    .option("--once", "write it once, and end")
+    .argument("<template>", 'file with placeholders such as {{ payments/pool .size | 10 }}; {{ "{{" }} gives literal braces')
+    .argument("[reload...]", "command to run after the output changes, after --")
+    .option("-o, --out <file>", "file to keep up to date (default: print once to standard output)")
+    .option("--once", "write the file once and exit; exit code 1 if the reload command fails")
+    .addOption(timeOption("--reload-timeout <time>", "stop a reload command that runs longer; 0s for no limit", "30s"))
     .addHelpText("after", examples("keyhold render nginx.tmpl -o nginx.conf -- nginx -s reload", "keyhold render motd.tmpl"))
     .action(onCluster<Flags, [string, readonly string[]]>(keep));
 }
@@ -33,32 +40,56 @@ async function keep({ client, flags }: Session<Flags>, path: string, reload: rea
   if (!template.ok) return fail("usage", template.error);
   const { keys } = template.value;
   if (keys.length === 0 || keys.length > keysMax)
-    return fail("usage", `${path} names ${keys.length} keys; 1 to ${keysMax} are possible`);
+    return fail("usage", `${path} uses ${keys.length} keys; a template must use 1 to ${keysMax}`);
   const stop = new AbortController();
   for (const name of ["SIGINT", "SIGTERM"] as const) process.once(name, () => stop.abort());
+  const { signal } = stop;
   const targets = keys.map((key) => ({ kind: "config" as const, key }));
+  const updates = new Latest(liveKeys(client, { targets, firstMsMax: flags.timeout, signal }));
   let isWritten = false;
-  for await (const live of liveKeys(client, { targets, firstMsMax: flags.timeout, signal: stop.signal })) {
+  for (let live = await updates.next(); live !== undefined && !signal.aborted; live = await updates.next()) {
     if (!live.ok) return failWith(path, live.error);
     const text = render(template.value, new Map([...live.value].map(([key, { value }]) => [key, value])));
     if (!text.ok) {
       if (!isWritten) return fail("notFound", `${path}, ${text.error}`);
-      say(`${flags.out} stays as it is: ${path}, ${text.error}`);
+      say(`Leaving ${flags.out} unchanged: ${path}, ${text.error}`);
       continue;
     }
-    if (flags.out === undefined) {
-      process.stdout.write(text.value);
-      return "ok";
-    }
-    try {
-      if (replaceFile(flags.out, text.value) && reload.length > 0) await runReload(reload);
-    } catch (error) {
-      return fail("noRoom", `${flags.out} cannot be written: ${reasonOf(error)}`);
-    }
+    const exit = await publish(text.value, { flags, reload, signal });
+    if (exit === "noRoom" || flags.once === true || flags.out === undefined) return exit;
     isWritten = true;
-    if (flags.once === true) return "ok";
   }
   return "ok";
+}
+
+type Publishing = { readonly flags: Flags; readonly reload: readonly string[]; readonly signal: AbortSignal };
+
+/** Writes the output, and runs the reload command if it changed. Prints every failure. */
+async function publish(text: string, { flags, reload, signal }: Publishing): Promise<Exit> {
+  if (flags.out === undefined) {
+    writeData(text);
+    return "ok";
+  }
+  try {
+    if (!replaceFile(flags.out, text) || reload.length === 0) return "ok";
+  } catch (error) {
+    return fail("noRoom", `cannot write ${flags.out}: ${reasonOf(error)}`);
+  }
+  const job = new Job(reload, { isHook: true });
+  const stopJob = () => void job.stop(reloadGraceMs);
+  let isLate = false;
+  const expire = () => {
+    isLate = true;
+    stopJob();
+  };
+  const timer = flags.reloadTimeout === 0 ? undefined : setTimeout(expire, flags.reloadTimeout);
+  signal.addEventListener("abort", stopJob);
+  const code = await job.ended;
+  clearTimeout(timer);
+  signal.removeEventListener("abort", stopJob);
+  if (code === 0 && !isLate) return "ok";
+  const why = isLate ? `timed out after ${timeText(flags.reloadTimeout)} (--reload-timeout)` : `exited with code ${code}`;
+  return fail("failed", `wrote ${flags.out}, but the reload command ${reload[0]} ${why}`);
 }
 
 function templateAt(path: string): ReturnType<typeof parseTemplate> {
@@ -66,32 +97,6 @@ function templateAt(path: string): ReturnType<typeof parseTemplate> {
     const template = parseTemplate(readFileSync(path, "utf8"));
     return template.ok ? template : { ok: false, error: `${path}, ${template.error}` };
   } catch (error) {
-    return { ok: false, error: `${path} cannot be read: ${reasonOf(error)}` };
-  }
-}
-
-/** Whether the file has changed. Its readers see the old text or the new one, never a part; its mode stays. Throws when it cannot be written. */
-function replaceFile(path: string, text: string): boolean {
-  let mode = 0o644;
-  try {
-    if (readFileSync(path, "utf8") === text) return false;
-    mode = statSync(path).mode & 0o777;
-  } catch (error) {
-    if (!(error instanceof Error && "code" in error && error.code === "ENOENT")) throw error;
-  }
-  const draft = `${path}.${process.pid}`;
-  writeFileSync(draft, text, { mode });
-  renameSync(draft, path);
-  return true;
-}
-
-/** A reload that fails is said; the file is kept all the same, and the next change tries again. */
-async function runReload([file = "", ...args]: readonly string[]): Promise<void> {
-  const child = spawn(file, args, { stdio: ["ignore", "inherit", "inherit"] });
-  try {
-    const [code, signal] = (await once(child, "exit")) as [number | null, string | null];
-    if (code !== 0) say(`${file} ended with ${signal ?? `code ${code}`}.`);
-  } catch (error) {
-    say(`${file} could not be started: ${reasonOf(error)}`);
+    return { ok: false, error: `cannot read ${path}: ${reasonOf(error)}` };
   }
 }

@@ -1,38 +1,43 @@
 /**
  * This file is `keyhold role`: what roles grant.
  */
+
 import type { Command } from "commander";
 import type { Grant } from "../../../openapi/client/index.ts";
 import { grantText, parseGrant } from "../cluster/grants.ts";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { shellWord } from "../terminal/shell.ts";
 
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("ls"), "table")
-    .description("list the roles and what they grant")
+    .description("list roles and their permissions")
     .addHelpText("after", examples("keyhold role ls"))
     .action(
       onCluster<object, []>(async ({ client, print }) => {
         const read = await allItems((next) => client.identity.roles({ limit: 1000, ...next }));
-        if (!read.ok) return failWith("the roles", read.error);
+        if (!read.ok) return failWith("listing roles", read.error);
         const { items } = read.value;
         await print({
           data: items,
           items,
           raw: items.map(({ name }) => name).join("\n"),
-          people: { heads: ["ROLE", "GRANTS"], rows: items.map(({ name, grants }) => [name, grants.map(grantText).join(" ")]) },
+          people: {
+            heads: ["ROLE", "PERMISSIONS"],
+            rows: items.map(({ name, grants }) => [name, grants.map(grantText).join(" ")]),
+          },
         });
         return "ok";
       }),
     );
   withClusterFlags(command.command("set"), "table")
-    .description("make a role, or replace what it grants")
-    .argument("<name>")
+    .description("create a role, or replace its permissions")
+    .argument("<name>", "role name")
     .argument(
-      "<grants...>",
-      "each VERBS:KIND, or VERBS:KIND:NAME with a key or a lock; a * at the end means all that begin alike",
+      "<permissions...>",
+      "each is ACTIONS:KIND or ACTIONS:KIND:NAME, where NAME is a key, a lock, or a prefix followed by *",
     )
     .addHelpText("after", examples("keyhold role set billing 'read,write:config:billing/*' 'read,acquire:lock:billing/*'"))
     .action(
@@ -45,21 +50,22 @@ export function define(command: Command): void {
         }
         const written = await client.identity.putRole(name, grants);
         if (!written.ok) return failWith(name, written.error);
-        await print({ data: written.value, raw: name, people: `${name} ${written.value.created ? "is made" : "is changed"}` });
+        await print({ data: written.value, raw: name, people: `${written.value.created ? "created" : "updated"} role ${name}` });
         for (const { exact } of grants)
-          if (exact?.endsWith("/")) say(`${exact} is one name; for all that begin with it, write ${exact}*`);
+          if (exact?.endsWith("/"))
+            say(`${exact} matches only that exact name. To match the prefix, write ${shellWord(`${exact}*`)}`);
         return "ok";
       }),
     );
   withClusterFlags(command.command("rm"), "table")
-    .description("delete a role that nobody has")
-    .argument("<name>")
+    .description("delete a role that no principal has")
+    .argument("<name>", "role name")
     .addHelpText("after", examples("keyhold role rm billing"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, name) => {
         const deleted = await client.identity.deleteRole(name);
         if (!deleted.ok) return failWith(name, deleted.error);
-        await print({ data: deleted.value, raw: name, people: `${name} is deleted` });
+        await print({ data: deleted.value, raw: name, people: `deleted role ${name}` });
         return "ok";
       }),
     );

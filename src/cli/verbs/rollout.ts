@@ -1,6 +1,7 @@
 /**
  * This file is `keyhold rollout`: a new value that reaches some clients first.
  */
+
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { RolloutStep } from "../../../openapi/client/index.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
@@ -8,6 +9,7 @@ import { typedArgument } from "../documents/values.ts";
 import { given, integer, lifetime, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 import { shownValue } from "../terminal/output.ts";
+import { commandLine } from "../terminal/shell.ts";
 import { timeText } from "../terminal/text.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -20,17 +22,20 @@ type StartFlags = Expecting & {
 };
 
 const ifRevision = () =>
-  new Option("--if-revision <number>", "only if the key still has this revision").argParser((text) => ({
+  new Option("--if-revision <number>", "proceed only if the key is at this revision").argParser((text) => ({
     revision: revision(text),
   }));
-const ends = { promote: "give the new value to all clients now", abort: "take the new value from all clients" } as const;
+const ends = {
+  promote: "finish a rollout: all clients get the new value",
+  abort: "cancel a rollout: all clients get the old value",
+} as const;
 
 /** Describes the verbs. */
 export function define(command: Command): void {
   defineStart(command);
   withClusterFlags(command.command("show"), "table")
-    .description("show the steps of the rollout of a key")
-    .argument("<key>")
+    .description("show a rollout's steps and progress")
+    .argument("<key>", "key with a rollout in progress")
     .addHelpText("after", examples("keyhold rollout show flags/checkout"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, key) => {
@@ -38,16 +43,19 @@ export function define(command: Command): void {
         if (!read.ok) return failWith(key, read.error);
         const { rollout, updatedAt } = read.value;
         if (rollout === undefined)
-          return fail("notFound", `${key} has no rollout; keyhold history ${key} says how the last one ended`);
+          return fail(
+            "notFound",
+            `${key} has no rollout in progress. To see past rollouts, run: ${commandLine("history", [key])}`,
+          );
         const rows = rollout.steps.map(({ percent, forMs }, step) => [
           ...[shownValue(rollout.value), percent],
-          forMs === undefined ? "until it is decided" : timeText(forMs),
+          forMs === undefined ? "until promote or abort" : timeText(forMs),
           step === rollout.step ? updatedAt : null,
         ]);
         await print({
           data: rollout,
           raw: String(rollout.percent),
-          people: { heads: ["VALUE", "PERCENT", "FOR", "RUNNING SINCE"], rows },
+          people: { heads: ["VALUE", "PERCENT", "DURATION", "RUNNING SINCE"], rows },
         });
         return "ok";
       }),
@@ -56,7 +64,7 @@ export function define(command: Command): void {
     withClusterFlags(command.command(end), "table")
       .description(ends[end])
       .addOption(ifRevision())
-      .argument("<key>")
+      .argument("<key>", "key with a rollout in progress")
       .addHelpText("after", examples(`keyhold rollout ${end} flags/checkout`))
       .action(
         onCluster<Expecting, [string]>(async ({ client, flags, print }, key) => {
@@ -72,14 +80,18 @@ export function define(command: Command): void {
 
 function defineStart(command: Command): void {
   withClusterFlags(command.command("start"), "table")
-    .description("start a rollout, in place of one that is under way")
-    .argument("<key>", "it must have a value already")
-    .argument("<value>", "JSON, or else a string")
-    .requiredOption("--steps <list>", "percentages and their times; a last one without a time waits for promote or abort", steps)
-    .option("--label <name=value>", "clients with all of these labels get it in every step", label)
+    .description("start a rollout, replacing any that is in progress for the key")
+    .argument("<key>", "existing key")
+    .argument("<value>", "new value: parsed as JSON if valid, otherwise stored as a string")
+    .requiredOption(
+      "--steps <list>",
+      "comma-separated PERCENT:DURATION steps; a last step without a duration waits for promote or abort",
+      steps,
+    )
+    .option("--label <name=value>", "clients with all of these labels get the new value in every step; repeatable", label)
     .addOption(ifRevision())
-    .option("--health <key>", "abort as soon as this key is anything but true")
-    .option("-m, --comment <text>", "why, for the people who look later")
+    .option("--health <key>", "abort the rollout if this key's value is not true")
+    .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText(
       "after",
       examples(
@@ -94,7 +106,7 @@ function defineStart(command: Command): void {
         const options = given({ labels: flags.label, healthKey: flags.health, comment: flags.comment, expect: flags.ifRevision });
         const started = await client.config.rollouts.start(key, typed.value.value, { steps: flags.steps, ...options });
         if (!started.ok) return failWith(key, started.error);
-        const people = `the rollout of ${key} is at ${flags.steps[0]?.percent} %`;
+        const people = `started the rollout of ${key} at ${flags.steps[0]?.percent}%`;
         await print({ data: started.value, raw: String(started.value.modRevision), people });
         return "ok";
       }),
@@ -110,6 +122,6 @@ function steps(text: string): readonly RolloutStep[] {
 
 function label(text: string, others: Labels = {}): Labels {
   const [, name, value] = /^([^=]+)=(.*)$/.exec(text) ?? [];
-  if (name === undefined || value === undefined) throw new InvalidArgumentError(`${text} is no label such as ring=canary.`);
+  if (name === undefined || value === undefined) throw new InvalidArgumentError("Expected NAME=VALUE, such as ring=canary.");
   return { ...others, [name]: value };
 }

@@ -9,13 +9,13 @@ import { examples, failWith } from "../terminal/messages.ts";
 import { rawOf } from "../terminal/output.ts";
 
 /** The argument of all their verbs. */
-export const prefixText = "what the keys begin with, such as payments/";
+export const prefixText = "key prefix, such as payments/";
 
 /** Describes `get` and `rm`; `noun` is the name of the verb above them. */
 export function defineRuleVerbs(command: Command, noun: "schema" | "policy"): void {
   const rulesOf = ({ config }: KeyholdClient) => (noun === "schema" ? config.schemas : config.policies);
   withClusterFlags(command.command("get"), "raw")
-    .description(`print the ${noun} of a prefix`)
+    .description(`print the ${noun} for a prefix`)
     .argument("<prefix>", prefixText)
     .addHelpText("after", examples(`keyhold ${noun} get payments/ > payments.json`))
     .action(
@@ -23,19 +23,19 @@ export function defineRuleVerbs(command: Command, noun: "schema" | "policy"): vo
         const read = await rulesOf(client).get(prefix);
         if (!read.ok) return failWith(prefix, read.error);
         const { value } = read.value;
-        await print({ data: value, raw: rawOf(value), people: exactJson.stringify(value, undefined, 2) });
+        await print({ data: value, raw: rawOf(value), people: exactJson.stringify(value, undefined, 2).split("\n") });
         return "ok";
       }),
     );
   withClusterFlags(command.command("rm"), "table")
-    .description(`delete the ${noun} of a prefix`)
+    .description(`delete the ${noun} for a prefix`)
     .argument("<prefix>", prefixText)
     .addHelpText("after", examples(`keyhold ${noun} rm payments/`))
     .action(
       onCluster<object, [string]>(async ({ client, print }, prefix) => {
         const deleted = await rulesOf(client).delete(prefix);
         if (!deleted.ok) return failWith(prefix, deleted.error);
-        await print({ data: deleted.value, raw: prefix, people: `the ${noun} of ${prefix} is deleted` });
+        await print({ data: deleted.value, raw: prefix, people: `deleted the ${noun} for ${prefix}` });
         return "ok";
       }),
     );

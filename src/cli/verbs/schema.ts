@@ -16,11 +16,11 @@ type SetFlags = { readonly force?: true; readonly comment?: string };
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("set"), "table")
-    .description("refuse values that are not what a schema takes, from now on")
+    .description("require values under a prefix to match a JSON Schema")
     .argument("<prefix>", prefixText)
-    .argument("<file>", "the JSON Schema (2020-12); - is standard input")
-    .option("--force", "also when values break it that are there already")
-    .option("-m, --comment <text>", "why, for the people who look later")
+    .argument("<file>", "JSON Schema file (draft 2020-12); - reads standard input")
+    .option("--force", "set the schema even if existing values violate it")
+    .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText("after", examples("keyhold schema set payments/ payments.schema.json -m 'sizes are numbers'"))
     .action(
       onCluster<SetFlags, [string, string]>(async ({ client, flags, print }, prefix, file) => {
@@ -30,18 +30,18 @@ export function define(command: Command): void {
         if (!written.ok) {
           const exit = failWith(prefix, written.error);
           if (written.error.code === "schema_violation" && flags.force === undefined)
-            say("Mend the values that break it, or set it all the same with --force.");
+            say("Fix the values that violate the schema, or set it anyway with --force.");
           return exit;
         }
-        const people = `the schema of ${prefix} is ${written.value.created ? "set" : "changed"}`;
+        const people = `${written.value.created ? "created" : "updated"} the schema for ${prefix}`;
         await print({ data: written.value, raw: String(written.value.modRevision), people });
         return "ok";
       }),
     );
   withClusterFlags(command.command("check"), "table")
-    .description("say which values break a schema; without a file, the one that is set")
+    .description("validate existing values against a schema")
     .argument("<prefix>", prefixText)
-    .argument("[file]", "a schema that is to be set; - is standard input")
+    .argument("[file]", "schema file to try (default: the prefix's current schema); - reads standard input")
     .addHelpText("after", examples("keyhold schema check payments/", "keyhold schema check payments/ payments.schema.json"))
     .action(
       onCluster<object, [string, string | undefined]>(async ({ client, print }, prefix, file) => {
@@ -51,17 +51,17 @@ export function define(command: Command): void {
         if (present?.ok === false) return failWith(prefix, present.error);
         const checked = await client.config.schemas.check(prefix, given?.value ?? (present?.value.value as object));
         if (!checked.ok) return failWith(prefix, checked.error);
-        await print({ data: checked.value, raw: "valid", people: `all values of ${prefix} are what the schema takes` });
+        await print({ data: checked.value, raw: "valid", people: `all values under ${prefix} match the schema` });
         return "ok";
       }),
     );
   withClusterFlags(command.command("ls"), "table")
-    .description("list the schemas")
+    .description("list schemas")
     .addHelpText("after", examples("keyhold schema ls"))
     .action(
       onCluster<object, []>(async ({ client, print }) => {
         const read = await allItems((next) => client.config.schemas.list({ limit: 100, ...next }));
-        if (!read.ok) return failWith("the schemas", read.error);
+        if (!read.ok) return failWith("listing schemas", read.error);
         const { items } = read.value;
         const rows = items.map(({ prefix, value, updatedAt, comment }) => [prefix, shownValue(value), updatedAt, comment]);
         const heads = ["PREFIX", "SCHEMA", "UPDATED", "COMMENT"];
@@ -77,6 +77,6 @@ function schemaIn(file: string): Result<object, string> {
     const read = typedFile(file, readFileSync(file === "-" ? 0 : file), "application/json");
     return read.ok ? { ok: true, value: read.value.value as object } : read;
   } catch (error) {
-    return { ok: false, error: `${file} cannot be read: ${reasonOf(error)}` };
+    return { ok: false, error: `cannot read ${file}: ${reasonOf(error)}` };
   }
 }

@@ -1,6 +1,7 @@
 /**
  * This file is `keyhold staged`: changes that one principal proposes, and another one approves.
  */
+
 import type { Command } from "commander";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
@@ -8,20 +9,21 @@ import { typedArgument } from "../documents/values.ts";
 import { given, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { shownValue } from "../terminal/output.ts";
+import { commandLine } from "../terminal/shell.ts";
 
 /** Describes the verbs. */
 export function define(command: Command): void {
   definePut(command);
   withClusterFlags(command.command("ls"), "table")
-    .description("list the changes that wait for an approval")
-    .argument("[prefix]", "only keys that begin with it", "")
+    .description("list changes that await approval")
+    .argument("[prefix]", "list only keys with this prefix", "")
     .addHelpText("after", examples("keyhold staged ls prod/"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, prefix) => {
         const read = await allItems((next) => client.config.staged.list({ prefix, ...next }));
-        if (!read.ok) return failWith("the staged changes", read.error);
+        if (!read.ok) return failWith("listing staged changes", read.error);
         const { items } = read.value;
-        if (items.length === 0) say("Nothing waits for an approval.");
+        if (items.length === 0) say("No changes await approval.");
         const rows = items.map((one) => [
           one.key,
           one.modRevision,
@@ -29,15 +31,15 @@ export function define(command: Command): void {
           one.comment,
           one.deletes ? "(deleted)" : shownValue(one.value),
         ]);
-        const people = { heads: ["KEY", "REVISION", "BY", "COMMENT", "VALUE"], rows };
+        const people = { heads: ["KEY", "REVISION", "AUTHOR", "COMMENT", "VALUE"], rows };
         await print({ data: items, items, raw: items.map(({ key }) => key).join("\n"), people });
         return "ok";
       }),
     );
   withClusterFlags(command.command("approve"), "table")
-    .description("make a change that somebody else has staged")
-    .argument("<key>")
-    .argument("<revision>", "of the staged change that you have reviewed", revision)
+    .description("approve and apply a change that another principal staged")
+    .argument("<key>", "key with a staged change")
+    .argument("<revision>", "revision of the staged change that you reviewed", revision)
     .addHelpText("after", examples("keyhold staged approve prod/pool 51"))
     .action(
       onCluster<object, [string, number]>(async ({ client, print }, key, reviewed) => {
@@ -49,14 +51,14 @@ export function define(command: Command): void {
       }),
     );
   withClusterFlags(command.command("reject"), "table")
-    .description("drop a staged change")
-    .argument("<key>")
+    .description("discard a staged change")
+    .argument("<key>", "key with a staged change")
     .addHelpText("after", examples("keyhold staged reject prod/pool"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, key) => {
         const done = await client.config.staged.reject(key);
         if (!done.ok) return failWith(key, done.error);
-        await print({ data: done.value, raw: String(done.value.revision), people: `${key} stays as it is` });
+        await print({ data: done.value, raw: String(done.value.revision), people: `rejected the staged change to ${key}` });
         return "ok";
       }),
     );
@@ -64,16 +66,16 @@ export function define(command: Command): void {
 
 function definePut(command: Command): void {
   withClusterFlags(command.command("put"), "table")
-    .description("stage a value, or the deletion of a key")
-    .argument("<key>")
-    .argument("[value]", "JSON, or else a string")
-    .option("--delete", "instead of a value")
-    .option("-m, --comment <text>", "why, for whoever approves and for the history")
+    .description("propose a new value for a key, or its deletion")
+    .argument("<key>", "key to change")
+    .argument("[value]", "parsed as JSON if valid, otherwise stored as a string")
+    .option("--delete", "propose deleting the key")
+    .option("-m, --comment <text>", "comment for the reviewer and the key's history")
     .addHelpText("after", examples("keyhold staged put prod/pool 24 -m 'more load'", "keyhold staged put prod/pool --delete"))
     .action(
       onCluster<{ readonly delete?: true; readonly comment?: string }, [string, string | undefined]>(
         async ({ client, flags, print }, key, text) => {
-          if ((text === undefined) === (flags.delete === undefined)) return fail("usage", "give a value, or --delete");
+          if ((text === undefined) === (flags.delete === undefined)) return fail("usage", "pass either a value or --delete");
           const typed = text === undefined ? undefined : typedArgument(text);
           if (typed?.ok === false) return fail("usage", typed.error);
           const [{ staged }, options] = [client.config, given({ comment: flags.comment })];
@@ -83,7 +85,7 @@ function definePut(command: Command): void {
           await print({
             data: done.value,
             raw: String(at),
-            people: `staged; somebody else runs: keyhold staged approve ${key} ${at}`,
+            people: `staged; another principal can approve it with: ${commandLine("staged approve", [key, String(at)])}`,
           });
           return "ok";
         },

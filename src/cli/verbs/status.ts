@@ -8,7 +8,7 @@ import { type ClusterView, failuresLeft, healthOf, type MemberView, viewOf } fro
 import type { Exit } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
-import { type Report, textOf } from "../terminal/output.ts";
+import { type Report, redraw } from "../terminal/output.ts";
 import { bytesText, type Cell } from "../terminal/text.ts";
 
 type Flags = { readonly watch?: true; readonly every: number };
@@ -16,8 +16,8 @@ type Flags = { readonly watch?: true; readonly every: number };
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .option("-w, --watch", "show it again and again, until Ctrl-C")
-    .addOption(timeOption("--every <time>", "how often, with --watch", "1s"))
+    .option("-w, --watch", "refresh until Ctrl-C")
+    .addOption(timeOption("--every <time>", "refresh interval for --watch", "1s"))
     .addHelpText("after", examples("keyhold status", "keyhold status --watch", "keyhold status -o json | jq .leaderId"))
     .action(onCluster<Flags, []>((session) => (session.flags.watch === true ? repeat(session) : once(session))));
 }
@@ -38,11 +38,8 @@ async function repeat({ client, print, format, flags, place }: Session<Flags>): 
     const view = await viewOf(client);
     if (stop.signal.aborted) break;
     if (format === "table" && process.stdout.isTTY) {
-      const text = view.ok
-        ? `${textOf(reportOf(view.value).people)}\n${healthOf(view.value)}`
-        : `no node answers at ${place.endpoints}`;
-      // To the upper left, every line cleared after its text, and what is below.
-      process.stdout.write(`\u001b[H${text.replaceAll("\n", "\u001b[K\n")}\u001b[K\n\u001b[J`);
+      if (view.ok) redraw(reportOf(view.value).people, healthOf(view.value));
+      else redraw(`no node is reachable at ${place.endpoints.join(", ")}`);
     } else if (view.ok) await print(reportOf(view.value));
     else failWith(place.endpoints.join(", "), view.error);
     await delay(flags.every, undefined, { signal: stop.signal }).catch(() => undefined);
@@ -52,7 +49,7 @@ async function repeat({ client, print, format, flags, place }: Session<Flags>): 
 
 function reportOf(view: ClusterView): Report {
   const { reported, members, leaderId } = view;
-  const heads = ["NODE", "ROLE", "TERM", "APPLIED", "LAG", "STATE", "FULL", "VERSION", "URL"];
+  const heads = ["NODE", "ROLE", "TERM", "APPLIED", "LAG", "SIZE", "USED", "VERSION", "URL"];
   return {
     data: {
       clusterId: reported.clusterId,
@@ -70,7 +67,7 @@ function reportOf(view: ClusterView): Report {
 }
 
 function rowOf({ id, kind, apiUrl, version, lagEntries, own }: MemberView): readonly Cell[] {
-  const role = own === undefined ? "no answer" : own.quarantined ? "recovering" : own.role;
+  const role = own === undefined ? "unreachable" : own.quarantined ? "recovering" : own.role;
   const shownRole = kind === "voter" ? role : `${role} (${kind})`;
   if (own === undefined) return [id, shownRole, null, null, lagEntries, null, null, version, apiUrl];
   const full = `${Math.round((100 * own.stateBytes) / own.stateBytesMax)}%`;

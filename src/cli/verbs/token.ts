@@ -15,14 +15,14 @@ type CreateFlags = { readonly role?: readonly string[]; readonly expires?: numbe
 /** Describes the verbs. */
 export function define(command: Command): void {
   withClusterFlags(command.command("ls"), "table")
-    .description("list the tokens, without their secrets")
+    .description("list tokens, without their secrets")
     .addHelpText("after", examples("keyhold token ls"))
     .action(
       onCluster<object, []>(async ({ client, print }) => {
         const read = await allItems((next) => client.identity.tokens({ limit: 1000, ...next }));
-        if (!read.ok) return failWith("the tokens", read.error);
+        if (!read.ok) return failWith("listing tokens", read.error);
         const { items } = read.value;
-        if (items.length === 0) say("There are no tokens.");
+        if (items.length === 0) say("No tokens.");
         await print({
           data: items,
           items,
@@ -39,11 +39,11 @@ export function define(command: Command): void {
       }),
     );
   withClusterFlags(command.command("create"), "raw")
-    .description("print a new token, which is shown nowhere again; older ones go on to count until they are revoked")
-    .argument("<principal>")
-    .option("--role <names...>", "first make the principal with these roles; refused if it has others")
-    .option("--expires <time>", "it counts so long, such as 12h or 30d; default: until it is revoked", lifetime)
-    .option("--label <text>", "where it is used, for people who look")
+    .description("create a token and print it once; the principal's other tokens stay valid")
+    .argument("<principal>", "principal that the token authenticates")
+    .option("--role <names...>", "create the principal with these roles first; fails if it exists with different roles")
+    .option("--expires <time>", "lifetime, such as 12h or 30d (default: valid until revoked)", lifetime)
+    .option("--label <text>", "label to show in listings, such as where the token is used")
     .addHelpText("after", examples("keyhold token create invoices --role billing --expires 30d > token"))
     .action(
       onCluster<CreateFlags, [string]>(async ({ client, flags, print }, principal) => {
@@ -58,14 +58,14 @@ export function define(command: Command): void {
       }),
     );
   withClusterFlags(command.command("revoke"), "table")
-    .description("end a token, on every node at once")
-    .argument("<id>", "the part between the first two underscores, as keyhold token ls shows it")
+    .description("revoke a token on all nodes")
+    .argument("<id>", "token ID from keyhold token ls: the part between the token's first two underscores")
     .addHelpText("after", examples("keyhold token revoke 3f9c2d71a0b54e88"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, id) => {
         const revoked = await client.identity.revokeToken(id);
         if (!revoked.ok) return failWith(id, revoked.error);
-        await print({ data: revoked.value, raw: id, people: `${id} does not count any more` });
+        await print({ data: revoked.value, raw: id, people: `revoked token ${id}` });
         return "ok";
       }),
     );
@@ -77,7 +77,7 @@ async function makePrincipal(
   { name, roles }: { readonly name: string; readonly roles: readonly string[] },
 ): Promise<Exit> {
   const all = await allItems((next) => identity.principals({ limit: 1000, ...next }));
-  if (!all.ok) return failWith("the principals", all.error);
+  if (!all.ok) return failWith("listing principals", all.error);
   const present = all.value.items.find((principal) => principal.name === name)?.roles;
   if (present === undefined) {
     const made = await identity.putPrincipal(name, roles);
@@ -86,6 +86,6 @@ async function makePrincipal(
   if (present.toSorted().join() === roles.toSorted().join()) return "ok";
   return fail(
     "usage",
-    `${name} has other roles (${present.join(" ") || "none"}), which all its tokens share: take another name, or change them with keyhold principal set`,
+    `${name} already exists with different roles (${present.join(" ") || "none"}), which apply to all of its tokens. Choose another name, or change the roles with \`keyhold principal set\``,
   );
 }

@@ -8,14 +8,14 @@ import { examples, failWith } from "../terminal/messages.ts";
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("[id]", "the voter that is to lead; by default the one with the longest log")
+    .argument("[id]", "voter to become the leader (default: the most up-to-date voter)")
     .addHelpText("after", examples("keyhold transfer", "keyhold transfer n2"))
     .action(
       onCluster<object, [string | undefined]>(async ({ client, print }, id) => {
         const done = await client.cluster.transfer(id === undefined ? {} : { to: id });
-        if (!done.ok) return failWith(id ?? "the leadership", done.error);
+        if (!done.ok) return failWith(id ?? "leadership transfer", done.error);
         const { leaderId, term } = done.value;
-        await print({ data: done.value, raw: leaderId, people: `${leaderId} leads in term ${term}` });
+        await print({ data: done.value, raw: leaderId, people: `${leaderId} is the leader in term ${term}` });
         return "ok";
       }),
     );

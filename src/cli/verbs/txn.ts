@@ -16,42 +16,50 @@ type Flags = { readonly [Name in "ifRevision" | "ifAbsent" | "ifValue" | "ifHeld
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .option("--put <key=value>", "JSON, or else a string; this and the next five may be repeated", each(withValue))
+    .option("--put <key=value>", "set a key to a JSON value or a string; repeatable", each(withValue))
     .option(
       "--del <key>",
-      "delete the key, if it exists",
+      "delete a key if it exists; repeatable",
       each((key) => ({ key, delete: true })),
     )
-    .option("--if-revision <key=number>", "only if the key still has this revision", each(withRevision))
-    .option("--if-value <key=value>", "only if the key has this value, byte for byte as put stores it", each(withValue))
+    .option("--if-revision <key=number>", "require the key to be at this revision; repeatable", each(withRevision))
+    .option(
+      "--if-value <key=value>",
+      "require the key to have exactly this value, as put would store it; repeatable",
+      each(withValue),
+    )
     .option(
       "--if-absent <key>",
-      "only if the key does not exist",
+      "require the key not to exist; repeatable",
       each((key) => ({ key, expect: "absent" })),
     )
     .option(
       "--if-held <lock@fence>",
-      "only while this hold has its lock",
+      "require the lock to be held with this fencing token; repeatable",
       each((text) => ({ lock: guard(text) })),
     )
-    .option("-m, --comment <text>", "why, for the people who look later")
+    .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText("after", examples("keyhold txn --if-value db/primary=a --put db/primary=b --put db/standby=a --del db/draining"))
     .action(
       onCluster<Flags, []>(async ({ client, flags, print }) => {
         const { put = [], del = [], ifRevision = [], ifValue = [], ifAbsent = [], ifHeld = [], comment } = flags;
         const conditions = [...ifRevision, ...ifValue, ...ifAbsent, ...ifHeld];
         const writes = [...put.map((write) => ({ ...write, ...given({ comment }) })), ...del];
-        if (writes.length === 0) return fail("usage", "there is nothing to write: say --put or --del");
+        if (writes.length === 0) return fail("usage", "a transaction needs at least one --put or --del");
         const done = await client.config.transact({ conditions, writes });
-        if (!done.ok) return failWith("the transaction", done.error);
+        if (!done.ok) return failWith("transaction", done.error);
         if (done.value.unmet !== null) {
           const unmet = at(conditions, done.value.unmet);
           return fail(
             "conflict",
-            `nothing was written: the condition on ${"key" in unmet ? unmet.key : unmet.lock.name} does not hold`,
+            `nothing was written: the condition on ${"key" in unmet ? unmet.key : unmet.lock.name} is false`,
           );
         }
-        await print({ data: done.value, raw: String(done.value.revision), people: `done, at revision ${done.value.revision}` });
+        await print({
+          data: done.value,
+          raw: String(done.value.revision),
+          people: `committed at revision ${done.value.revision}`,
+        });
         return "ok";
       }),
     );
@@ -66,7 +74,7 @@ function withValue(text: string) {
   const [key, rest] = split(text);
   const typed = typedArgument(rest);
   if (!typed.ok)
-    throw new InvalidArgumentError("The value begins like JSON and is none. For a string, write it in double quotes.");
+    throw new InvalidArgumentError("The value looks like JSON but is not valid. To store a string, put it in double quotes.");
   return { key, ...typed.value };
 }
 
@@ -77,6 +85,6 @@ function withRevision(text: string): Condition {
 
 function split(text: string): readonly [key: string, rest: string] {
   const end = text.indexOf("=");
-  if (end < 1) throw new InvalidArgumentError("It must be a key, then = and what belongs to it.");
+  if (end < 1) throw new InvalidArgumentError("Expected KEY=VALUE.");
   return [text.slice(0, end), text.slice(end + 1)];
 }

@@ -8,7 +8,8 @@ import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster
 import type { Exit } from "../terminal/exit-codes.ts";
 import { given, revision } from "../terminal/flag-values.ts";
 import { examples, failWith } from "../terminal/messages.ts";
-import { shownValue } from "../terminal/output.ts";
+import { shownValue, writeData } from "../terminal/output.ts";
+import { printable } from "../terminal/text.ts";
 
 const kinds = ["config", "lock", "lease", "member"] as const;
 type Flags = {
@@ -22,12 +23,12 @@ type Flags = {
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("[prefix]", "only names that begin with it", "")
-    .addOption(new Option("--kind <kind>", "what to watch").choices(kinds).default("config"))
-    .addOption(new Option("--changes", "leave out what is there already").conflicts("from"))
-    .option("--events <kinds...>", "only these kinds of changes, such as configDeleted")
-    .option("--previous", "with -o jsonl: each change of config has the version that it ended")
-    .option("--from <revision>", "begin with the changes of this revision", revision)
+    .argument("[prefix]", "watch only names with this prefix", "")
+    .addOption(new Option("--kind <kind>", "kind of resource to watch").choices(kinds).default("config"))
+    .addOption(new Option("--changes", "skip the initial state, and print only new changes").conflicts("from"))
+    .option("--events <kinds...>", "print only these event kinds, such as configDeleted")
+    .option("--previous", "include each key's previous version; use with -o jsonl")
+    .option("--from <revision>", "replay changes starting at this revision", revision)
     .addHelpText(
       "after",
       examples("keyhold watch payments/", "keyhold watch --changes -o jsonl | while read -r line; do ...; done"),
@@ -42,11 +43,11 @@ async function follow({ client, flags, print, format }: Session<Flags>, prefix: 
   const start = from === undefined ? (changes === true ? "now" : "snapshot") : { revision: from };
   const targets = [kind === "member" ? { kind } : { kind, prefix, ...given({ previous: flags.previous, events: flags.events }) }];
   for await (const item of client.watch({ targets, from: start, signal: stop.signal })) {
-    if (item.kind === "failed") return failWith("the watch", item.error);
+    if (item.kind === "failed") return failWith("watch", item.error);
     for (const { data, line } of linesOf(item)) {
       // A list that never ends has no end to print, so every change is a document of its own.
-      await print({ data, raw: "key" in data ? String(data.key) : line, people: line });
-      if (format === "yaml") process.stdout.write("---\n");
+      await print({ data, raw: "key" in data ? String(data.key) : printable(line), people: line });
+      if (format === "yaml") writeData("---\n");
     }
   }
   return "ok";
@@ -67,11 +68,11 @@ function linesOf(item: Exclude<WatchItem, { readonly kind: "failed" }>): readonl
     })),
     ...item.locks.map((lock) => ({
       data: { revision: item.revision, kind: "present", ...lock },
-      line: `${item.revision} ${lock.name} is held by ${lock.holders.map(({ owner, leaseId }) => owner ?? leaseId).join(", ") || "nobody"}`,
+      line: `${item.revision} ${lock.name} ${lock.holders.length === 0 ? "has no holder" : `is held by ${lock.holders.map(({ owner, leaseId }) => owner ?? leaseId).join(", ")}`}`,
     })),
     ...item.leases.map((lease) => ({
       data: { revision: item.revision, kind: "present", ...lease },
-      line: `${item.revision} ${lease.leaseId} of ${lease.owner ?? "nobody by name"}`,
+      line: `${item.revision} ${lease.leaseId} is owned by ${lease.owner ?? "(unnamed)"}`,
     })),
   ];
 }
@@ -80,30 +81,30 @@ function sentenceOf(event: WatchEvent): string {
   switch (event.kind) {
     case "configPut": {
       const { key, value, rollout } = event;
-      return `${key} = ${shownValue(value)}${rollout === undefined ? "" : `, and ${shownValue(rollout.value)} for ${rollout.percent} %`}`;
+      return `${key} = ${shownValue(value)}${rollout === undefined ? "" : `, and ${shownValue(rollout.value)} for ${rollout.percent}%`}`;
     }
     case "configDeleted":
       return `${event.key} deleted${event.reason === "leaseEnded" ? " with its lease" : ""}`;
     case "lockGranted":
-      return `${event.name} granted to ${event.owner ?? event.leaseId} under fence ${event.fence}`;
+      return `${event.name} granted to ${event.owner ?? event.leaseId} (fence ${event.fence})`;
     case "lockReleased":
       return `${event.name} ${event.reason === "leaseEnded" ? "lost with its lease" : event.reason} (fence ${event.fence})`;
     case "lockReleaseAsked":
-      return `${event.name} asked for by ${event.by ?? "somebody"}${event.reason === null ? "" : `: ${event.reason}`}`;
+      return `${event.name} release requested by ${event.by ?? "(unnamed)"}${event.reason === null ? "" : `: ${event.reason}`}`;
     case "lockUpdated":
-      return `${event.name} held by ${event.owner ?? event.leaseId} under fence ${event.fence}${event.count > 1 ? `, ${event.count} times` : ""}`;
+      return `${event.name} held by ${event.owner ?? event.leaseId} (fence ${event.fence}${event.count > 1 ? `, acquired ${event.count} times` : ""})`;
     case "lockQueued":
-      return `${event.name} waited for by ${event.owner ?? event.leaseId}`;
+      return `${event.name} has a new waiter: ${event.owner ?? event.leaseId}`;
     case "lockDequeued":
-      return `${event.name} no longer waited for under ticket ${event.ticket}`;
+      return `${event.name} lost a waiter (ticket ${event.ticket})`;
     case "leaseGranted":
-      return `${event.leaseId} granted to ${event.owner ?? "nobody by name"}`;
+      return `${event.leaseId} granted to ${event.owner ?? "(unnamed)"}`;
     case "leaseEnded":
       return `${event.leaseId} ended: ${event.reason}`;
     case "memberAdded":
       return `${event.id} added at ${event.apiUrl}`;
     case "memberPromoted":
-      return `${event.id} votes`;
+      return `${event.id} promoted to voter`;
     case "memberRemoved":
       return `${event.id} removed`;
     default:

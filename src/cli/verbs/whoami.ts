@@ -13,16 +13,18 @@ export function define(command: Command): void {
     .action(
       onCluster<object, []>(async ({ client, print }) => {
         const self = await client.identity.whoami();
-        if (!self.ok) return failWith("you", self.error);
+        if (!self.ok) return failWith("identity lookup", self.error);
         const { principal, roles, grants, token } = self.value;
-        const until = token === null || token.expiresAt === null ? "" : `, until ${token.expiresAt}`;
+        const until = token === null || token.expiresAt === null ? "" : `, valid until ${token.expiresAt}`;
         const people = [
-          `${principal}, by ${token === null ? "a certificate or a JWT" : `token ${token.id}`}${until}`,
-          `roles   ${roles.join(" ") || "none"}`,
-          `grants  ${grants.map(grantText).join("\n        ") || "nothing"}`,
+          `${principal}, authenticated by ${token === null ? "a certificate or a JWT" : `token ${token.id}`}${until}`,
+          `roles        ${roles.join(" ") || "none"}`,
+          ...(grants.length === 0 ? ["none"] : grants.map(grantText)).map(
+            (grant, i) => (i === 0 ? "permissions" : "").padEnd(13) + grant,
+          ),
         ];
-        const open = "nobody in particular: this node asks for no token, and everybody may do everything";
-        await print({ data: self.value, raw: principal ?? "", people: principal === null ? open : people.join("\n") });
+        const open = "anonymous: authentication is disabled on this node, so every client has full access";
+        await print({ data: self.value, raw: principal ?? "", people: principal === null ? open : people });
         return "ok";
       }),
     );

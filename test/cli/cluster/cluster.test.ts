@@ -31,7 +31,7 @@ describe("the cluster that is meant", () => {
     expect(found({}, { KEYHOLD_CONTEXT: "test", KEYHOLD_ENDPOINTS: "http://a, http://b" })).toBe("http://a,http://b");
     expect(found({ context: "test" }, { KEYHOLD_ENDPOINTS: "http://a" })).toBe("http://t");
     expect(found({ context: "test", endpoints: ["http://f"] })).toBe("http://f");
-    expect(found({ context: "toString" })).toBe("no context is called toString; there are prod, test");
+    expect(found({ context: "toString" })).toBe("context toString does not exist; known contexts: prod, test");
   });
 
   test("a context has its own CA, a variable names that of URLs, and the flag comes before both", () => {
@@ -52,7 +52,7 @@ describe("the cluster that is meant", () => {
       writeFileSync(file, text);
       expect(readContexts(file), text).toEqual({
         ok: false,
-        error: `${file} is damaged; correct it, or remove it and name the contexts again`,
+        error: `${file} is not a valid contexts file; fix it, or delete it and run \`keyhold context set\` again`,
       });
     }
   });

@@ -113,7 +113,7 @@ describe("an export", () => {
 
   test("numbers that JSON does not have are refused, and strings that look like them are kept", () => {
     for (const text of ["{a: .inf}", "{a: [-.INF]}", "{a: .nan}"]) {
-      expect(readDocument(text), text).toEqual({ ok: false, error: expect.stringContaining("JSON does not have") });
+      expect(readDocument(text), text).toEqual({ ok: false, error: expect.stringContaining("cannot be represented in JSON") });
     }
     const kept = readDocument(documentText({ storeId: "5e1", revision: 7, prefix: "" }, [item("a", ".inf")]));
     expect(kept.ok && kept.value.entries.get("a")).toEqual({ value: ".inf" });
@@ -134,7 +134,7 @@ describe("an export", () => {
       ["NAME", { value: "a b" }],
       ["URL", { value: "http://x/?a=b" }],
     ]);
-    expect(readEnvironmentFile("PORT\n")).toEqual({ ok: false, error: "has no NAME=value in line 1" });
+    expect(readEnvironmentFile("PORT\n")).toEqual({ ok: false, error: "has an invalid line 1: expected NAME=value" });
   });
 });
 
@@ -155,10 +155,10 @@ describe("variables of config", () => {
         ["w/a-b", 1],
         ["w/a/b", 2],
       ],
-      "w/a-b and w/a/b both mean A_B",
+      "w/a-b and w/a/b both map to the variable A_B",
     ],
-    ["bytes", [["w/a", Uint8Array.of(1)]], "w/a holds bytes, which no variable can"],
-    ["no name is left", [["w/", 1]], "w/ gives no name for a variable: end the prefix earlier"],
+    ["bytes", [["w/a", Uint8Array.of(1)]], "w/a has a binary value, which an environment variable cannot hold"],
+    ["no name is left", [["w/", 1]], "w/ has no variable name after the prefix; use a shorter prefix"],
   ] as const)("refused: %s", (_, entries, error) => {
     expect(variablesOf("w/", new Map<string, unknown>(entries))).toEqual({ ok: false, error });
   });
@@ -184,10 +184,13 @@ describe("a template", () => {
   });
 
   test.each([
-    ["\n{{ gone }}", 'line 2: there is no gone; {{ gone | "..." }} gives it a default'],
-    ["{{ pool .toString }}", 'line 1: there is no pool .toString; {{ pool .toString | "..." }} gives it a default'],
-    ["{{ a | b }}", "line 1: the default b is not JSON; a string needs quotes"],
-    ["{{ a b }}", "line 1: {{ a b }} is not of the form {{ key .field | default }}"],
+    ["\n{{ gone }}", 'line 2: gone does not exist; create it, or set a default with {{ gone | "..." }}'],
+    [
+      "{{ pool .toString }}",
+      'line 1: pool .toString does not exist; create it, or set a default with {{ pool .toString | "..." }}',
+    ],
+    ["{{ a | b }}", "line 1: the default b is not valid JSON; put a string in double quotes"],
+    ["{{ a b }}", 'line 1: invalid placeholder {{ a b }}; expected {{ key .field | default }}, or {{ "{{" }} for literal braces'],
   ])("refused: %j", (text, error) => {
     expect(rendered(text)).toEqual({ ok: false, error });
   });

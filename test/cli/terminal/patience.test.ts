@@ -25,7 +25,7 @@ test("a call that waits says once why, after a while", () => {
   expect(said).toEqual([]);
   vi.advanceTimersByTime(1_000);
   hooks.setback?.({ operation: "getConfig", ...setback });
-  expect(said).toEqual(["No answer yet: http://a: ECONNREFUSED. Trying on; Ctrl-C ends it."]);
+  expect(said).toEqual(["Still waiting for a response: http://a: ECONNREFUSED. Retrying; press Ctrl-C to cancel."]);
   ended?.({ code: "unreachable", detail: "", durationMs: 2_000, setbacks: 2 });
 });
 

@@ -1,15 +1,32 @@
 /**
  * This file tests what the command makes of text for people, and of the times and numbers that they type.
  */
+
+import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { errorTable } from "../../../openapi/client/index.ts";
+import { readable } from "../../../src/cli/log.ts";
 import { exitOf } from "../../../src/cli/terminal/exit-codes.ts";
 import { duration, integer, urls } from "../../../src/cli/terminal/flag-values.ts";
-import { bytesText, columns, inOneLine, printable, timeText } from "../../../src/cli/terminal/text.ts";
+import { commandLine } from "../../../src/cli/terminal/shell.ts";
+import { bytesText, columns, forTerminal, inOneLine, printable, timeText } from "../../../src/cli/terminal/text.ts";
 
 test("what comes from the store cannot move the cursor, or turn the reading direction", () => {
-  expect(printable("a\u001b[2Jb\u009b1m\u202ec\n\u0000")).toBe("a\\u001b[2Jb\\u009b1m\\u202ec\n\\u0000");
+  expect(printable("a\u001b[2Jb\u009b1m\u202ec\n\u0000")).toBe("a\\u001b[2Jb\\u009b1m\\u202ec\\n\\u0000");
+  expect(forTerminal("a\tb\r\nc\rd\n\u001b")).toBe("a\tb\r\nc\\u000dd\n\\u001b");
   expect(inOneLine("one\ntwo three", 10)).toBe("one\\ntw...");
+});
+
+test("a suggested command passes any name through a shell as one operand", () => {
+  const names = ["a b", "it's", "$(exit)", "\\'", "*", "~", "=x", "", "-f"];
+  const line = commandLine("del", names, ["-o", "raw"]);
+  const { stdout } = spawnSync("sh", ["-c", `keyhold() { printf '%s\\n' "$@"; }; ${line}`], { encoding: "utf8" });
+  expect(stdout.split("\n")).toEqual(["del", "-o", "raw", "--", ...names, ""]);
+});
+
+test("a field of a text log cannot forge a line or another field", () => {
+  const record = { time: "2026-01-01T08:15:30.123Z", level: "info", msg: "a\nb", owner: "x\ny=1", key: "\u001b[2J", term: 3 };
+  expect(readable(JSON.stringify(record))).toBe('08:15:30.123 info  a\\nb owner="x\\ny=1" key=\\u001b[2J term=3\n');
 });
 
 test("columns stand in line, and numbers to the right", () => {
@@ -22,14 +39,15 @@ test("columns stand in line, and numbers to the right", () => {
 
 test("a time needs its unit", () => {
   expect(["500ms", "1.5s", "2m", "24h"].map(duration)).toEqual([500, 1_500, 120_000, 86_400_000]);
-  for (const text of ["15", "s", "25h", "-1s", "1 s", ""]) expect(() => duration(text), text).toThrow("is no time such as");
+  for (const text of ["15", "s", "25h", "-1s", "1 s", ""]) expect(() => duration(text), text).toThrow("Expected a duration");
 });
 
 test("numbers have bounds, and endpoints are URLs", () => {
   expect(integer(1, 9)("9")).toBe(9);
   for (const text of ["0", "10", "1.5", "", " ", "x"]) expect(() => integer(1, 9)(text), text).toThrow("is not an integer");
   expect(urls("http://a:1/, https://b")).toEqual(["http://a:1", "https://b"]);
-  for (const text of ["", "a:7001", "ftp://a", "http://a,,http://b"]) expect(() => urls(text), text).toThrow("is no URL such as");
+  for (const text of ["", "a:7001", "ftp://a", "http://a,,http://b"])
+    expect(() => urls(text), text).toThrow("is not an HTTP or HTTPS URL");
 });
 
 test("sizes and times for people", () => {

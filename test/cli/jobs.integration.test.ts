@@ -1,0 +1,224 @@
+/**
+ * Tests the supervisor behind `lock run`, `elect run`, `group join`, `env` and `render` with real processes.
+ */
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
+import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { keyholdMain } from "../cluster/test-node.ts";
+import { until } from "../cluster/until.ts";
+import { endAll, Running } from "./command.ts";
+import { isAlive } from "./lock-suite.ts";
+import { Terminal } from "./pty.ts";
+
+let cluster: TestCluster;
+let client: KeyholdClient;
+let cwd = "";
+
+beforeAll(async () => {
+  cluster = await createTestCluster();
+  client = createClient({ endpoints: cluster.endpoints });
+});
+afterAll(async () => {
+  client.close();
+  await cluster.stop();
+});
+beforeEach(() => {
+  cwd = mkdtempSync(join(tmpdir(), "keyhold-jobs-"));
+  // The worker logs its signals, and exits only when the test creates the file "finish".
+  const worker = `for name in TERM INT; do trap "echo $name >>events" $name; done; echo $$ >pid; echo "start$V" >>events
+    until [ -e finish ] || [ ! -e worker ]; do sleep 0.05; done; echo done >>events`;
+  script("worker", worker);
+  script("wrapper", "./worker; exit");
+  script("keyhold", `exec "${process.execPath}" "${keyholdMain}" "$@"`);
+  write("package.json", '{"scripts":{"start":"./worker"}}');
+});
+afterEach(async () => {
+  write("finish");
+  await endAll();
+  rmSync(cwd, { recursive: true, force: true });
+});
+
+const surroundings = () => ({ cwd, env: { KEYHOLD_ENDPOINTS: cluster.endpoints.join(), NO_COLOR: "1" } });
+const start = (line: string, ...rest: string[]) =>
+  new Running([...line.split(" "), ...rest], { ...surroundings(), isGroup: true });
+const write = (name: string, text = "") => writeFileSync(join(cwd, name), text);
+const script = (name: string, text: string) => writeFileSync(join(cwd, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+const read = (name: string) => (existsSync(join(cwd, name)) ? readFileSync(join(cwd, name), "utf8") : "");
+const logged = (text: string) => until(`${text} is logged`, 30_000, () => read("events").includes(text) || undefined);
+const said = (running: Running, text: string) => until(text, 30_000, () => running.stderr.includes(text) || undefined);
+const workerGone = () => until("the worker is gone", 30_000, () => !isAlive(Number(read("pid"))) || undefined);
+const put = async (key: string, value: unknown) => expect((await client.config.put(key, value)).ok).toBe(true);
+async function holders(name: string) {
+  const lock = await client.locks.inspect(name);
+  return lock.ok ? lock.value.holders.length : lock.error;
+}
+
+describe("a job under a lock", { timeout: 60_000 }, () => {
+  test.each([
+    ["lock run a -- npm start", "a"],
+    ["elect run b -- ./wrapper", "b"],
+    ["group join c w1 -- ./wrapper", "c/w1"],
+  ])("%s keeps the lock after SIGTERM until the wrapper's worker is gone", async (line, lock) => {
+    const running = start(line);
+    await logged("start");
+    running.child.kill("SIGTERM");
+    await said(running, "Waiting for the processes that it started");
+    expect(await holders(lock)).toBe(1);
+    write("finish");
+    await running.ended();
+    expect(await holders(lock)).toBe(0);
+  });
+
+  test("is killed if the lock is lost after its wrapper has exited", async () => {
+    const running = start("lock run lost --ttl 3s -- sh -c", "./worker &");
+    await logged("start");
+    await client.locks.break("lost");
+    expect((await running.ended()).status).toBe(75);
+    expect(isAlive(Number(read("pid")))).toBe(false);
+  });
+
+  test("is killed at the deadline while the CLI is suspended, but not while the CLI renews", async () => {
+    const running = start("lock run paused --ttl 3s -- sh -c", "sleep 4; ./worker");
+    await logged("start");
+    running.child.kill("SIGSTOP");
+    await workerGone().finally(() => running.child.kill("SIGCONT"));
+    expect((await running.ended()).status).toBe(75);
+  });
+
+  test("is killed with the CLI after its wrapper has exited", async () => {
+    const running = start("lock run killed -- sh -c", "./worker &");
+    await said(running, "Waiting for the processes");
+    running.child.kill("SIGKILL");
+    await workerGone();
+  });
+
+  test("ends although its orphan stays a zombie under a PID 1 that does not reap", async (context) => {
+    const unshare = "unshare --map-root-user --pid --fork --kill-child --mount-proc";
+    context.skip(spawnSync("sh", ["-c", `${unshare} true`]).status !== 0, "PID namespaces are not permitted here");
+    const { stdout, status } = await start(
+      "lock run outer -- sh -c",
+      `${unshare} ./keyhold lock run z -- sh -c '(sleep 0.2; echo end) & exit 9'`,
+    ).ended();
+    expect([status, stdout]).toEqual([9, "end\n"]);
+  });
+
+  test("gets its environment unchanged, and may be a script without a #! line", async () => {
+    const env = { ...surroundings().env, "a.b-c": "1", PWD: "/nowhere", IFS: "x" };
+    const { stdout } = await new Running(["lock", "run", "env", "--", "env"], { env }).ended();
+    expect(stdout.split("\n")).toEqual(expect.arrayContaining(["a.b-c=1", "PWD=/nowhere", "IFS=x"]));
+    writeFileSync(join(cwd, "bare"), "exit 9\n", { mode: 0o755 });
+    expect((await start("lock run env -- ./bare").ended()).status).toBe(9);
+    expect((await start("lock run env -- ./package.json").ended()).status).toBe(126);
+  });
+});
+
+describe("a job on a terminal", { timeout: 60_000 }, () => {
+  test("can prompt on /dev/tty", async (context) => {
+    script("ask", 'echo "Password?" >/dev/tty; read -r word </dev/tty; echo "got $word"');
+    const terminal = new Terminal(context, "./keyhold lock run prompt -- ./ask </dev/null", surroundings());
+    await terminal.shows("Password?");
+    terminal.type("sesame\n");
+    await terminal.shows("got sesame");
+  });
+
+  test("gets Ctrl-C once, gets the CLI's signals as an orphan, and leaves its pipeline alone", async (context) => {
+    script("detach", "echo $PPID >cli; env --default-signal=INT ./worker &");
+    script("pipeline", "trap : INT; ./keyhold lock run tty -- ./detach | { trap '' INT; cat; echo piped; }");
+    const terminal = new Terminal(context, "./pipeline", surroundings());
+    await terminal.shows("Waiting for the processes");
+    terminal.type("\u0003");
+    await logged("INT");
+    process.kill(Number(read("cli")), "SIGTERM");
+    await logged("TERM");
+    expect(await holders("tty")).toBe(1);
+    write("finish");
+    await terminal.shows("piped");
+    expect([read("events"), await holders("tty")]).toEqual(["start\nINT\nTERM\ndone\n", 0]);
+  });
+
+  test("is suspended by Ctrl-Z, and does not outlive its lock", async (context) => {
+    const terminal = new Terminal(context, "bash --norc -i", surroundings());
+    terminal.type("./keyhold lock run suspended --ttl 3s -- ./wrapper\n");
+    await logged("start");
+    terminal.type("\u001a");
+    await terminal.shows("Stopped");
+    await workerGone();
+    terminal.type('fg; echo "status $?"\n');
+    await terminal.shows("status 75");
+  });
+});
+
+describe("env", { timeout: 60_000 }, () => {
+  test("restarts only after the old worker is gone, with the latest value", async () => {
+    await put("restart/v", 1);
+    const running = start("env restart/ --settle 1ms --grace 1m -- ./wrapper");
+    await logged("start1");
+    await put("restart/v", 2);
+    await logged("TERM");
+    await put("restart/v", 3);
+    await said(running, "Waiting for the processes");
+    write("finish");
+    await running.ended();
+    expect(read("events")).toBe("start1\nTERM\ndone\nstart3\ndone\n");
+  });
+
+  test("does not restart a program that was told to stop", async () => {
+    await put("final/v", 1);
+    const running = start("env final/ --settle 1ms --grace 1m -- ./wrapper");
+    await logged("start1");
+    running.child.kill("SIGTERM");
+    await logged("TERM");
+    await put("final/v", 2);
+    await said(running, "Waiting for the processes");
+    write("finish");
+    expect([(await running.ended()).status, read("events")]).toEqual([143, "start1\nTERM\ndone\n"]);
+  });
+
+  test("keeps the old program while a new one could not start", async () => {
+    await put("kept/v", 1);
+    const running = start("env kept/ --settle 1ms -- ./wrapper");
+    await logged("start1");
+    await put("kept/v", "x".repeat(140_000));
+    await said(running, "its largest variable is V (140000 bytes)");
+    rmSync(join(cwd, "wrapper"));
+    await put("kept/v", 2);
+    await said(running, "./wrapper: command not found");
+    expect(read("events")).toBe("start1\n");
+  });
+});
+
+describe("render", { timeout: 60_000 }, () => {
+  beforeEach(async () => {
+    await put("render/v", 0);
+    write("in", "v={{ render/v }}\n");
+  });
+
+  test("skips the values that were replaced during a reload, and exits on SIGTERM while one hangs", async () => {
+    const running = start("render in -o out -- sh -c", "cat out >>events; until rm next 2>/dev/null; do sleep 0.05; done");
+    await logged("v=0");
+    for (let value = 1; value <= 20; value++) await put("render/v", value);
+    write("next");
+    await until("a second reload", 30_000, () => read("events").split("\n").length > 2 || undefined);
+    // The last change may still be on its way to the CLI.
+    expect(read("events")).toMatch(/^v=0\nv=(1\d|20)\n$/);
+    running.child.kill("SIGTERM");
+    expect((await running.ended()).status).toBe(0);
+  });
+
+  test("reports a reload that fails or times out", async () => {
+    const failed = await start("render in -o a --once -- sh -c", "exit 3").ended();
+    expect(failed).toMatchObject({ status: 1, stderr: expect.stringContaining("exited with code 3") });
+    const late = await start("render in -o b --once --reload-timeout 100ms -- sleep 600").ended();
+    expect(late).toMatchObject({ status: 1, stderr: expect.stringContaining("timed out after 100 ms") });
+  });
+
+  test("leaves a server running that the reload command started", async () => {
+    expect((await start("render in -o out --once -- sh -c", "./worker >/dev/null 2>&1 &").ended()).status).toBe(0);
+    write("finish");
+    await logged("done");
+  });
+});
