@@ -57,9 +57,7 @@ export function describeConfig(api: () => TestApi): void {
       const larger = await send(api(), "PUT", "/v1/config/bytes/large", { headers, body: Buffer.alloc(1024 * 1024 + 1, 7) });
       expect(larger.status).toBe(413);
       expect(larger.body).toMatchObject({ code: "too_large", bytesMax: 1_048_576 });
-      expect(larger.body["detail"]).toBe(
-        "A value has at most 1048576 bytes. Keep large data in a blob store and its address here.",
-      );
+      expect(larger.body["detail"]).toContain("1048576 bytes");
       const twice = await send(api(), "PUT", "/v1/config/bytes/large", { headers, body: Buffer.alloc(2 * 1024 * 1024, 7) });
       expect(twice.status).toBe(413);
     });

@@ -119,7 +119,7 @@ describe("what cannot be is refused with the code and the text that clients know
   const calls: readonly (readonly [path: string, request: string, status: number, code: number, error: string])[] = [
     ["/kv/put", '{"value":"<x>"}', 400, 3, "etcdserver: key is not provided"],
     ["/kv/put", "", 400, 3, "etcdserver: key is not provided"],
-    ["/kv/put", '{"key":"Zm9"}', 400, 3, "key is not base64."],
+    ["/kv/put", '{"key":"Zm9"}', 400, 3, "key must be base64."],
     ["/kv/put", '{"key":"/w=="}', 400, 3, "The key must be valid UTF-8."],
     [
       "/kv/put",
@@ -130,7 +130,7 @@ describe("what cannot be is refused with the code and the text that clients know
     ],
     ["/kv/put", '{"key":"<x>","lease":"77"}', 404, 5, "etcdserver: requested lease not found"],
     ["/kv/put", '{"key":"<x>","lease":7587862094434113123}', 404, 5, "etcdserver: requested lease not found"],
-    ["/kv/put", '{"key":"<x>","lease":1.5}', 400, 3, "lease is not a 64-bit integer."],
+    ["/kv/put", '{"key":"<x>","lease":1.5}', 400, 3, "lease must be a 64-bit integer."],
     ["/kv/put", '{"key":"<x>","value":"<x>","ignore_value":true}', 400, 3, "etcdserver: value is provided"],
     ["/kv/put", '{"key":"<none>","ignore_value":true}', 400, 3, "etcdserver: key not found"],
     ["/kv/put", '{"key":"<x>","lease":"7","ignore_lease":true}', 400, 3, "etcdserver: lease is provided"],
@@ -143,9 +143,9 @@ describe("what cannot be is refused with the code and the text that clients know
       11,
       "etcdserver: mvcc: required revision is a future revision",
     ],
-    ["/kv/range", '{"key":"<x>","sort_order":"UP"}', 400, 3, "sort_order is none of NONE, ASCEND, DESCEND."],
+    ["/kv/range", '{"key":"<x>","sort_order":"UP"}', 400, 3, "sort_order must be one of NONE, ASCEND, DESCEND."],
     ["/kv/txn", `{"success":[${write},${write}]}`, 400, 3, "etcdserver: duplicate key given in txn request"],
-    ["/kv/txn", `{"failure":[${Array(65).fill(write).join()}]}`, 400, 3, "failure is not a list of at most 64."],
+    ["/kv/txn", `{"failure":[${Array(65).fill(write).join()}]}`, 400, 3, "failure must be a list of at most 64 items."],
     [
       "/kv/txn",
       `{"compare":[${keys(0)}],"success":[${keys(33).map((key) => `{"request_delete_range":${key}}`)}]}`,
@@ -160,7 +160,7 @@ describe("what cannot be is refused with the code and the text that clients know
       12,
       "Each operation in a transaction must be a put, a range or a delete. Nested transactions are not supported.",
     ],
-    ["/kv/txn", '{"compare":5}', 400, 3, "compare is not a list of at most 64."],
+    ["/kv/txn", '{"compare":5}', 400, 3, "compare must be a list of at most 64 items."],
     [
       "/kv/txn",
       '{"compare":[{"key":"<x>","range_end":"<y>"}]}',

@@ -24,7 +24,7 @@ export function describeHostile(api: () => TestApi): void {
         const answer = await send(api(), "GET", path);
         expect(answer.body["code"], path).toBe("not_found");
       }
-      expect((await send(api(), "GET", "/v3/nothing")).body["detail"]).toContain("KEYHOLD_ETCD_FACE=true");
+      expect((await send(api(), "GET", "/v3/nothing")).body["detail"]).toContain("KEYHOLD_ETCD_API=true");
       const cases: readonly [Method, string, string][] = [
         ["POST", "/v1/config/a", "GET, HEAD, PUT, DELETE, PATCH"],
         ["PATCH", "/v1/locks/a", "GET, HEAD"],

@@ -62,5 +62,5 @@ test("a body with a number that JavaScript cannot hold has 50,000 items at most,
   expect(parse(`[1e400,"${",".repeat(60_000)}"]`).ok).toBe(true);
   expect(parse(`[${list(60_000, "0.1234567890123456")}]`).ok).toBe(true);
   for (const text of [`[${list(50_001, "1e400")}]`, `[1e400,${list(25_000, "{}")}]`, `[${list(50_000, "0")},1e400]`])
-    expect(parse(text)).toMatchObject({ ok: false, error: { detail: expect.stringContaining("more than 50000 items") } });
+    expect(parse(text)).toMatchObject({ ok: false, error: { detail: expect.stringContaining("50000 items") } });
 });

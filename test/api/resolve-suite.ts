@@ -55,7 +55,7 @@ export function describeReferences(api: () => TestApi): void {
     }
     await put("a", { b: to("refs/b") });
     await put("b", { a: to("refs/a") });
-    expect(await reasonOf("a")).toBe('"refs/b" refers to "refs/a", which leads back to it.');
+    expect(await reasonOf("a")).toBe('"refs/b" refers to "refs/a", which creates a reference cycle.');
     for (let i = 0; i < 10; i++) await put(`chain${i}`, to(`refs/chain${i + 1}`));
     expect(await reasonOf("chain0")).toContain("more than 8 references");
     await put("leaf", "x");

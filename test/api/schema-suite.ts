@@ -27,7 +27,7 @@ export function describeSchemas(api: () => TestApi): void {
       expect(refused.status).toBe(422);
       expect(refused.body).toMatchObject({
         code: "schema_violation",
-        detail: '"pools/a" at /size must be integer (schema of "pools/").',
+        detail: '"pools/a" at /size must be integer (schema for "pools/").',
         violations: [violation],
       });
       expect((await put("pools/a", { size: 2 })).status).toBe(200);

@@ -316,5 +316,5 @@ describe("a schema of the caller", () => {
 
 test("a patch with a number that JSON would write as null is not sent", async () => {
   const { client } = await connect(() => written);
-  await expect(client.config.patch("k", { pool: { size: Number.NaN } })).rejects.toThrow("removes a member");
+  await expect(client.config.patch("k", { pool: { size: Number.NaN } })).rejects.toThrow("NaN or Infinity");
 });

@@ -218,7 +218,7 @@ describe("a schema", () => {
   test("that refuses the defaults, or answers later, is a TypeError", () => {
     const { config } = clientOf([nobody]);
     expect(() => config.live("app/", { schema, defaults: { theme: "blue" as "dark" } })).toThrow(
-      /^the schema refuses the defaults: theme: /,
+      /^the defaults do not match the schema: theme: /,
     );
     const later = schema.refine(async () => true);
     expect(() => config.live("app/", { schema: later, defaults: { theme: "dark" } })).toThrow(TypeError);
@@ -280,7 +280,7 @@ describe("the cache", () => {
     live.onStatus((status) => statuses.push(status));
     expect(await live.ready()).toMatchObject({ ok: true });
     await until("the failed write", () => live.status.cacheFailure === "the cache cannot be written: Error: disk full");
-    expect(statuses[0]?.cacheFailure).toBe('the cache cannot be read: Error: it holds the prefix "other/"');
+    expect(statuses[0]?.cacheFailure).toBe('the cache cannot be read: Error: it was written for the prefix "other/"');
     expect(readFileSync(path, "utf8")).toContain("other/");
   });
 

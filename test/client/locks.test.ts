@@ -230,7 +230,7 @@ describe("giving up", () => {
     const acquiring = client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 60_000, signal: caller.signal });
     await until("the request", () => node.asked.length === 1);
     caller.abort();
-    expect(await acquiring).toMatchObject({ ok: false, error: { code: "aborted", detail: "aborted; the queue was left" } });
+    expect(await acquiring).toMatchObject({ ok: false, error: { code: "aborted", detail: "aborted; the wait was cancelled" } });
     expect(node.asked.map((asked) => `${asked.method} ${asked.path}`)).toEqual([
       "POST /v1/locks/orders%2F42/acquire",
       "POST /v1/locks/orders%2F42/acquire",
@@ -328,7 +328,7 @@ describe("a grant that is renewed before it is handed out", () => {
     const acquiring = client.locks.acquire("x", { ttlMs: 86_400_000, waitMs: 60_000 });
     await until("the renewal", () => asked.length === 2);
     client.close();
-    const detail = "aborted; the lock was granted and ends with its TTL";
+    const detail = "aborted; the lock was granted and could not be released, so it expires with its TTL";
     expect(await acquiring).toEqual({ ok: false, error: { code: "aborted", detail } });
     expect(asked).toEqual(["a acquire", "a keepalive"]);
   });
