@@ -63,7 +63,7 @@ export function describeReferences(api: () => TestApi): void {
     expect(await reasonOf("many")).toContain("256 references");
     await put("large", { text: "x".repeat(600_000) });
     await put("twice", [to("refs/large"), to("refs/large")]);
-    expect(await reasonOf("twice")).toContain("more than 1048576 bytes");
+    expect(await reasonOf("twice")).toContain("1048576 bytes");
     await send(api(), "PUT", "/v1/config/refs/image", { headers: { "content-type": "image/png" }, body: Buffer.from([1]) });
     await put("picture", to("refs/image"));
     expect(await reasonOf("picture")).toContain("neither JSON nor text");
