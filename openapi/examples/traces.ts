@@ -10,8 +10,8 @@ export function traced(tracer: Tracer): ClientHooks {
   return {
     call: ({ operation }) => {
       const span = tracer.startSpan(`keyhold ${operation}`, { kind: SpanKind.CLIENT });
-      return ({ code, detail, setbacks }) => {
-        span.setAttribute("keyhold.setbacks", setbacks);
+      return ({ code, detail, retries }) => {
+        span.setAttribute("keyhold.setbacks", retries);
         if (code !== null) span.setStatus({ code: SpanStatusCode.ERROR, message: `${code}: ${detail}` });
         span.end();
       };

@@ -114,14 +114,15 @@ test("a page holds no more items than rows that may be looked at for it, in ever
 });
 
 test("bounds in the texts of the document are those of the code", () => {
-  expect(text).toContain(`UTF-8, 1 to ${machine.nameBytesMax} bytes`);
-  expect(text).toContain(`at most ${machine.valueBytesMax / 1024 / 1024} MiB. A JSON type`);
-  expect(text).toContain(`Shows at most ${waitersShownMax} waiters.`);
-  expect(text).toContain(`${machine.leaseTtlMsMin} ms to ${machine.leaseTtlMsMax / 3_600_000} h.`);
-  expect(text).toContain(`At most ${machine.labelBytesMax} bytes of UTF-8.`);
-  expect(text).toContain(`Up to ${batchOperationsMax} operations in at most ${batchBytesMax / 1024 / 1024} MiB`);
-  expect(text).toContain(`Answers to reads have ${testLimits.pageBytesMax / 1024 / 1024} MiB together`);
-  expect(text).toContain(`about ${testLimits.pageBytesMax / 1024 / 1024} MiB of keys and values`);
+  const prose = text.replaceAll(/\s+/g, " ");
+  expect(prose).toContain(`1 to ${machine.nameBytesMax} bytes of UTF-8`);
+  expect(prose).toContain(`The limit is ${machine.valueBytesMax / 1024 / 1024} MiB`);
+  expect(prose).toContain(`first ${waitersShownMax} waiters`);
+  expect(prose).toContain(`${machine.leaseTtlMsMin} ms to ${machine.leaseTtlMsMax / 3_600_000} hours`);
+  expect(prose).toContain(`At most ${machine.labelBytesMax} bytes of UTF-8.`);
+  expect(prose).toContain(`${batchOperationsMax} operations, in a body of at most ${batchBytesMax / 1024 / 1024} MiB`);
+  expect(prose).toContain(`may total ${testLimits.pageBytesMax / 1024 / 1024} MiB`);
+  expect(prose).toContain(`about ${testLimits.pageBytesMax / 1024 / 1024} MiB of keys and values`);
 });
 
 test("the checks of every operation can be compiled", () => {
