@@ -297,9 +297,7 @@ export function describeHostile(api: () => TestApi): void {
     test("that ask for another protocol get a problem", async () => {
       const upgrade = `Host: ${hostOf(api())}\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n`;
       expect(await exchange(api(), `GET /livez HTTP/1.1\r\n${upgrade}`)).toContain('"code":"invalid_request"');
-      expect(await exchange(api(), `GET /v1/socket.io/?EIO=4&transport=websocket HTTP/1.1\r\n${upgrade}`)).toContain(
-        "WebSocket",
-      );
+      expect(await exchange(api(), `GET /v1/socket.io/?EIO=4&transport=websocket HTTP/1.1\r\n${upgrade}`)).toContain("WebSocket");
     });
   });
 }
