@@ -41,11 +41,11 @@ pinned := test/versions/node_modules/.package-lock.json
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {  printf "  make %-17s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
-run: build ## Install, build, start three nodes, say how to use them; Ctrl-C stops them
+run: build ## Install, build and start a local three-node cluster (Ctrl-C stops it)
 	@exec node dist/bin/keyhold.js dev --nodes $(NODES) --data-dir "$(DATA)" --base-port $(BASE_PORT) $(if $(TLS),--tls) $(if $(AUTH),--auth)
 
-cluster: ## Start the nodes as last built (DATA=, NODES=, BASE_PORT=)
-	@test -f dist/bin/keyhold.js || { echo "There is no build yet: make build" >&2; exit 1; }
+cluster: ## Start the local cluster without rebuilding (DATA=, NODES=, BASE_PORT=)
+	@test -f dist/bin/keyhold.js || { echo "Keyhold is not built yet. Run: make build" >&2; exit 1; }
 	@exec node dist/bin/keyhold.js dev --nodes $(NODES) --data-dir "$(DATA)" --base-port $(BASE_PORT) $(if $(TLS),--tls) $(if $(AUTH),--auth)
 
 test: $(installed) ## Lint, types, contract, unit tests, 30 simulator seeds, one real cluster (needs only Node.js)
@@ -76,7 +76,7 @@ test-soak: ## Simulate fresh seeds for two minutes
 
 versions: test-versions
 
-check: $(installed) ## Look for anything wrong, without writing: contract, types, lint, dead code
+check: $(installed) ## Check the OpenAPI spec, types, lint and unused code, without changing files
 	@$(MAKE) -j2 types contract lint unused
 
 types: $(installed)
@@ -95,13 +95,13 @@ unused: $(installed)
 	@$(bin)/knip
 	@$(bin)/knip --production
 
-sbom: $(installed) ## List the packages that a node runs with, in dist/sbom.cdx.json (CycloneDX)
+sbom: $(installed) ## Write a CycloneDX SBOM of the runtime dependencies to dist/sbom.cdx.json
 	@mkdir -p dist && npm sbom --sbom-format cyclonedx --omit dev > dist/sbom.cdx.json
 
-signatures: $(installed) ## Verify the registry's signatures of the installed packages
+signatures: $(installed) ## Verify the registry signatures of the installed packages
 	@.ci/signatures
 
-fix: $(installed) ## Format and repair what a tool can repair
+fix: $(installed) ## Format the code and apply automatic lint fixes
 	@$(bin)/biome check --write .
 
 generate: $(installed) ## Generate openapi/generated from the spec, and docs/reference from the code
@@ -115,23 +115,23 @@ build: $(installed) ## Compile the server and the web UI to dist/, and the SDK t
 build-tools: build ## Compile the benchmarks and the power-cut test to dist/test
 	@$(tsc) -p test --noCheck
 
-bench: build-tools ## Measure a cluster on this machine (BENCH="load --help" lists what)
+bench: build-tools ## Benchmark a local cluster (BENCH="load --help" lists the options)
 	@node dist/test/bench/main.js $(BENCH)
 
-simulate: $(installed) ## Replay one simulated run exactly and print its story (SEED=, VIRTUAL_SECONDS=)
+simulate: $(installed) ## Replay one simulator seed and print its trace (SEED=, VIRTUAL_SECONDS=)
 	@$(or $(wildcard test/versions/node_modules/node-24-*/bin/node),node) --import tsx test/simulation/main.ts --seed $(SEED) --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --shrink
 
-soak: $(installed) ## Simulate clusters on all cores, then stop (MINUTES=, FROM=); what fails is made small and kept
+soak: $(installed) ## Run the simulator on all cores; shrink and save failing seeds (MINUTES=, FROM=)
 	@node --import tsx test/simulation/main.ts --minutes $(MINUTES) --from $(FROM) --workers $$(nproc) \
 	  --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --twice-every 20 --shrink
 
-access: $(installed) ## Try what roles grant, at random (PAIRS=, SEED=)
+access: $(installed) ## Check authorization against random roles and requests (PAIRS=, SEED=)
 	@node --import tsx test/machine/access/main.ts $(PAIRS) $(SEED)
 
-fuzz: $(installed) ## Send mutated frames to living nodes (FRAMES=, MINUTES=, SEED=)
+fuzz: $(installed) ## Fuzz the peer protocol of running nodes (FRAMES=, MINUTES=, SEED=)
 	@node --import tsx test/fuzz/main.ts $(FRAMES) $(MINUTES) $(SEED)
 
-clean: ## Remove what was built and installed (not the data in .keyhold)
+clean: ## Remove build output and installed packages (keeps the data in .keyhold)
 	rm -rf dist node_modules openapi/dist test/versions/node_modules
 
 packages: ## Install the Debian packages that the integration tests need (as root; otherwise list them)

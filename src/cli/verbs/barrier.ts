@@ -26,7 +26,7 @@ export function define(command: Command): void {
         if (!passed)
           return fail(
             "conflict",
-            `${key}: timed out waiting for the other parties. Your arrival is still counted. Keep waiting with --resume ${shellWord(ticket)}, or reset the barrier with: ${commandLine("del", [key])}`,
+            `${key}: timed out waiting for the other parties. Your arrival is still counted. Pass --resume ${shellWord(ticket)} to keep waiting, or reset the barrier with: ${commandLine("del", [key])}`,
           );
         await print({ data: arrived.value, raw: String(position), people: `passed ${key} as ${position} of ${parties}` });
         return "ok";
