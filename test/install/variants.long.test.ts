@@ -30,7 +30,7 @@ describe("installation", { timeout: installTimeoutMs }, () => {
 
   test("a tarball packed from the git URL installs globally", async () => {
     const directory = temporaryDirectory();
-    const tarball = await npm(directory, "pack", (await freshClone()).url);
+    const tarball = await run(directory, ["npm", "pack", "--silent", (await freshClone()).url]);
     await expectGlobalInstallToWork(directory, tarball.trim());
   });
 
