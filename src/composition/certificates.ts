@@ -37,7 +37,7 @@ const dayMs = 86_400_000;
 /** From so many days on before its end a certificate is a warning, at each start and when it is replaced. */
 const fewDays = 14;
 
-const replaceAdvice = "replace its files, which needs no restart";
+const replaceAdvice = "replace its files; no restart is needed";
 
 type Settings = Pick<
   Config,
@@ -122,7 +122,7 @@ async function openFiles<Value>(
     parse,
     refuse,
     onReplaced: (value) => tell(teller, value),
-    onRefused: (why) => logger.error({ use, files: paths, why }, "new certificate files are wrong: the old ones stay in use"),
+    onRefused: (why) => logger.error({ use, files: paths, why }, "the new certificate files are invalid; still using the old ones"),
   });
   if (opened.ok) return opened.value;
   throw new UnusableKeys(`the certificate for ${use} cannot be used: ${opened.error}`);
@@ -136,11 +136,11 @@ function credentialsIn([cert = "", key = "", ...cas]: readonly string[], nodeId?
 function caIn([text = ""]: readonly string[]): Result<string, string> {
   const found = certificatesIn(text);
   if (!found.ok) return err(found.error);
-  return found.value.length === 0 ? err("there is no certificate in PEM") : ok(text);
+  return found.value.length === 0 ? err("no PEM certificate found") : ok(text);
 }
 
 function tellCa({ logger }: Teller): void {
-  logger.info({}, "the cluster's CA was replaced");
+  logger.info({}, "reloaded the cluster CA");
 }
 
 function tellEnd({ use, logger }: Teller, credentials: Credentials): void {
@@ -148,8 +148,8 @@ function tellEnd({ use, logger }: Teller, credentials: Credentials): void {
   const daysLeft = daysUntil(endsAtMs);
   const fields = { use, ends: new Date(endsAtMs).toISOString(), daysLeft };
   const fault = timeFault(credentials, Date.now());
-  if (fault !== undefined) logger.error({ ...fields, why: fault }, `others refuse the certificate: ${replaceAdvice}`);
-  else if (daysLeft < fewDays) logger.warn(fields, `the certificate ends soon: ${replaceAdvice}`);
+  if (fault !== undefined) logger.error({ ...fields, why: fault }, `the certificate is expired or not yet valid: ${replaceAdvice}`);
+  else if (daysLeft < fewDays) logger.warn(fields, `the certificate expires soon: ${replaceAdvice}`);
   else logger.info(fields, "certificate in use");
 }
 

@@ -19,7 +19,7 @@ export function logStorage(logger: EventLogger, event: StorageEvent): void {
   switch (event.kind) {
     case "quarantineBegan": {
       const { lostLog, path, damage } = event;
-      logger.error({ damage, setAside: path, lostLog }, `a damaged state was set aside; ${quarantineAdvice}`);
+      logger.error({ damage, setAside: path, lostLog }, `moved damaged data aside; ${quarantineAdvice}`);
       break;
     }
     case "snapshotsGivenUp":
@@ -40,10 +40,10 @@ export function logStorage(logger: EventLogger, event: StorageEvent): void {
 export function logTransport(logger: EventLogger, { kind, ...fields }: Exclude<TransportEvent, StreamEnd>): void {
   switch (kind) {
     case "callerRefused":
-      logger.warn(fields, "a caller on the peer port was refused");
+      logger.warn(fields, "rejected a request on the peer port");
       break;
     case "frameTooLarge":
-      logger.warn(fields, "a message is too large to send");
+      logger.warn(fields, "dropped a peer message that is too large to send");
       break;
     case "outgoingOpened":
     case "incomingOpened":

@@ -64,12 +64,12 @@ async function tryOnce({ service, nodeId, dataDir, logger }: FirstAdminOptions):
   if (counts.ok) {
     renameSync(proposedPath, path);
     syncFolder(dataDir);
-    logger.info({ path }, "the token of the first admin is in this file: keep it safe, or revoke it once there is another one");
+    logger.info({ path }, "wrote the first administrator's token to this file; keep it safe, or revoke it once there is another administrator");
     return true;
   }
   if (counts.error.kind !== "unauthenticated") return false;
   rmSync(proposedPath);
-  logger.info({ at: begun.value.label }, "there is an admin already; its token is there");
+  logger.info({ at: begun.value.label }, "an administrator already exists; its token was written to the location in `at`");
   return true;
 }
 

@@ -25,24 +25,24 @@ export async function openIdentityProvider(config: Config, logger: EventLogger):
   } = config;
   const { monotonicMs, wallTimeMs } = realTime.clock;
   if (config.auth === "off")
-    logger.warn({}, "no caller is asked for a JWT, or for any token, until KEYHOLD_AUTH=required is set");
+    logger.warn({}, "JWT settings have no effect while authentication is off; set KEYHOLD_AUTH=required");
   const keys = await openKeySource(config.jwtKeys, logger);
   const repeats = new Repeats({ quietMs: 10_000, keysMax: 32 });
   const onRefused = (why: string): void => {
     const suppressed = repeats.note(why, monotonicMs());
-    if (suppressed !== undefined) logger.warn({ why, suppressed }, "a JWT was refused");
+    if (suppressed !== undefined) logger.warn({ why, suppressed }, "rejected a JWT");
   };
   const verifier = new JwtVerifier({ issuer, audience, principalClaim, principalPrefix }, { keys, wallTimeMs, onRefused });
   return { verify: (token, source) => verifier.verify(token, source), look: () => keys.look(), close: () => keys.close() };
 }
 
 async function openKeySource(source: string, logger: EventLogger): Promise<KeySource & Followed> {
-  const onFailed = (why: string) => logger.error({ why }, "KEYHOLD_JWT_KEYS cannot be read: keys from before stay in use");
+  const onFailed = (why: string) => logger.error({ why }, "KEYHOLD_JWT_KEYS cannot be read; still using the previous keys");
   if (/^https?:\/\//.test(source)) return FetchedKeys.open({ url: source, nowMs: realTime.clock.monotonicMs, onFailed });
   const opened = await WatchedFiles.open({
     paths: [source],
     parse: ([text = ""]) => parseKeySet(text),
-    onReplaced: () => logger.info({}, "the keys for JWTs were replaced"),
+    onReplaced: () => logger.info({}, "reloaded the JWT keys"),
     onRefused: onFailed,
   });
   if (opened.ok) return opened.value;

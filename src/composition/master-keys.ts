@@ -21,7 +21,7 @@ export type MasterKeys = Followed & {
 export async function openMasterKeys(path: string, logger: EventLogger): Promise<MasterKeys> {
   let dataKeys: DataKeys | undefined;
   const tell = ({ keyId }: Keyring): void => {
-    if (dataKeys !== undefined) logger.info({ keyId }, "encryption key in use: the data folder needs no other");
+    if (dataKeys !== undefined) logger.info({ keyId }, "encryption key in use; the data directory needs no older key");
   };
   /** Why the folder stays with the key that it has. It is tried again at the next look. */
   const rotate = (keys: Keyring): string | undefined => {
@@ -38,11 +38,11 @@ export async function openMasterKeys(path: string, logger: EventLogger): Promise
       : await WatchedFiles.open({
           paths: [path],
           parse: ([text = ""]) =>
-            isPublic(path) ? err(`every user may read or change it: chmod o-rwx ${path}`) : parseKeyFile(text),
+            isPublic(path) ? err(`the file is accessible to all users; run chmod o-rwx ${path}`) : parseKeyFile(text),
           refuse: rotate,
           onReplaced: tell,
           onRefused: (why) =>
-            logger.error({ file: path, why }, "the new encryption key cannot be used: keep the old one, which stays in use"),
+            logger.error({ file: path, why }, "the new encryption key cannot be used; keep the old key, which is still in use"),
         });
   if (opened?.ok === false) throw new UnusableKeys(`KEYHOLD_ENCRYPTION_KEY_FILE cannot be used: ${opened.error}`);
   const file = opened?.value;

@@ -26,7 +26,7 @@ export function protocolFaults(to: { readonly logger: NodeLogger; readonly retir
   let refused = 0;
   const messageRefused = (fields: object, suppressed: number | undefined) => {
     refused += 1;
-    if (suppressed !== undefined) to.logger.warn({ ...fields, suppressed }, "a message of a peer was refused");
+    if (suppressed !== undefined) to.logger.warn({ ...fields, suppressed }, "rejected an invalid Raft message from a peer");
   };
   return {
     refusedCount: () => refused,
@@ -37,10 +37,10 @@ export function protocolFaults(to: { readonly logger: NodeLogger; readonly retir
           return;
         case "ceilingReached":
           if (repeats.note(kind, nowMs) !== undefined)
-            to.logger.error(fields, "the term or the log is at its ceiling: this node stands for no election");
+            to.logger.error(fields, "the term or the log index has reached its maximum; this node will not start elections");
           return;
         case "logConflict":
-          to.logger.error(fields, "the log of this node contradicts the log of its leader");
+          to.logger.error(fields, "this node's committed log conflicts with the leader's log");
           to.retire();
           return;
         default:
@@ -53,7 +53,7 @@ export function protocolFaults(to: { readonly logger: NodeLogger; readonly retir
 /** Advice for the operator of a node whose log is not of its cluster's history. */
 export function foreignHistoryAdvice(nodeId: string): string {
   return (
-    `${nodeId} stops: what its data folder holds as committed is not what its cluster holds. The folder does not belong to this history, or was ` +
-    `restored from an older copy. Keep the folder for inspection; remove ${nodeId} from the cluster, and add a new node under a new id`
+    `${nodeId} is stopping: its committed log conflicts with the cluster's. Its data directory belongs to another history, or was ` +
+    `restored from an older copy. Keep the directory for inspection, remove ${nodeId} from the cluster, and add a node with a new ID`
   );
 }

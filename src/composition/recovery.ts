@@ -59,10 +59,10 @@ export async function approveToken(
 function checkFolder(folder: string): void {
   const owner = statSync(folder, { throwIfNoEntry: false })?.uid;
   if (owner === undefined || readIdentity(folder)?.standing.kind !== "established")
-    throw new StorageError("cannotUse", `${folder} is not the data folder of a member`);
+    throw new StorageError("cannotUse", `${folder} is not a member's data directory`);
   // What another user writes here, the node could not read.
   if (owner !== process.getuid?.())
-    throw new StorageError("cannotUse", `${folder} belongs to another user: run this as the user of the node`);
+    throw new StorageError("cannotUse", `${folder} belongs to another user: run this command as the user that runs the node`);
 }
 
 function makeToken(folder: string, principal: string): { readonly wanted: WantedToken; readonly tokenPath: string } {
@@ -88,7 +88,7 @@ export type RecoveryOptions = {
 export async function bringApproval({ service, nodeId, dataDir, logger, signal }: RecoveryOptions): Promise<void> {
   const wanted = readRecovery(dataDir);
   if (wanted === undefined) return;
-  if (wanted === "damaged") return logger.warn({ dataDir }, "RECOVERY in the data folder is damaged: run keyhold recover again");
+  if (wanted === "damaged") return logger.warn({ dataDir }, "the RECOVERY file in the data directory is corrupt: run keyhold recover again");
   const body = { kind: "identityRecover", member: toNodeId(nodeId), ...wanted } as const;
   while (!signal.aborted) {
     const outcome = await service.execute<"identityRecover">(body, { caller: thisNode, requestId: null, timeoutMs });
@@ -96,8 +96,8 @@ export async function bringApproval({ service, nodeId, dataDir, logger, signal }
       const { approvedBy, recovered } = outcome.value;
       const { principal, id } = wanted;
       const message = recovered
-        ? "a new token of an admin counts, as most members approved"
-        : `a new token of an admin is approved, and counts once most members approve it: keyhold recover --approve ${approvalText(wanted)}`;
+        ? "the new administrator token is valid: a majority of members approved it"
+        : `approved a new administrator token; it becomes valid once a majority of members approve it: keyhold recover --approve ${approvalText(wanted)}`;
       // Once the token is made, the approvals are in the audit trail, and no longer counted.
       logger.warn({ principal, tokenId: id, ...(recovered ? {} : { approvedBy }) }, message);
       return removeRecovery(dataDir);

@@ -24,13 +24,13 @@ export function retirement(nodeId: string, host: Pick<NodeHost, "onRetired">): R
 function retiredText(nodeId: string, kind: NodeRetired["kind"], advice: string | undefined): string {
   switch (kind) {
     case "removed":
-      return `${nodeId} was removed from the cluster and stops; its id is not used again, and its data folder can be deleted`;
+      return `${nodeId} was removed from the cluster and is stopping. Its ID cannot be reused; you can delete its data directory`;
     case "dataLost":
       return lostDataAdvice(nodeId);
     case "foreignHistory":
       return foreignHistoryAdvice(nodeId);
     case "copied":
-      return advice ?? `the data folder of ${nodeId} is a copy`;
+      return advice ?? `the data directory of ${nodeId} is a copy`;
     default:
       return unreachable(kind);
   }

@@ -136,10 +136,10 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
   if (lostForGood !== undefined) logger.error({ dataDir: config.dataDir }, lostForGood);
   const stopping = new AbortController();
   const start = { service, nodeId: established.nodeId, dataDir: config.dataDir, logger, signal: stopping.signal };
-  bringApproval(start).catch((error: unknown) => logger.error({ err: error }, "what keyhold recover wants is not in the log"));
+  bringApproval(start).catch((error: unknown) => logger.error({ err: error }, "failed to commit the admin recovery approval written by keyhold recover"));
   if (config.auth === "required") {
     makeFirstAdmin(start).catch((error: unknown) =>
-      logger.error({ err: error }, "no admin could be made: nobody can use this cluster"),
+      logger.error({ err: error }, "failed to create the first administrator; no client can authenticate"),
     );
   }
   return {
@@ -205,9 +205,9 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     currentTerm: () => service.position().term,
     leaderId: () => service.status().leaderId,
     onReceived: (received) => service.snapshotReceived(received),
-    onEvent: ({ kind, ...fields }) => logger.info({ ...fields, transfer: kind }, "transfer of a snapshot"),
+    onEvent: ({ kind, ...fields }) => logger.info({ ...fields, transfer: kind }, "snapshot transfer"),
   });
-  const schemas = new SchemaProcess((why) => logger.warn({ why }, "the process that checks schemas has failed"));
+  const schemas = new SchemaProcess((why) => logger.warn({ why }, "the schema validation process failed"));
   const loop = withLoopDelay(realTime);
   const service: KeyholdNode = new KeyholdNode(
     nodeOptions(config, established),
@@ -220,7 +220,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
       onRemoved: () => retire("removed"),
       onForeignInstance: () => retire("dataLost"),
       onProtocolFault: (fault) => faults.note(fault, performance.now()),
-      onRequestFailed: (error) => logger.error({ err: error }, "a request failed, and its client got no answer"),
+      onRequestFailed: (error) => logger.error({ err: error }, "a request failed without a response to its client"),
       onFatal: host.onFatal,
     },
   );

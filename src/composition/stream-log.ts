@@ -22,8 +22,8 @@ const peersMax = 256;
 const startMs = 3000;
 
 const secretAdvice =
-  "the peer refuses this node, because the two were given different peer secrets: give every node the same KEYHOLD_PEER_SECRET " +
-  "(or KEYHOLD_PEER_SECRET_FILE), and start those again that had another";
+  "the peer rejected this node because they have different peer secrets: give every node the same KEYHOLD_PEER_SECRET " +
+  "(or KEYHOLD_PEER_SECRET_FILE), and restart the nodes whose secret changes";
 
 /** Returns a listener for events of the transport that writes to `logger`; `nowMs` never falls. To be called when the node starts. */
 export function transportLog(

@@ -33,7 +33,7 @@ const allowances = new WeakMap<Socket, Allowance | undefined>();
 export function guardAnswer(request: ClientRequest, bytesMax: number): AnswerGuard {
   const allowance: Allowance = { bytesLeft: bytesMax };
   request.on("information", () =>
-    request.destroy(new UnwantedAnswer("interim answers (1xx) come from there, and nodes send none")),
+    request.destroy(new UnwantedAnswer("received an interim (1xx) response, which Keyhold nodes never send")),
   );
   request.once("socket", (socket: Socket) => {
     if (!allowances.has(socket)) countArriving(socket);
@@ -65,7 +65,7 @@ function countArriving(socket: Socket): void {
       }
       allowance.bytesLeft -= slice.length;
       if (allowance.bytesLeft < 0) {
-        socket.destroy(new UnwantedAnswer("the answer is longer than a node sends"));
+        socket.destroy(new UnwantedAnswer("the response is larger than any Keyhold node sends"));
         return false;
       }
       wantsMore = push(slice);

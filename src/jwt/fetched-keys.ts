@@ -72,10 +72,10 @@ async function fetchText(url: string): Promise<Result<string, string>> {
     let bytes = 0;
     for await (const piece of response.body ?? []) {
       bytes += piece.byteLength;
-      if (bytes > bytesMax) return err(`the answer has more than ${bytesMax} bytes`);
+      if (bytes > bytesMax) return err(`the response is larger than ${bytesMax} bytes`);
       pieces.push(piece);
     }
-    return response.status === 200 ? ok(Buffer.concat(pieces).toString()) : err(`the answer has status ${response.status}`);
+    return response.status === 200 ? ok(Buffer.concat(pieces).toString()) : err(`the response has status ${response.status}`);
   } catch (error) {
     return err(String(error instanceof Error ? (error.cause ?? error) : error));
   }

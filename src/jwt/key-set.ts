@@ -22,7 +22,7 @@ export function parseKeySet(text: string): Result<KeySet, string> {
     const document = JSON.parse(text) as JSONWebKeySet;
     const keys = createLocalJWKSet(document);
     return document.keys.some((key) => "d" in key || "k" in key)
-      ? err("it holds a private key: list public keys only")
+      ? err("it contains a private key: list public keys only")
       : ok(keys);
   } catch {
     return err('it is not a JWK Set: {"keys": [...]}');

@@ -111,7 +111,7 @@ export class JwtVerifier {
     const claim = payload[principalClaim];
     const name = typeof claim === "string" && /^[ -~]+$/.test(claim) ? principalPrefix + escaped(claim) : undefined;
     if (name === undefined || name.length > nameLengthMax)
-      return this.#refuse(`its claim "${principalClaim}" is not the name of a principal`);
+      return this.#refuse(`its claim "${principalClaim}" is not a valid principal name`);
     // Many providers let users enter any address.
     if (principalClaim === "email" && payload["email_verified"] !== true)
       return this.#refuse('its claim "email_verified" is not true');
@@ -143,9 +143,9 @@ function escaped(claim: string): string {
 /** Not the message of the error, which may quote the token's header. */
 function reasonOf(error: unknown): string {
   if (error instanceof errors.JWTExpired) return "it has expired";
-  if (error instanceof errors.JWTClaimValidationFailed) return `its claim "${error.claim}" is missing or wrong`;
-  if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is wrong";
+  if (error instanceof errors.JWTClaimValidationFailed) return `its claim "${error.claim}" is missing or invalid`;
+  if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is invalid";
   if (error instanceof errors.JOSEAlgNotAllowed) return "its algorithm is not an asymmetric signature";
-  if (error instanceof errors.JWKSMultipleMatchingKeys) return 'several keys fit it: it needs a "kid"';
+  if (error instanceof errors.JWKSMultipleMatchingKeys) return 'several keys match it: it needs a "kid"';
   return "it is malformed";
 }

@@ -38,12 +38,12 @@ export function checkCredentials(texts: CredentialTexts, nodeId?: string): Resul
   const found = certificatesIn(texts.cert);
   if (!found.ok) return err(`the certificate cannot be read: ${found.error}`);
   const [own] = found.value;
-  if (own === undefined) return err("there is no certificate in PEM (-----BEGIN CERTIFICATE-----)");
+  if (own === undefined) return err("no PEM certificate found (-----BEGIN CERTIFICATE-----)");
   const authorities = certificatesIn(texts.ca ?? "");
   if (!authorities.ok) return err(`the CA cannot be read: ${authorities.error}`);
-  if (texts.ca !== undefined && authorities.value.length === 0) return err("there is no CA in PEM (-----BEGIN CERTIFICATE-----)");
+  if (texts.ca !== undefined && authorities.value.length === 0) return err("no PEM certificate found in the CA file (-----BEGIN CERTIFICATE-----)");
   try {
-    if (!own.checkPrivateKey(createPrivateKey(texts.key))) return err("the key is not that of the certificate");
+    if (!own.checkPrivateKey(createPrivateKey(texts.key))) return err("the private key does not match the certificate");
     // What OpenSSL refuses, such as a digest that is too weak, shows here.
     createSecureContext(texts);
   } catch (error) {
@@ -57,8 +57,8 @@ export function checkCredentials(texts: CredentialTexts, nodeId?: string): Resul
 
 /** Why others refuse the credentials at this moment; undefined when they do not. */
 export function timeFault({ startsAtMs, endsAtMs }: Credentials, nowMs: number): string | undefined {
-  if (endsAtMs <= nowMs) return `the certificate, or one that vouches for it, expired on ${new Date(endsAtMs).toISOString()}`;
-  return startsAtMs > nowMs ? `the certificate is valid from ${new Date(startsAtMs).toISOString()} on` : undefined;
+  if (endsAtMs <= nowMs) return `the certificate or one of its issuers expired on ${new Date(endsAtMs).toISOString()}`;
+  return startsAtMs > nowMs ? `the certificate is not valid before ${new Date(startsAtMs).toISOString()}` : undefined;
 }
 
 /** Why other nodes would refuse `own`; undefined when they would not. */
@@ -72,8 +72,8 @@ function faultOfNode(
 ): string | undefined {
   const named = nodeIn(urisIn(own.subjectAltName));
   if (named !== nodeId) {
-    const whose = named === undefined ? "names no node" : `is that of node ${named}`;
-    return `the certificate ${whose}: among its alternative names must be URI:keyhold:node/${nodeId}`;
+    const whose = named === undefined ? "names no node" : `belongs to node ${named}`;
+    return `the certificate ${whose}: its subject alternative names must include URI:keyhold:node/${nodeId}`;
   }
   const isKnown = chain.some((one) => authorities.some(({ fingerprint256 }) => fingerprint256 === one.fingerprint256));
   return isKnown ? undefined : "the certificate is not signed by the cluster's CA";

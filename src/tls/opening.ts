@@ -23,7 +23,7 @@ export function spokenIn(begin: Buffer): Spoken | undefined {
   if (begin.length <= recordHeadBytes) return undefined;
   const length = begin.readUInt16BE(recordHeadBytes - 2);
   if (length > recordBytesMax || begin[recordHeadBytes] !== clientHello) {
-    return { kind: "neither", why: "no TLS handshake begins so" };
+    return { kind: "neither", why: "not a valid TLS ClientHello" };
   }
   return begin.length < recordHeadBytes + length ? undefined : { kind: "tls" };
 }

@@ -72,7 +72,7 @@ export function putTlsBefore(server: Server, options: TlsPortOptions): void {
     const address = socket.remoteAddress ?? "unknown";
     waiting.add(socket);
     const deadline = setTimeout(() => {
-      options.onFailed(address, "no handshake in time");
+      options.onFailed(address, "TLS handshake timed out");
       socket.destroy();
     }, options.handshakeMsMax);
     const remote = remoteOf(socket);
@@ -129,8 +129,8 @@ function tlsOptions({ cert, key, ca }: Credentials, { versionMin, certificates, 
 function judge(socket: TLSSocket, { certificates, refuse }: TlsPortOptions): readonly string[] | string {
   if (certificates === "unasked") return [];
   const certificate = socket.getPeerX509Certificate();
-  if (certificate === undefined) return certificates === "required" ? "the caller shows no certificate" : [];
-  if (!socket.authorized) return `the caller's certificate is refused: ${String(socket.authorizationError)}`;
+  if (certificate === undefined) return certificates === "required" ? "the client presented no certificate" : [];
+  if (!socket.authorized) return `the client certificate was rejected: ${String(socket.authorizationError)}`;
   const uris = urisIn(certificate.subjectAltName);
   return refuse(uris) ?? uris;
 }

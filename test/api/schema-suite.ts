@@ -116,14 +116,14 @@ export function describeSchemas(api: () => TestApi): void {
   test("what is no schema is refused", async () => {
     const refused = await put("_schemas/typos/", { tpye: "object" });
     expect(refused.body["violations"]).toEqual([
-      { key: "_schemas/typos/", prefix: "_schemas/", path: "", message: 'is no schema: strict mode: unknown keyword: "tpye"' },
+      { key: "_schemas/typos/", prefix: "_schemas/", path: "", message: 'is not a valid schema: strict mode: unknown keyword: "tpye"' },
     ]);
   });
 
   test("the bound on a schema is one of bytes", async () => {
     expect((await put("_schemas/long/", { description: "€".repeat(21_000) })).status).toBe(201);
     expect((await put("_schemas/long/", { description: "€".repeat(22_000) })).body["violations"]).toMatchObject([
-      { message: "is no schema: it has more than 65536 bytes" },
+      { message: "is not a valid schema: it is larger than 65536 bytes" },
     ]);
   });
 

@@ -111,7 +111,7 @@ describe("an API with a certificate", () => {
     const socket = connectPlain(hasty.api.port, "127.0.0.1", () => socket.write(Buffer.from([0x16, 3, 1])));
     await new Promise((resolve) => socket.resume().on("close", resolve));
     await hasty.stop();
-    expect(hasty.logged.map(({ fields }) => fields)).toContainEqual(expect.objectContaining({ why: "no handshake in time" }));
+    expect(hasty.logged.map(({ fields }) => fields)).toContainEqual(expect.objectContaining({ why: "TLS handshake timed out" }));
   });
 
   test("shows a replaced certificate on new connections, and serves on on the old ones", async () => {
@@ -145,9 +145,9 @@ describe("an API that asks clients for a certificate", () => {
 
   const self = createAuthority("ada", valid);
   for (const { name, shows, says } of [
-    { name: "none", shows: {}, says: "the caller shows no certificate" },
-    { name: "one that it signed itself", shows: self, says: "the caller's certificate is refused" },
-    { name: "one of another CA", shows: client("ada", { authority: foreign }), says: "the caller's certificate is refused" },
+    { name: "none", shows: {}, says: "the client presented no certificate" },
+    { name: "one that it signed itself", shows: self, says: "the client certificate was rejected" },
+    { name: "one of another CA", shows: client("ada", { authority: foreign }), says: "the client certificate was rejected" },
     { name: "one that expired", shows: client("ada", { validity: expired }), says: "CERT_HAS_EXPIRED" },
   ]) {
     test(`refuses a client that has ${name}, and says so`, async () => {

@@ -93,7 +93,7 @@ for (const { how, environment } of [
 
     // Two of three are there, but one of them has nothing: had it a vote, the cluster could go on without what was acknowledged.
     damaged.start();
-    await until("the damage is reported", waitMsMax, () => says(damaged, "a damaged state was set aside"));
+    await until("the damage is reported", waitMsMax, () => says(damaged, "moved damaged data aside"));
     expect(damaged.output).toContain('"table":"log"');
     for (const node of [third, damaged]) {
       // Longer than many elections take.

@@ -65,8 +65,8 @@ test("a node whose committed log is not of its cluster's history acknowledges no
   await Promise.all(others.map((other) => other.untilReady()));
   node.start();
   expect(await node.untilEnded(endMsMax)).toBe(78);
-  expect(node.lastOutput).toContain("the log of this node contradicts the log of its leader");
-  expect(node.lastOutput).toContain("what its data folder holds as committed is not what its cluster holds");
+  expect(node.lastOutput).toContain("this node's committed log conflicts with the leader's log");
+  expect(node.lastOutput).toContain("its committed log conflicts");
   for (const other of others) expect(other.isRunning).toBe(true);
   const left = new RotatingCaller(
     others.map((other) => other.apiUrl),

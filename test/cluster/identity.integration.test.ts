@@ -63,7 +63,8 @@ test("a folder in use needs no initial cluster, takes no other one, and asks for
   const n1 = at(cluster.nodes, 0);
   expect(await n1.stop()).toBe(0);
   for (const { environment, code, says } of [
-    { environment: { KEYHOLD_INITIAL_CLUSTER: "", KEYHOLD_PEER_SECRET: "" }, code: 78, says: "no peer secret" },
+    // With this home directory the node cannot generate a secret either.
+    { environment: { KEYHOLD_INITIAL_CLUSTER: "", KEYHOLD_PEER_SECRET: "", HOME: "/dev/null" }, code: 78, says: "peerSecret" },
     {
       environment: { KEYHOLD_INITIAL_CLUSTER: `n1=http://127.0.0.1:9|${n1.apiUrl},n9=http://127.0.0.1:8|http://127.0.0.1:7` },
       code: 2,

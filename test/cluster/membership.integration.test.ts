@@ -145,7 +145,7 @@ test("a dead voter is replaced, and when it comes back it is told, stops by itse
   const before = await client.cluster.status();
   dead.start();
   expect(await dead.untilEnded(endMsMax)).toBe(78);
-  expect(dead.output).toContain(`${dead.id} was removed from the cluster and stops`);
+  expect(dead.output).toContain(`${dead.id} was removed from the cluster`);
   const after = await client.cluster.status();
   expect(after.ok && after.value.term).toBe(before.ok && before.value.term);
   // Its id is used up, also for an empty folder.

@@ -25,7 +25,7 @@ test("with the disks of most members there is another admin, with that of one th
   const running = await keyhold(["recover", n1.dataDir]);
   expect(running).toMatchObject({ status: 2, stdout: "", stderr: expect.stringContaining("in use") });
   const noFolder = await keyhold(["recover", join(n1.dataDir, "..")]);
-  expect(noFolder).toMatchObject({ status: 2, stdout: "", stderr: expect.stringContaining("not the data folder of a member") });
+  expect(noFolder).toMatchObject({ status: 2, stdout: "", stderr: expect.stringContaining("not a member's data directory") });
 
   await n1.stop();
   const begun = await keyhold(["recover", n1.dataDir, "--principal", "ann"]);

@@ -42,7 +42,7 @@ test("a node with a wrong certificate gets nowhere, the others say why, and the 
   writeCertificate(tls, victim.id, certificateOf("n9"));
   victim.start();
   expect(await victim.untilEnded(20_000)).toBe(2);
-  expect(victim.lastOutput).toContain("is that of node n9");
+  expect(victim.lastOutput).toContain("belongs to node n9");
 
   // What it finds right itself, because it has another CA beside that of the cluster.
   writeCertificate(tls, victim.id, certificateOf(victim.id, { authority: foreign }));
@@ -77,7 +77,7 @@ test("certificates are replaced under load: no write fails, and the term stays",
   for (const node of cluster.nodes) {
     writeFileSync(join(tls, `${node.id}.crt`), "half a certificate");
     process.kill(node.pid, "SIGHUP");
-    await until(`${node.id} refuses it`, 10_000, () => node.output.includes("the old ones stay in use") || undefined);
+    await until(`${node.id} refuses it`, 10_000, () => node.output.includes("still using the old ones") || undefined);
     await node.untilReady();
     const before = node.output.split("certificate in use").length;
     writeCertificate(tls, node.id, certificateOf(node.id));

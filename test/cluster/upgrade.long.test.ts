@@ -16,7 +16,7 @@ import { until } from "./until.ts";
 
 const older = clusterVersionSupported;
 const newer = older + 1;
-const refusal = `the cluster has moved on to version ${newer} and this software supports versions up to ${older}: start this node with the software that the others run`;
+const refusal = `the cluster is at version ${newer}, but this release supports versions up to ${older}`;
 const waitMsMax = 20_000;
 
 /** The build with the newer version; its `main` starts it. */

@@ -29,9 +29,9 @@ test("a sender that repeats itself is logged once in ten seconds, and counted ea
   note(refused("n3"), 10_001);
   expect(refusedCount()).toBe(5);
   expect(told).toEqual([
-    'warn a message of a peer was refused {"from":"n2","messageKind":"heartbeat","reason":"secondLeader","suppressed":0}',
-    'warn a message of a peer was refused {"from":"n2","messageKind":"heartbeat","reason":"secondLeader","suppressed":2}',
-    'warn a message of a peer was refused {"from":"n3","messageKind":"heartbeat","reason":"secondLeader","suppressed":0}',
+    'warn rejected an invalid Raft message from a peer {"from":"n2","messageKind":"heartbeat","reason":"secondLeader","suppressed":0}',
+    'warn rejected an invalid Raft message from a peer {"from":"n2","messageKind":"heartbeat","reason":"secondLeader","suppressed":2}',
+    'warn rejected an invalid Raft message from a peer {"from":"n3","messageKind":"heartbeat","reason":"secondLeader","suppressed":0}',
   ]);
 });
 
@@ -40,9 +40,9 @@ test("a log of another history ends the node, and says what to do", () => {
   note({ kind: "logConflict", index: toLogIndex(7), ownTerm: toTerm(2), leaderTerm: toTerm(3), leaderId: toNodeId("n2") }, 0);
   expect(retired()).toBe(1);
   expect(told).toEqual([
-    'error the log of this node contradicts the log of its leader {"index":7,"ownTerm":2,"leaderTerm":3,"leaderId":"n2"}',
+    'error this node's committed log conflicts with the leader's log {"index":7,"ownTerm":2,"leaderTerm":3,"leaderId":"n2"}',
   ]);
-  expect(foreignHistoryAdvice("n3")).toContain("remove n3 from the cluster, and add a new node under a new id");
+  expect(foreignHistoryAdvice("n3")).toContain("remove n3 from the cluster, and add a node with a new ID");
 });
 
 test("a ceiling is logged once in a while, and ends nothing", () => {

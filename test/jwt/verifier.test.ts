@@ -127,8 +127,8 @@ test("keys at a URL are fetched when a token needs them, not too often, and outl
   }
   expect(await verifier.verify(next.tokenOf())).toEqual(ann);
   expect(failures).toEqual([
-    "the answer has status 500",
+    "the response has status 500",
     'it is not a JWK Set: {"keys": [...]}',
-    "the answer has more than 262144 bytes",
+    "the response is larger than 262144 bytes",
   ]);
 });

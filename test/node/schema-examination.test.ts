@@ -39,7 +39,7 @@ test("values that were not checked break nothing, and one that took too long is 
     examination.examine(make.transaction([], writes), { force: false, isWanted: () => true });
   expect(await examine({ "p/a": "1", "p/b": slow, "p/c": "1" })).toMatchObject({
     checked: { finding: "broken" },
-    violations: [{ key: "p/b", message: "cannot be checked: too slow" }],
+    violations: [{ key: "p/b", message: "cannot be validated: too slow" }],
   });
   expect(await examine({ "p/a": "1" })).toEqual({ kind: "overloaded", limit: "schemaRestMs", max: 9_001, retryMs: 9_001 });
 });

@@ -88,7 +88,7 @@ test("a schema under which others write all the time is refused with the way out
     ok: false,
     error: {
       kind: "schemaViolation",
-      violations: [{ key: "_schemas/n/", message: expect.stringContaining("set it with force") }],
+      violations: [{ key: "_schemas/n/", message: expect.stringContaining("with force") }],
     },
   });
   expect(await run(1, numbers, true)).toMatchObject({ ok: true });

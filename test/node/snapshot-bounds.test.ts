@@ -27,7 +27,7 @@ test("a chunk of this term is taken from its leader alone, of a later term from 
 test("another node, or another term, adds nothing to a transfer under its id", async () => {
   const { transfer, store } = new Peer(n2, none);
   await transfer.receiveChunk(n1, header("a", 0), one);
-  const refused = { kind: "refused", reason: "it is another node's, or of another term" };
+  const refused = { kind: "refused", reason: "the transfer belongs to another node or term" };
   expect(await transfer.receiveChunk(n3, header("a", 1), one)).toEqual(refused);
   expect(await transfer.receiveChunk(n1, header("a", 1, 6), one)).toEqual(refused);
   expect(store.received).toEqual([1]);
@@ -37,9 +37,9 @@ test("what was received is discarded when its term is over", async () => {
   const peer = new Peer(n2, none);
   await peer.transfer.receiveChunk(n1, header("a", 0), one);
   peer.term = toTerm(6);
-  expect(await peer.transfer.receiveChunk(n1, header("a", 1), one)).toEqual({ kind: "refused", reason: "of an old term" });
+  expect(await peer.transfer.receiveChunk(n1, header("a", 1), one)).toEqual({ kind: "refused", reason: "the term is stale" });
   expect(peer.store.received).toBe(undefined);
-  expect(peer.events.at(-1)).toMatchObject({ kind: "receivingEnded", reason: "of an old term" });
+  expect(peer.events.at(-1)).toMatchObject({ kind: "receivingEnded", reason: "the term is stale" });
 });
 
 test("a transfer that brings more than fits is given up", async () => {
@@ -47,7 +47,7 @@ test("a transfer that brings more than fits is given up", async () => {
   for (const sequence of [0, 1, 2]) await transfer.receiveChunk(n1, header("a", sequence), one);
   expect(store.received).toEqual([1, 1, 1]);
   const answer = await transfer.receiveChunk(n1, header("a", 3), one);
-  expect(answer).toEqual({ kind: "refused", reason: "it brings more than 3 bytes" });
+  expect(answer).toEqual({ kind: "refused", reason: "the snapshot is larger than 3 bytes" });
   expect(store.received).toBe(undefined);
 });
 
@@ -68,7 +68,7 @@ test("a transfer that repeats a chunk, or goes on for ever, is given up", async 
     }
     expect(taken).toBe(17);
     expect(store.received).toBe(undefined);
-    expect(events.at(-1)).toMatchObject({ reason: "it took longer than 1000 ms" });
+    expect(events.at(-1)).toMatchObject({ reason: "timed out after 1000 ms" });
   } finally {
     vi.useRealTimers();
   }

@@ -136,7 +136,7 @@ describe("the receiver", () => {
   const header = (transferId: string, sequence: number, term = 5): ChunkHeader => ({ transferId, sequence, term: toTerm(term) });
   const none = async () => Promise.reject(new Error("not connected"));
 
-  test("refuses a transfer of an old term, also in its middle", async () => {
+  test("refuses a transfer the term is stale, also in its middle", async () => {
     const { sender, receiver } = pair([1, 2, 3, 0], {
       2: (deliver) => {
         receiver.term = toTerm(6);
@@ -144,7 +144,7 @@ describe("the receiver", () => {
       },
     });
     expect(await sender.send()).toBe(false);
-    expect(sender.events.at(-1)).toMatchObject({ reason: "refused: of an old term", chunks: 2 });
+    expect(sender.events.at(-1)).toMatchObject({ reason: "refused: the term is stale", chunks: 2 });
     expect(receiver.received).toEqual([]);
   });
 
@@ -159,7 +159,7 @@ describe("the receiver", () => {
     });
     expect(await transfer.receiveChunk(n1, header("a", 1), Uint8Array.of(2))).toEqual({
       kind: "refused",
-      reason: "a transfer of a newer term is under way",
+      reason: "a transfer from a newer term is in progress",
     });
     expect(await transfer.receiveChunk(n3, header("b", 1, 6), Uint8Array.of(0))).toMatchObject({ complete: true });
     expect(receiver.store.received).toEqual([9, 0]);
@@ -179,7 +179,7 @@ describe("the receiver", () => {
     expect(receiver.store.received).toEqual([7]);
     expect(receiver.events).toMatchObject([
       { kind: "receivingStarted" },
-      { kind: "receivingEnded", chunks: 1, reason: "another transfer took its place" },
+      { kind: "receivingEnded", chunks: 1, reason: "superseded by another transfer" },
       { kind: "receivingStarted" },
     ]);
   });
@@ -280,7 +280,7 @@ describe("the sender", () => {
     ]);
     expect(sender.store.openSources.size).toBe(0);
     expect(sender.events.filter(({ kind }) => kind === "sendingEnded")).toMatchObject([
-      { reason: "a newer transfer took its place" },
+      { reason: "superseded by a newer transfer" },
       { reason: null },
     ]);
   });
@@ -340,7 +340,7 @@ describe("a transfer that does not succeed", () => {
     };
     const sender = new Peer(n1, slow, { chunks: Array.from({ length: 1000 }, () => 1), transferMsMax: 60 });
     expect(await sender.send()).toBe(false);
-    expect(sender.events.at(-1)).toMatchObject({ kind: "sendingEnded", reason: "it took longer than 60 ms" });
+    expect(sender.events.at(-1)).toMatchObject({ kind: "sendingEnded", reason: "timed out after 60 ms" });
     expect(sender.store.openSources.size).toBe(0);
   });
 });

@@ -61,7 +61,7 @@ describe("an upgrade from version 1 to 2", () => {
     const { n3 } = cluster;
     for (const machine of cluster.machines) sayHello(cluster, machine, 2);
     expect(versionsOf(cluster)).toEqual([2, 2, 2]);
-    expect(() => n3.restart(older)).toThrow("the cluster has moved on to version 2 and this software supports versions up to 1");
+    expect(() => n3.restart(older)).toThrow("the cluster is at version 2, but this release supports versions up to 1");
   });
 
   test("stops a node that meets it in the log without knowing the new version", () => {
@@ -70,7 +70,7 @@ describe("an upgrade from version 1 to 2", () => {
     n3.restart(older);
     // It claims more than it can; so would a node that was downgraded after it had said hello.
     for (const machine of [n1, n2, n3]) sayHello(cluster, machine, 2);
-    expect(n3.fatal.map(String)).toEqual([expect.stringContaining("moved on to version 2")]);
+    expect(n3.fatal.map(String)).toEqual([expect.stringContaining("is at version 2")]);
     expect(readMeta(n3.driver.tables).clusterVersion).toBe(1);
     expect([n1.fatal, n2.fatal]).toEqual([[], []]);
   });

@@ -65,12 +65,12 @@ const wrong = [
   {
     name: "the key of another certificate",
     texts: { ...n1, key: ofNode("n1").key },
-    says: "the key is not that of the certificate",
+    says: "the private key does not match the certificate",
   },
   { name: "the certificate of another node", texts: ofNode("n2"), says: "is that of node n2" },
   { name: "a certificate of no node", texts: issue(lab, { name: "x", uris: [], hosts: ["n1"] }, valid), says: "names no node" },
   { name: "one of another CA with the same name", texts: ofNode("n1", valid, foreign), says: "not signed by the cluster's CA" },
-  { name: "half a file", texts: { ...n1, cert: n1.cert.slice(0, 200) }, says: "no certificate in PEM" },
+  { name: "half a file", texts: { ...n1, cert: n1.cert.slice(0, 200) }, says: "no PEM certificate" },
   { name: "damaged bytes", texts: { ...n1, cert: n1.cert.replace(/\n.{20}/, "\nAAAAAAAAAAAAAAAAAAAA") }, says: "cannot be read" },
   { name: "no key", texts: { ...n1, key: "" }, says: "cannot be used" },
 ];
@@ -90,12 +90,12 @@ test("credentials end when the first certificate ends that they rest on", () => 
 for (const { name, fromDays, untilDays, says } of [
   { name: "of yesterday", fromDays: -2, untilDays: -1, says: "expired on" },
   { name: "of today", fromDays: -1, untilDays: 1, says: undefined },
-  { name: "of tomorrow", fromDays: 1, untilDays: 2, says: "is valid from" },
+  { name: "of tomorrow", fromDays: 1, untilDays: 2, says: "is not valid before" },
 ]) {
   test(`others refuse a certificate ${name}: ${says ?? "they do not"}`, () => {
     const issued = ofNode("n1", { fromMs: nowMs + fromDays * dayMs, untilMs: nowMs + untilDays * dayMs });
     const checked = checkCredentials({ ...issued, ca: lab.cert }, "n1");
     if (!checked.ok) throw new Error(checked.error);
-    expect(/expired on|is valid from/.exec(timeFault(checked.value, nowMs) ?? "")?.[0]).toBe(says);
+    expect(/expired on|is not valid before/.exec(timeFault(checked.value, nowMs) ?? "")?.[0]).toBe(says);
   });
 }

@@ -42,7 +42,7 @@ const hostile: readonly {
     name: "a refusal",
     head: "HTTP/1.1 403 No\r\n\r\n",
     unit: Buffer.alloc(64 * 1024, "x"),
-    fault: /refused with 403|longer than a node sends/,
+    fault: /refused with 403|larger than any/,
   },
 ];
 
@@ -61,7 +61,7 @@ describe("a stranger that answers without end", () => {
       expect(await awakeMsUntil(() => fault.test(stats()?.lastError ?? ""))).toBeLessThan(450);
       await new Promise((resolve) => setTimeout(resolve, 1_500));
       // Those that are no node by their bytes are asked again after half a peer timeout, others after 20, 40, 80, ... ms.
-      expect(server.calls()).toBeLessThanOrEqual(/interim|longer than a node sends/.test(stats()?.lastError ?? "") ? 4 : 10);
+      expect(server.calls()).toBeLessThanOrEqual(/interim|larger than any/.test(stats()?.lastError ?? "") ? 4 : 10);
       expect(server.open()).toBeLessThanOrEqual(1);
     });
 

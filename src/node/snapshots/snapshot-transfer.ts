@@ -147,7 +147,7 @@ export class SnapshotTransfer implements Snapshots {
   ): void {
     const { to, term, meta } = order;
     const { chunkBytesMax, newTransferId } = this.#options;
-    this.#sending.get(to)?.ended.abort(new Error("a newer transfer took its place"));
+    this.#sending.get(to)?.ended.abort(new Error("superseded by a newer transfer"));
     const sending: Sending = {
       transferId: newTransferId(),
       to,
@@ -231,19 +231,19 @@ export class SnapshotTransfer implements Snapshots {
     let startsOver = 0;
     const untilMs = this.#ports.clock.monotonicMs() + this.#options.transferMsMax;
     while (true) {
-      if (this.#ports.clock.monotonicMs() > untilMs) return `it took longer than ${this.#options.transferMsMax} ms`;
+      if (this.#ports.clock.monotonicMs() > untilMs) return `timed out after ${this.#options.transferMsMax} ms`;
       const chunk = source.read(sequence);
-      if (chunk === null) return `the receiver asks for chunk ${sequence}, after the last`;
+      if (chunk === null) return `the receiver requested chunk ${sequence}, after the last`;
       const answer = await this.#deliver(sending, { transferId, term, sequence }, chunk);
       if (answer.kind === "refused") return `refused: ${answer.reason}`;
       const { chunks, bytes } = sending.progress;
       const taken = answer.sequence > sequence || answer.complete;
       if (taken) sending.progress = { peer: to, chunks: chunks + 1, bytes: bytes + chunk.byteLength };
       if (answer.complete) return null;
-      if (answer.sequence > sequence + 1) return `the receiver asks for chunk ${answer.sequence} after ${sequence}`;
+      if (answer.sequence > sequence + 1) return `the receiver requested chunk ${answer.sequence} after ${sequence}`;
       if (answer.sequence <= sequence) {
         // It lost what it had received, most likely in a restart.
-        if (++startsOver >= this.#options.attemptsMax) return `the receiver went back ${startsOver} times`;
+        if (++startsOver >= this.#options.attemptsMax) return `the receiver restarted the transfer ${startsOver} times`;
         if (answer.sequence === 0) sending.progress = { peer: to, chunks: 0, bytes: 0 };
       }
       sequence = answer.sequence;
@@ -282,7 +282,7 @@ export class SnapshotTransfer implements Snapshots {
   /** Discards what a leader of an older term began to send: it will not be completed, and takes room on the disk. */
   async #discardOutdated(): Promise<void> {
     if (this.#receiving.kind !== "receiving" || this.#receiving.term >= this.#events.currentTerm()) return;
-    this.#noteEnd("of an old term");
+    this.#noteEnd("the term is stale");
     await this.#discard();
   }
 
@@ -290,7 +290,7 @@ export class SnapshotTransfer implements Snapshots {
   #refusal(from: NodeId, { term, transferId }: ChunkHeader): string | null {
     if (this.#closed) return "shutting down";
     const currentTerm = this.#events.currentTerm();
-    if (term < currentTerm) return "of an old term";
+    if (term < currentTerm) return "the term is stale";
     const leaderId = this.#events.leaderId();
     // A term has one leader (§3.4), and only that sends states.
     if (term === currentTerm && leaderId !== null && leaderId !== from) return "another node leads this term";
@@ -298,13 +298,13 @@ export class SnapshotTransfer implements Snapshots {
     if (receiving.kind === "idle") return null;
     if (receiving.kind === "offered") return receiving.transferId === transferId ? null : "another snapshot is being installed";
     if (receiving.transferId === transferId) {
-      return receiving.progress.peer === from && receiving.term === term ? null : "it is another node's, or of another term";
+      return receiving.progress.peer === from && receiving.term === term ? null : "the transfer belongs to another node or term";
     }
-    return term < receiving.term ? "a transfer of a newer term is under way" : null;
+    return term < receiving.term ? "a transfer from a newer term is in progress" : null;
   }
 
   async #begin(from: NodeId, { transferId, term }: ChunkHeader): Promise<void> {
-    this.#noteEnd("another transfer took its place");
+    this.#noteEnd("superseded by another transfer");
     await this.#discard();
     const sink = this.#ports.store.beginSnapshot();
     const cancelIdle = this.#expireLater(transferId);
@@ -323,8 +323,8 @@ export class SnapshotTransfer implements Snapshots {
       const { chunks, bytes: before } = receiving.progress;
       const bytes = before + chunk.byteLength;
       const { receivedBytesMax, transferMsMax } = this.#options;
-      if (bytes > receivedBytesMax) throw new Error(`it brings more than ${receivedBytesMax} bytes`);
-      if (this.#ports.clock.monotonicMs() > receiving.untilMs) throw new Error(`it took longer than ${transferMsMax} ms`);
+      if (bytes > receivedBytesMax) throw new Error(`the snapshot is larger than ${receivedBytesMax} bytes`);
+      if (this.#ports.clock.monotonicMs() > receiving.untilMs) throw new Error(`timed out after ${transferMsMax} ms`);
       await sink.write(chunk);
       receiving.progress = { peer: from, chunks: chunks + 1, bytes };
       receiving.cancelIdle();

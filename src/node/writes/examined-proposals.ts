@@ -18,7 +18,7 @@ import { Turns } from "./turns.ts";
 /** How often a command is examined and proposed. */
 const roundsMax = 16;
 /** What is wrong with a schema that was examined so often, and each time a value under it had changed before it was written. */
-const neverStill = "cannot be checked against values that change all the time: set it with force, and check it then";
+const neverStill = "cannot be validated because the values keep changing: set the schema with force, then check it";
 
 type Ports = {
   readonly clock: Clock;

@@ -141,8 +141,8 @@ export class SchemaExamination {
   ): Promise<readonly SchemaViolation[]> {
     const message =
       value.byteLength > policyBytesMax
-        ? `is no policy: it has more than ${policyBytesMax} bytes`
-        : `is one policy too many: there are at most ${policiesMax}`;
+        ? `is not a valid policy: it is larger than ${policyBytesMax} bytes`
+        : `exceeds the limit of ${policiesMax} policies`;
     if (value.byteLength > policyBytesMax || this.#policiesAfter(writes) > policiesMax)
       return [{ key, prefix: policyRoot, path: "", message }];
     return violationsOf(checks, { prefix: policyRoot, text: policySchema }, [{ key, value }]);
@@ -175,10 +175,10 @@ export class SchemaExamination {
 
 /** Why a text cannot be a schema, as what follows the name of its key. */
 async function faultOf({ text }: Schema, count: number, checks: SchemaChecks): Promise<string | undefined> {
-  if (Buffer.byteLength(text) > schemaBytesMax) return `is no schema: it has more than ${schemaBytesMax} bytes`;
-  if (count > schemasMax) return `is one schema too many: there are at most ${schemasMax}`;
+  if (Buffer.byteLength(text) > schemaBytesMax) return `is not a valid schema: it is larger than ${schemaBytesMax} bytes`;
+  if (count > schemasMax) return `exceeds the limit of ${schemasMax} schemas`;
   const answer = await checks.check(text, []);
-  return answer.ok ? undefined : `is no schema: ${whyUnchecked(answer.error)}`;
+  return answer.ok ? undefined : `is not a valid schema: ${whyUnchecked(answer.error)}`;
 }
 
 /** The schemas as they are after some writes: what is set together with values is for these, too. */

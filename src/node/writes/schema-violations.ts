@@ -21,7 +21,7 @@ export async function violationsOf(
     values.map(({ value }) => value),
   );
   if (!answer.ok) {
-    const message = `cannot be checked: ${whyUnchecked(answer.error)}`;
+    const message = `cannot be validated: ${whyUnchecked(answer.error)}`;
     return values.map(({ key }) => ({ key, prefix, path: "", message }));
   }
   return values.flatMap(({ key }, i) => {
@@ -32,5 +32,5 @@ export async function violationsOf(
 
 /** As the end of a sentence. */
 export function whyUnchecked(unchecked: Unchecked): string {
-  return unchecked.kind === "unusable" ? unchecked.why : "not now";
+  return unchecked.kind === "unusable" ? unchecked.why : "the validator is temporarily unavailable";
 }

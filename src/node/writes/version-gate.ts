@@ -105,7 +105,7 @@ export class VersionGate {
     const { supported } = this.#software;
     if (version <= supported) return;
     throw new UnsupportedClusterVersion(
-      `the cluster has moved on to version ${version} and this software supports versions up to ${supported}: start this node with the software that the others run`,
+      `the cluster is at version ${version}, but this release supports versions up to ${supported}: upgrade this node to the release that the others run`,
     );
   }
 }
