@@ -2,14 +2,14 @@
  * This file declares what the client uses of its surroundings, so that a test can replace it: a clock with timers,
  * randomness, fetch, the sockets of watches. It also holds the two ways of waiting that the package uses.
  */
-import { openWatchSocket, type WatchSocket, type WatchSocketOptions } from "./watch-socket.ts";
+import type { WatchSocket, WatchSocketOptions } from "./watch-socket.ts";
 
 /** Two clocks in milliseconds, and timers. `setTimer` returns a function that cancels the timer. */
 export type Clock = {
   /** Never goes backwards, but may stop while the machine is suspended. */
   readonly monotonicMs: () => number;
-  /** Unix time in milliseconds. It advances during a suspend, but can jump in either direction. */
-  readonly wallTimeMs: () => number;
+  /** Unix time in milliseconds. It advances during a suspend, but can jump in either direction. Default: `Date.now`. */
+  readonly wallTimeMs?: () => number;
   readonly setTimer: (delayMs: number, callback: () => void) => () => void;
 };
 
@@ -23,15 +23,14 @@ export type Environment = {
   readonly fetch?: (request: Request) => Promise<Response>;
   /** Reports a likely mistake in the calling program. Default: `console.warn`. */
   readonly warn?: (message: string) => void;
-  /** Opens the connection to a node for one watch. */
-  readonly openSocket: (options: WatchSocketOptions) => WatchSocket;
+  /** Opens the connection to a node for one watch. Default: Socket.IO. */
+  readonly openSocket?: (options: WatchSocketOptions) => WatchSocket;
 };
 
 /** The surroundings of a Node process or a browser page. */
 export const hostEnvironment: Environment = {
   clock: {
     monotonicMs: () => performance.now(),
-    wallTimeMs: () => Date.now(),
     setTimer: (delayMs, callback) => {
       const timer = setTimeout(callback, delayMs);
       return () => clearTimeout(timer);
@@ -41,7 +40,6 @@ export const hostEnvironment: Environment = {
   newRequestId,
   // biome-ignore lint/suspicious/noConsole: the only warning channel that Node.js and browsers share
   warn: (message) => console.warn(`keyhold: ${message}`),
-  openSocket: openWatchSocket,
 };
 
 /** A UUID from random bytes: browsers have randomUUID in secure contexts only, not on plain HTTP pages. */
@@ -53,9 +51,13 @@ function newRequestId(): string {
 /** One moment on both clocks of this process. */
 export type Moment = { readonly monotonicMs: number; readonly wallTimeMs: number };
 
+function wallTimeOf(clock: Clock): number {
+  return clock.wallTimeMs?.() ?? Date.now();
+}
+
 /** The present moment of `clock`. */
 export function momentOf(clock: Clock): Moment {
-  return { monotonicMs: clock.monotonicMs(), wallTimeMs: clock.wallTimeMs() };
+  return { monotonicMs: clock.monotonicMs(), wallTimeMs: wallTimeOf(clock) };
 }
 
 /**
@@ -64,7 +66,7 @@ export function momentOf(clock: Clock): Moment {
  * makes it more than has passed. A suspend during which the wall clock was set back is not noticed.
  */
 export function elapsedMs(clock: Clock, moment: Moment): number {
-  return Math.max(clock.monotonicMs() - moment.monotonicMs, clock.wallTimeMs() - moment.wallTimeMs);
+  return Math.max(clock.monotonicMs() - moment.monotonicMs, wallTimeOf(clock) - moment.wallTimeMs);
 }
 
 const fanOuts = new WeakMap<AbortSignal, Set<() => void>>();

@@ -7,7 +7,7 @@ import { type Environment, onAbort } from "./environment.ts";
 import type { ClientTls } from "./host-fetch.ts";
 import { toldMs } from "./retries.ts";
 import type { JsonForm } from "./value.ts";
-import type { WatchSocket } from "./watch-socket.ts";
+import { openWatchSocket, type WatchSocket } from "./watch-socket.ts";
 
 /** What one session returns. Nothing follows `dead` or `refused`. */
 export type SessionMessage =
@@ -50,7 +50,7 @@ export class WatchSession {
   constructor(options: SessionOptions) {
     this.#options = options;
     const { endpoint, headers, tls, json, environment } = options;
-    this.#socket = environment.openSocket({ endpoint, headers, tls, json });
+    this.#socket = (environment.openSocket ?? openWatchSocket)({ endpoint, headers, tls, json });
     this.#startTimer("no hello message");
     this.#listen();
     this.#unlink = onAbort(options.signal, () => {

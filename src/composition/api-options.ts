@@ -51,6 +51,9 @@ function connectionsMax(logger: Logger): number {
   const [wanted, filesMax] = [defaultApiLimits.connectionsMax, openFilesMax()];
   const connections = clientConnections({ wanted, filesMax });
   if (connections < wanted)
-    logger.warn({ filesMax, connections, wanted }, "the open file limit reduces the maximum number of client connections; raise it (ulimit -n)");
+    logger.warn(
+      { filesMax, connections, wanted },
+      "the open file limit reduces the maximum number of client connections; raise it (ulimit -n)",
+    );
   return connections;
 }

@@ -122,7 +122,8 @@ async function openFiles<Value>(
     parse,
     refuse,
     onReplaced: (value) => tell(teller, value),
-    onRefused: (why) => logger.error({ use, files: paths, why }, "the new certificate files are invalid; still using the old ones"),
+    onRefused: (why) =>
+      logger.error({ use, files: paths, why }, "the new certificate files are invalid; still using the old ones"),
   });
   if (opened.ok) return opened.value;
   throw new UnusableKeys(`the certificate for ${use} cannot be used: ${opened.error}`);
@@ -148,7 +149,8 @@ function tellEnd({ use, logger }: Teller, credentials: Credentials): void {
   const daysLeft = daysUntil(endsAtMs);
   const fields = { use, ends: new Date(endsAtMs).toISOString(), daysLeft };
   const fault = timeFault(credentials, Date.now());
-  if (fault !== undefined) logger.error({ ...fields, why: fault }, `the certificate is expired or not yet valid: ${replaceAdvice}`);
+  if (fault !== undefined)
+    logger.error({ ...fields, why: fault }, `the certificate is expired or not yet valid: ${replaceAdvice}`);
   else if (daysLeft < fewDays) logger.warn(fields, `the certificate expires soon: ${replaceAdvice}`);
   else logger.info(fields, "certificate in use");
 }

@@ -64,7 +64,10 @@ async function tryOnce({ service, nodeId, dataDir, logger }: FirstAdminOptions):
   if (counts.ok) {
     renameSync(proposedPath, path);
     syncFolder(dataDir);
-    logger.info({ path }, "wrote the first administrator's token to this file; keep it safe, or revoke it once there is another administrator");
+    logger.info(
+      { path },
+      "wrote the first administrator's token to this file; keep it safe, or revoke it once there is another administrator",
+    );
     return true;
   }
   if (counts.error.kind !== "unauthenticated") return false;

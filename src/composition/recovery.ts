@@ -88,7 +88,8 @@ export type RecoveryOptions = {
 export async function bringApproval({ service, nodeId, dataDir, logger, signal }: RecoveryOptions): Promise<void> {
   const wanted = readRecovery(dataDir);
   if (wanted === undefined) return;
-  if (wanted === "damaged") return logger.warn({ dataDir }, "the RECOVERY file in the data directory is corrupt: run keyhold recover again");
+  if (wanted === "damaged")
+    return logger.warn({ dataDir }, "the RECOVERY file in the data directory is corrupt: run keyhold recover again");
   const body = { kind: "identityRecover", member: toNodeId(nodeId), ...wanted } as const;
   while (!signal.aborted) {
     const outcome = await service.execute<"identityRecover">(body, { caller: thisNode, requestId: null, timeoutMs });

@@ -136,7 +136,9 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
   if (lostForGood !== undefined) logger.error({ dataDir: config.dataDir }, lostForGood);
   const stopping = new AbortController();
   const start = { service, nodeId: established.nodeId, dataDir: config.dataDir, logger, signal: stopping.signal };
-  bringApproval(start).catch((error: unknown) => logger.error({ err: error }, "failed to commit the admin recovery approval written by keyhold recover"));
+  bringApproval(start).catch((error: unknown) =>
+    logger.error({ err: error }, "failed to commit the admin recovery approval written by keyhold recover"),
+  );
   if (config.auth === "required") {
     makeFirstAdmin(start).catch((error: unknown) =>
       logger.error({ err: error }, "failed to create the first administrator; no client can authenticate"),

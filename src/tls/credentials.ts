@@ -41,7 +41,8 @@ export function checkCredentials(texts: CredentialTexts, nodeId?: string): Resul
   if (own === undefined) return err("no PEM certificate found (-----BEGIN CERTIFICATE-----)");
   const authorities = certificatesIn(texts.ca ?? "");
   if (!authorities.ok) return err(`the CA cannot be read: ${authorities.error}`);
-  if (texts.ca !== undefined && authorities.value.length === 0) return err("no PEM certificate found in the CA file (-----BEGIN CERTIFICATE-----)");
+  if (texts.ca !== undefined && authorities.value.length === 0)
+    return err("no PEM certificate found in the CA file (-----BEGIN CERTIFICATE-----)");
   try {
     if (!own.checkPrivateKey(createPrivateKey(texts.key))) return err("the private key does not match the certificate");
     // What OpenSSL refuses, such as a digest that is too weak, shows here.

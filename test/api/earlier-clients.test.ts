@@ -101,6 +101,19 @@ describe("values", () => {
   });
 });
 
+test("the SDK holds a lock with a custom clock that has no wallTimeMs", async () => {
+  const setTimer = (delayMs: number, callback: () => void) => {
+    const timer = setTimeout(callback, delayMs);
+    return () => clearTimeout(timer);
+  };
+  const client = createClient({
+    endpoints: [fixture.api.url],
+    environment: { clock: { monotonicMs: () => performance.now(), setTimer } },
+  });
+  onTestFinished(() => client.close());
+  expect(await client.locks.using("clock", { ttlMs: 60_000 }, () => "done")).toEqual({ ok: true, value: "done" });
+});
+
 test("both packages, the OpenAPI spec and /v1/cluster have the same version", async () => {
   const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
   const { version } = JSON.parse(read("package.json"));

@@ -116,7 +116,12 @@ export function describeSchemas(api: () => TestApi): void {
   test("what is no schema is refused", async () => {
     const refused = await put("_schemas/typos/", { tpye: "object" });
     expect(refused.body["violations"]).toEqual([
-      { key: "_schemas/typos/", prefix: "_schemas/", path: "", message: 'is not a valid schema: strict mode: unknown keyword: "tpye"' },
+      {
+        key: "_schemas/typos/",
+        prefix: "_schemas/",
+        path: "",
+        message: 'is not a valid schema: strict mode: unknown keyword: "tpye"',
+      },
     ]);
   });
 

@@ -69,7 +69,8 @@ describe("help", () => {
   test("server --help shows a flag for every option that is no secret, named as the option is", () => {
     const { stdout } = keyhold(["server", "--help"]);
     for (const [name, spec] of Object.entries(options)) {
-      const flag = `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+      const shown = "preferred" in spec ? spec.preferred.name : name;
+      const flag = `--${shown.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
       expect(stdout.includes(`${flag} `) || stdout.includes(`${flag}\n`)).toBe(spec.kind !== "secret");
     }
   });

@@ -16,7 +16,7 @@ import { until } from "./until.ts";
 
 const older = clusterVersionSupported;
 const newer = older + 1;
-const refusal = `the cluster is at version ${newer}, but this release supports versions up to ${older}`;
+const refusal = `the cluster is at version ${newer}, but this release supports versions up to ${older}: upgrade this node to the release that the others run`;
 const waitMsMax = 20_000;
 
 /** The build with the newer version; its `main` starts it. */
