@@ -40,7 +40,7 @@ export function protocolFaults(to: { readonly logger: NodeLogger; readonly retir
             to.logger.error(fields, "the term or the log index has reached its maximum; this node will not start elections");
           return;
         case "logConflict":
-          to.logger.error(fields, "this node's committed log conflicts with the leader's log");
+          to.logger.error(fields, "the committed log conflicts with the log of the leader");
           to.retire();
           return;
         default:

@@ -65,7 +65,7 @@ test("a node whose committed log is not of its cluster's history acknowledges no
   await Promise.all(others.map((other) => other.untilReady()));
   node.start();
   expect(await node.untilEnded(endMsMax)).toBe(78);
-  expect(node.lastOutput).toContain("this node's committed log conflicts with the leader's log");
+  expect(node.lastOutput).toContain("the committed log conflicts with the log of the leader");
   expect(node.lastOutput).toContain("its committed log conflicts");
   for (const other of others) expect(other.isRunning).toBe(true);
   const left = new RotatingCaller(

@@ -40,7 +40,7 @@ test("a log of another history ends the node, and says what to do", () => {
   note({ kind: "logConflict", index: toLogIndex(7), ownTerm: toTerm(2), leaderTerm: toTerm(3), leaderId: toNodeId("n2") }, 0);
   expect(retired()).toBe(1);
   expect(told).toEqual([
-    'error this node's committed log conflicts with the leader's log {"index":7,"ownTerm":2,"leaderTerm":3,"leaderId":"n2"}',
+    'error the committed log conflicts with the log of the leader {"index":7,"ownTerm":2,"leaderTerm":3,"leaderId":"n2"}',
   ]);
   expect(foreignHistoryAdvice("n3")).toContain("remove n3 from the cluster, and add a node with a new ID");
 });

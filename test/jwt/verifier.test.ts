@@ -30,8 +30,8 @@ test.each([
   ["a beginning in the future", provider.tokenOf({ nbf: 4_000_000_000 }), '"nbf"'],
   ["a subject that is no text", provider.tokenOf({ sub: ["ann"] }), '"sub"'],
   ["a subject that is no name", provider.tokenOf({ sub: "a\u0000\ud800" }), '"sub"'],
-  ["the signature of another key", forger.tokenOf(), "signature is wrong"],
-  ["a key of its own in its header", forger.tokenOf({}, { jwk: forger.jwk }), "signature is wrong"],
+  ["the signature of another key", forger.tokenOf(), "signature is invalid"],
+  ["a key of its own in its header", forger.tokenOf({}, { jwk: forger.jwk }), "signature is invalid"],
   ["an unknown key", next.tokenOf(), "not among"],
   ["no signature", `${encoded({ alg: "none" })}.${claims}.`, "algorithm"],
   [

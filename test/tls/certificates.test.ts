@@ -67,7 +67,7 @@ const wrong = [
     texts: { ...n1, key: ofNode("n1").key },
     says: "the private key does not match the certificate",
   },
-  { name: "the certificate of another node", texts: ofNode("n2"), says: "is that of node n2" },
+  { name: "the certificate of another node", texts: ofNode("n2"), says: "belongs to node n2" },
   { name: "a certificate of no node", texts: issue(lab, { name: "x", uris: [], hosts: ["n1"] }, valid), says: "names no node" },
   { name: "one of another CA with the same name", texts: ofNode("n1", valid, foreign), says: "not signed by the cluster's CA" },
   { name: "half a file", texts: { ...n1, cert: n1.cert.slice(0, 200) }, says: "no PEM certificate" },
