@@ -33,12 +33,12 @@ test("with the disks of most members there is another admin, with that of one th
   const path = join(n1.dataDir, "recovered-token");
   expect(statSync(path).mode & 0o777).toBe(0o600);
   const client = createClient({ endpoints: [n3.apiUrl], token: readFileSync(path, "utf8").trim() });
-  await startedAgain(n1, "once most members approve it");
+  await startedAgain(n1, "once a majority of members approve it");
   expect(await client.identity.whoami()).toMatchObject({ ok: false, error: { code: "unauthenticated" } });
 
   await n2.stop();
   expect(await keyhold(["recover", n2.dataDir, "--approve", begun.stdout.trim()])).toMatchObject({ status: 0, stdout: "" });
-  await startedAgain(n2, "most members approved");
+  await startedAgain(n2, "a majority of members approved");
   expect(await client.identity.whoami()).toMatchObject({ ok: true, value: { principal: "ann" } });
   const trail = await client.identity.audit({ limit: 1 });
   expect(trail).toMatchObject({

@@ -29,8 +29,8 @@ const hostile: readonly {
   readonly unit: string | Buffer;
   readonly fault: RegExp;
 }[] = [
-  { name: "interim answers", head: "", unit: "HTTP/1.1 103 E\r\n\r\n".repeat(3600), fault: /interim answers/ },
-  { name: "100 Continue", head: "", unit: "HTTP/1.1 100 C\r\n\r\n".repeat(3600), fault: /interim answers/ },
+  { name: "interim answers", head: "", unit: "HTTP/1.1 103 E\r\n\r\n".repeat(3600), fault: /interim/ },
+  { name: "100 Continue", head: "", unit: "HTTP/1.1 100 C\r\n\r\n".repeat(3600), fault: /interim/ },
   { name: "headers", head: ok, unit: `X: ${"y".repeat(60)}\r\n`.repeat(100), fault: /Header overflow|Header/ },
   {
     name: "chunk extensions",

@@ -156,7 +156,7 @@ describe("a chunk is not delivered, and its sender is told why,", () => {
     {
       name: "when the answer does not end",
       serve: () => answering("x".repeat(100_000)),
-      reason: /the response is too long|the answer is longer than/,
+      reason: /the response is too long|the response is larger than/,
     },
     {
       name: "when nobody answers in time",
