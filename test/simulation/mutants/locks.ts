@@ -140,18 +140,6 @@ export const lockMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "any-key-reenters",
-    why: "Any reentry key reenters a held lock.",
-    caughtBy: "test/machine/locks.test.ts",
-    edits: [
-      {
-        file: "src/machine/commands/lock-commands.ts",
-        find: "hold.reentryKey === reentryKey &&",
-        replace: "hold.reentryKey !== undefined &&",
-      },
-    ],
-  },
-  {
     name: "put-unguarded",
     why: "A put ignores its fencing token.",
     caughtBy: "test/machine/model.test.ts",

@@ -4,13 +4,13 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "vote-not-persisted",
     why: "A vote that is not on disk can be cast again after a restart (§3.8).",
-    caughtBy: "test/raft/",
+    caughtBy: "test/raft/random-cluster.test.ts",
     edits: [{ file: "src/raft/election.ts", find: "if (raft.votedFor === null) raft.hardStateChanged = true;", replace: "" }],
   },
   {
     name: "vote-sent-before-sync",
     why: "The vote response leaves before the vote is durable (§3.8).",
-    caughtBy: "test/raft/",
+    caughtBy: "test/raft/random-cluster.test.ts",
     edits: [
       {
         file: "src/raft/election.ts",
@@ -28,7 +28,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "votes-twice",
     why: "A node votes for two candidates in one term.",
-    caughtBy: "test/raft/",
+    caughtBy: "test/raft/random-cluster.test.ts",
     edits: [
       {
         file: "src/raft/election.ts",
@@ -40,7 +40,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "log-compared-by-index",
     why: "The longer log wins an election, whatever its last term (§3.6.1).",
-    caughtBy: "test/raft/",
+    caughtBy: "test/raft/chapter-4.test.ts",
     edits: [
       {
         file: "src/raft/election.ts",
@@ -52,7 +52,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "log-compared-by-term",
     why: "A shorter log with the same last term wins an election (§3.6.1).",
-    caughtBy: "test/raft/",
+    caughtBy: "test/raft/random-cluster.test.ts",
     edits: [
       {
         file: "src/raft/election.ts",
@@ -83,7 +83,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "follower-commits-unverified-entries",
     why: "A follower commits entries that follow the leader's, and may be another leader's.",
-    caughtBy: "test/raft/",
+    caughtBy: "test/raft/append-check.test.ts",
     edits: [
       {
         file: "src/raft/follower.ts",
@@ -139,7 +139,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "leader-counts-itself-before-sync",
     why: "The leader counts its own entry toward the quorum before it is durable (§10.2.1).",
-    caughtBy: "test/raft/",
+    caughtBy: "test/raft/random-cluster.test.ts",
     edits: [
       { file: "src/raft/leader.ts", find: "own.matchIndex = durableIndex(raft);", replace: "own.matchIndex = lastIndex(raft);" },
       {
@@ -226,7 +226,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "read-before-own-commit",
     why: "A new leader serves reads before it has committed in its term (§6.4).",
-    caughtBy: "test/raft/chapter-6.test.ts",
+    caughtBy: "test/raft/transcripts.test.ts",
     edits: [
       {
         file: "src/raft/reads.ts",
