@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
-import { at } from "../../src/base/at.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { Converter } from "../../src/migration/converter.ts";
 import { applyFormat2, writeGenesis } from "../../src/migration/format-2/machine.ts";
@@ -32,7 +31,7 @@ test("the frozen rules agree with release af68e87 on a long random log, and so d
 
   const random = createRandom(1);
   const below = (bound: number) => nextBelow(random, bound);
-  const pick = <Item>(...items: Item[]) => at(items, below(items.length));
+  const pick = <Item>(...items: Item[]) => items[below(items.length)] as Item;
   const anyKey = (table: "leases" | "waiters") => pick(undefined, ...rows.keys(table, everything));
   const leaseId = () => `l${Number(anyKey("leases") ?? 1)}`;
   const name = () => pick("a", "a/b", "\uffff", "🔑");
