@@ -13,8 +13,7 @@ import { stateHash } from "../machine/state-hash.ts";
 import { builtRelease } from "./releases.ts";
 
 const everything = { from: "", below: "\u{10ffff}" };
-/** Enough to pass the limits on old revisions and on idempotency keys, which the fixtures do not reach. */
-const entries = 200_000;
+const entries = 10_000;
 
 test("the frozen rules agree with release af68e87 on a long random log, and so do both ways to convert it", {
   timeout: 900_000,
@@ -26,6 +25,10 @@ test("the frozen rules agree with release af68e87 on a long random log, and so d
   release.writeInitialState(real, { storeId: "s", membership });
   const rows = new Overlay({ get: () => undefined, keys: () => [] });
   writeGenesis(rows, "s", membership);
+  // The fixtures never compact. With the history almost at its limit, this log does so throughout.
+  const meta = { ...rows.must("meta", "state"), historyBytes: 256 * 1024 * 1024 - 200 };
+  real.put("meta", "state", meta);
+  rows.set("meta", "state", meta);
   const stepwise = new MemoryTables();
   const converter = new Converter(rows, stepwise);
 
@@ -73,7 +76,8 @@ test("the frozen rules agree with release af68e87 on a long random log, and so d
 
   let clusterTimeMs = 0;
   for (let index = 1; index <= entries; index++) {
-    clusterTimeMs += pick(0, 0, 1, 20, 100);
+    // Idempotency keys are forgotten after a day.
+    clusterTimeMs += below(500) === 0 ? 36_000_000 : pick(0, 0, 1, 20, 100);
     const request = below(10) === 0 ? null : { id: `r${below(20) === 0 ? below(index) : index}`, fingerprint: "f" };
     const payload = { kind: "command", command: { request, body: pick<() => object>(...bodies)() } };
     const entry = { index, term: 1, clusterTimeMs, wallTimeMs: index, payload } as LogEntry;
