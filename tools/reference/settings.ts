@@ -9,8 +9,9 @@ function range(spec: OptionSpec): string {
   switch (spec.kind) {
     case "integer": {
       const format = spec.unit === "bytes" ? bytes : spec.unit === "port" ? String : count;
-      const span = ({ min, max }: typeof spec) => `${format(min)} to ${format(max)}`;
-      return spec.clamped === undefined ? span(spec) : `${span(spec)} (${span({ ...spec, ...spec.clamped })} is clamped)`;
+      const span = `${format(spec.min)} to ${format(spec.max)}`;
+      if (spec.clamped?.max !== undefined) return `${span}; values up to ${format(spec.clamped.max)} are clamped`;
+      return spec.clamped?.min === undefined ? span : `${span}; values down to ${format(spec.clamped.min)} are clamped`;
     }
     case "boolean":
       return "`true`, `false`";
