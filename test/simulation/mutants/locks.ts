@@ -32,8 +32,8 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/apply.ts",
-        find: "  expire(draft);\n  const outcome = carryOut(draft, entry.payload);",
-        replace: "  const outcome = carryOut(draft, entry.payload);\n  expire(draft);",
+        find: "expire(draft); const outcome = carryOut(draft, payload);",
+        replace: "const outcome = carryOut(draft, payload); expire(draft);",
       },
       {
         file: "src/machine/commands/lease-commands.ts",
@@ -206,8 +206,8 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/environment.ts",
-        find: "Math.max(clock.monotonicMs() - moment.monotonicMs, clock.wallTimeMs() - moment.wallTimeMs)",
-        replace: "clock.wallTimeMs() - moment.wallTimeMs",
+        find: "Math.max(clock.monotonicMs() - moment.monotonicMs, wallTimeOf(clock) - moment.wallTimeMs)",
+        replace: "wallTimeOf(clock) - moment.wallTimeMs",
       },
     ],
   },
@@ -218,7 +218,7 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/environment.ts",
-        find: "return Math.max(clock.monotonicMs() - moment.monotonicMs, clock.wallTimeMs() - moment.wallTimeMs);",
+        find: "return Math.max(clock.monotonicMs() - moment.monotonicMs, wallTimeOf(clock) - moment.wallTimeMs);",
         replace: "return clock.monotonicMs() - moment.monotonicMs;",
       },
     ],
