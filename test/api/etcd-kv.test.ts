@@ -271,7 +271,8 @@ describe("a range among 3,000 keys", () => {
 
 test("a policy that asks for a condition is met by the comparisons of a client, and not by those of its node", async () => {
   await callEtcd(api, "/kv/put", { key: "<strict/k>" });
-  await send(api, "PUT", "/v1/config/_policies/strict/", { body: { preconditionRequired: true } });
+  const policy = await send(api, "PUT", "/v1/config/_policies/strict/", { body: { preconditionRequired: true } });
+  expect(policy.status, policy.text).toBe(201);
   const [key, compare] = ["<strict/k>", [{ key: "<strict/k>", target: "VERSION", version: 1 }]];
   const blind = [
     ["/kv/put", { key }],

@@ -129,6 +129,12 @@ export function describeMembers(api: () => TestApi): void {
       [{ kind: "refused", refusal: { kind: "instanceUnknown" } }, 409, "instance_unknown", [promote, replace]],
       [{ kind: "refused", refusal: { kind: "tooManyIds", max: 8192 } }, 409, "membership_limit", [add]],
       [{ kind: "refused", refusal: { kind: "impossible", fault: "it is none" } }, 400, "invalid_request", [add]],
+      [
+        { kind: "refused", refusal: { kind: "noLiveMajority", voters: [held.id], unreachable: [held.id] } },
+        409,
+        "no_live_majority",
+        [promote, remove, replace],
+      ],
       [{ kind: "lost" }, 503, "no_leader", changes],
       [{ kind: "shuttingDown" }, 503, "shutting_down", changes],
       [{ kind: "outcomeUnknown" }, 504, "outcome_unknown", changes],
