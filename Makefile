@@ -85,7 +85,7 @@ types: $(installed)
 
 contract: $(installed)
 	@$(bin)/tsx openapi/generate.ts --check
-	@$(bin)/tsx tools/reference/generate.ts --check
+	@$(bin)/tsx docs/generator/generate.ts --check
 	@$(bin)/redocly lint --config openapi/redocly.yaml openapi/keyhold.yaml
 
 lint: $(installed)
@@ -106,7 +106,7 @@ fix: $(installed) ## Format the code and apply automatic lint fixes
 
 generate: $(installed) ## Generate openapi/generated from the spec, and docs/reference from the code
 	@$(bin)/tsx openapi/generate.ts
-	@$(bin)/tsx tools/reference/generate.ts
+	@$(bin)/tsx docs/generator/generate.ts
 
 # The script skips whatever is up to date, which is everything right after the installation: npm runs it too.
 build: $(installed) ## Compile the server and the web UI to dist/, and the SDK to openapi/dist/
