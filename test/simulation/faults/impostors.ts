@@ -53,7 +53,8 @@ export class Impostors {
 
   /**
    * Those of them that must be told. A replacement begins by asking the first members, and a copy calls the members that it knows; where
-   * none of them is left it waits for ever, takes part in nothing, and nobody promises to tell it.
+   * none of them is left it waits for ever, takes part in nothing, and nobody promises to tell it. Only a member with a record of the original
+   * rejects a copy permanently.
    */
   get untold(): readonly SimNode[] {
     const mustBeTold = ({ node, of, kind }: Impostor) =>
@@ -140,7 +141,7 @@ export class Impostors {
 
   #knowsLiving({ id, process }: SimNode): boolean {
     const isKnown = (other: SimNode) => process === null || process.service.isMember(other.id);
-    return this.#world.nodes.some((other) => other.id !== id && !other.gone && isKnown(other));
+    return this.#world.nodes.some((other) => other.id !== id && !other.gone && isKnown(other) && other.folder.known.has(id));
   }
 
   #hasWhomToAsk(node: SimNode): boolean {
