@@ -4625,6 +4625,12 @@ components:
         clusterId: { type: string }
         clusterVersion: { type: integer, minimum: 1 }
         revision: { $ref: "#/components/schemas/Revision" }
+        migratedRevision:
+          type: integer
+          minimum: 0
+          description: |
+            The last revision written in storage format 2, if the store was migrated from it. A key under `_schemas/` or `_policies/`
+            that has not been modified since is a plain value, not a rule.
         nodeId: { type: string, description: The responding node's id. }
       example: { kind: keyhold, format: 1, storeId: 5f1d0c2b9a7e4d36, clusterId: 0b8b3a526c0e4f5e9f576a3c1d2e4f50, clusterVersion: 1, revision: 42, nodeId: n1 }
     SnapshotKey:

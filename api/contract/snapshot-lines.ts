@@ -8,8 +8,9 @@ import { isoTime, leaseShape, lockShape } from "./wire-format.ts";
 
 /** The first line; `revision` is that of everything that follows. */
 export function headLine(status: NodeStatus, revision: number): string {
-  const { storeId, clusterId, clusterVersion, nodeId } = status;
-  return lineOf({ kind: "keyhold", format: 1, storeId, clusterId, clusterVersion, revision, nodeId });
+  const { storeId, clusterId, clusterVersion, nodeId, migratedRevision } = status;
+  const migrated = migratedRevision === undefined ? {} : { migratedRevision };
+  return lineOf({ kind: "keyhold", format: 1, storeId, clusterId, clusterVersion, revision, ...migrated, nodeId });
 }
 
 /** A line for each thing of a page. */

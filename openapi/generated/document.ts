@@ -13821,6 +13821,11 @@ export const document: Record<string, unknown> = {
           "revision": {
             "$ref": "#/components/schemas/Revision"
           },
+          "migratedRevision": {
+            "type": "integer",
+            "minimum": 0,
+            "description": "The last revision written in storage format 2, if the store was migrated from it. A key under `_schemas/` or `_policies/`\nthat has not been modified since is a plain value, not a rule.\n"
+          },
           "nodeId": {
             "type": "string",
             "description": "The responding node's id."

@@ -2640,6 +2640,11 @@ export interface components {
             readonly clusterId: string;
             readonly clusterVersion: number;
             readonly revision: components["schemas"]["Revision"];
+            /**
+             * @description The last revision written in storage format 2, if the store was migrated from it. A key under `_schemas/` or `_policies/`
+             *     that has not been modified since is a plain value, not a rule.
+             */
+            readonly migratedRevision?: number;
             /** @description The responding node's id. */
             readonly nodeId: string;
         };

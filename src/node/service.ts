@@ -168,6 +168,8 @@ export type NodeStatus = {
   readonly lastIndex: LogIndex;
   readonly revision: Revision;
   readonly compactRevision: Revision;
+  /** The last revision that was written in storage format 2; absent in a store that was not migrated. */
+  readonly migratedRevision?: Revision;
   readonly clusterTimeMs: number;
   /** Commands up to this version may be proposed. */
   readonly clusterVersion: number;

@@ -35,6 +35,7 @@ export function statusOf(driver: Driver, rest: Rest): NodeStatus {
     lastIndex: status.lastIndex,
     revision: meta.revision,
     compactRevision: meta.compactRevision,
+    ...(meta.migratedRevision === undefined ? {} : { migratedRevision: meta.migratedRevision }),
     clusterTimeMs: raft.clusterTimeMs(status.monotonicMs) ?? meta.clusterTimeMs,
     clusterVersion: meta.clusterVersion,
     stateBytes: meta.usedBytes,

@@ -11,6 +11,7 @@ import {
   type SavedEntry,
 } from "../machine/state/restored.ts";
 import type { TableWrite } from "../machine/state/tables.ts";
+import { toRevision } from "../machine/types.ts";
 import { type Membership, toClusterTimeMs } from "../raft/types.ts";
 import type { Owner } from "./node-records.ts";
 import { PreparedState } from "./prepared-state.ts";
@@ -18,7 +19,13 @@ import { PreparedState } from "./prepared-state.ts";
 export type { SavedEntry } from "../machine/state/restored.ts";
 
 /** A saved store but for its keys. */
-export type SavedCounters = { readonly storeId: string; readonly revision: number; readonly clusterVersion: number };
+export type SavedCounters = {
+  readonly storeId: string;
+  readonly revision: number;
+  readonly clusterVersion: number;
+  /** Values up to this revision are not rules, whatever their prefix. */
+  readonly migratedRevision?: number;
+};
 
 /** What is new about the store that goes on. */
 export type NewStore = {
@@ -34,6 +41,8 @@ export type NewStore = {
 export class RestoredStore {
   /** With which it begins. With one that is not higher than the saved one, the clock is wrong. */
   readonly revision: ReturnType<typeof revisionAtRestore>;
+  /** What is added to each saved revision. */
+  readonly #moved: number;
   readonly #saved: SavedCounters;
   readonly #store: NewStore;
   readonly #states: PreparedState[] = [];
@@ -43,6 +52,7 @@ export class RestoredStore {
 
   constructor(saved: SavedCounters, store: NewStore) {
     this.revision = revisionAtRestore(store.wallTimeMs);
+    this.#moved = this.revision - saved.revision;
     this.#saved = saved;
     this.#store = store;
   }
@@ -54,9 +64,11 @@ export class RestoredStore {
 
   /** Resolves when the keys are on disk everywhere; await one write before the next. Rejects with NoRoom when the disk is full. */
   async write(entries: readonly SavedEntry[]): Promise<void> {
-    const rows = entries.map((entry) => restoredEntry(entry, this.revision - this.#saved.revision));
-    this.#hasSchemas ||= entries.some(({ key }) => schemaScope(key) !== undefined);
-    for (const { key, value } of entries) {
+    const rows = entries.map((entry) => restoredEntry(entry, this.#moved));
+    const { migratedRevision = 0 } = this.#saved;
+    for (const { key, value, modRevision } of entries) {
+      if (modRevision <= migratedRevision) continue;
+      this.#hasSchemas ||= schemaScope(key) !== undefined;
       const scope = policyScope(key);
       if (scope !== undefined) this.#policies.push(newPolicy(scope, value));
     }
@@ -67,8 +79,9 @@ export class RestoredStore {
   /** Makes the states those of their folders, and resolves when that is durable. */
   async finish(): Promise<void> {
     const { membership } = this.#store;
-    const { clusterVersion, storeId: saved } = this.#saved;
-    const rules = { hasSchemas: this.#hasSchemas, policies: this.#policies };
+    const { clusterVersion, storeId: saved, migratedRevision } = this.#saved;
+    const migrated = migratedRevision === undefined ? {} : { migratedRevision: toRevision(migratedRevision + this.#moved) };
+    const rules = { hasSchemas: this.#hasSchemas, policies: this.#policies, ...migrated };
     const counts = { revision: this.revision, usedBytes: this.#usedBytes, ...rules, clusterVersion };
     await this.#writeAll(restoredCounters({ ...this.#store, saved, ...counts }));
     const { index: lastIncludedIndex, term: lastIncludedTerm } = restoredPosition;

@@ -4,6 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
+import { keyhold } from "../cli/command.ts";
 import { keyholdMain, type TestNode } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
 import { temporaryFolder } from "../storage/temporary-folder.ts";
@@ -101,6 +102,36 @@ test("a killed node of af68e87 starts with encryption on, and values under reser
   for (const key of ["app/new", "junk"]) expect((await send(url, `PUT /v1/config/${key}`, 1)).status).toBe(201);
   expect((await send(url, "PUT /v1/config/app/deep", 1)).status).toBe(200);
   expect((await send(url, "DELETE /v1/config/_schemas/junk")).status).toBe(200);
+});
+
+test("values of af68e87 under reserved prefixes stay plain values in a restored snapshot, and later rules stay rules", async () => {
+  const { root, fixture, node } = open("af68e87-single");
+  const url = node("n1").apiUrl;
+  const snapshot = async (...args: readonly string[]) =>
+    expect(await keyhold(["snapshot", ...args], { cwd: root, env: { KEYHOLD_ENDPOINTS: url } })).toMatchObject({ status: 0 });
+  let running = node("n1");
+  await start([running]);
+  expect((await send(url, "PUT /v1/config/_schemas%2Ftyped%2F", { type: "string" })).status).toBe(201);
+  expect((await send(url, "PUT /v1/config/_policies%2Ffull%2F", { keysMax: 0 })).status).toBe(201);
+  // The second snapshot is of a store that was itself restored.
+  for (const name of ["first", "second"]) {
+    await snapshot("save", `${name}.jsonl`);
+    await running.kill();
+    const members = `n1=http://127.0.0.1:${fixture.basePort + 101}|${url}`;
+    await snapshot("restore", `${name}.jsonl`, "--to", name, "--members", members);
+    const restored = nodesOf(fixture, join(root, name))[0] ?? expect.unreachable();
+    onTestFinished(() => restored.kill());
+    running = restored;
+    await start([restored]);
+    const put = async (prefix: string) => (await send(url, `PUT /v1/config/${prefix}${name}`, 1)).body.code ?? "written";
+    expect(await Promise.all(["app/", "junk", "typed/", "full/"].map(put))).toEqual([
+      "written",
+      "written",
+      "schema_violation",
+      "prefix_full",
+    ]);
+    expect((await send(url, "GET /v1/config/_schemas/junk")).body.value).toBe("not a schema");
+  }
 });
 
 test("a new node joins a migrated cluster", async () => {

@@ -56,11 +56,13 @@ export function restoredCounters(store: {
   readonly hasSchemas?: boolean;
   /** Those among the keys; they begin to count anew. */
   readonly policies?: readonly PolicyRecord[];
+  /** The saved one, moved up like the revisions of the keys. */
+  readonly migratedRevision?: Revision;
   readonly membership: Membership;
   /** By node id: the data folders of the members. */
   readonly instances: Readonly<Record<string, string>>;
 }): readonly TableWrite[] {
-  const { storeId, revision, clusterVersion, hasSchemas = false, policies = [], membership, instances } = store;
+  const { storeId, revision, clusterVersion, hasSchemas = false, policies = [], migratedRevision, membership, instances } = store;
   const record = restoredRecord(store);
   const recordKey = auditKey(ringOf("storeRestored"), { number: 1, place: 1 });
   const isTold = clusterVersion >= auditSinceVersion;
@@ -71,6 +73,7 @@ export function restoredCounters(store: {
     ...{ appliedIndex, appliedTerm, revision, compactRevision: revision, usedBytes, clusterVersion },
     ...(hasSchemas && clusterVersion >= schemasSinceVersion ? { schemasRevision: revision } : {}),
     ...(policies.length > 0 && clusterVersion >= schemasSinceVersion ? { policies } : {}),
+    ...(migratedRevision === undefined ? {} : { migratedRevision }),
   };
   return [
     { table: "meta", key: metaKey, record: { ...initialMeta({ storeId }), ...counters } },
