@@ -69,6 +69,6 @@ export function followRates(): () => void {
 async function ask(path: string): Promise<Response> {
   const response = await fetch(base + path, { headers: authorization, signal: AbortSignal.timeout(5_000) });
   noteAnswer(response.status);
-  if (!response.ok) throw new Error(`${path} answers ${response.status}`);
+  if (!response.ok) throw new Error(`${path} returned status ${response.status}`);
   return response;
 }

@@ -101,7 +101,7 @@ function sendByNode({ send, agent }: Client, request: PlainRequest): Promise<Pla
     // An answer may also be an upgrade to another protocol, which nobody asked for.
     sent.on("upgrade", (_, socket) => {
       socket.destroy();
-      reject(new Error("the connection was upgraded instead of an answer"));
+      reject(new Error("the server upgraded the connection instead of responding"));
     });
     sent.end(body ?? undefined);
   });
