@@ -33,6 +33,8 @@ beforeEach(() => {
     until [ -e finish ] || [ ! -e worker ]; do sleep 0.05; done; echo done >>events`;
   script("worker", worker);
   script("wrapper", "./worker; exit");
+  // timeout(1) moves itself and its command to a new process group.
+  script("timed", "echo $PPID >cli; timeout 600 ./worker; exit");
   script("keyhold", `exec "${process.execPath}" "${keyholdMain}" "$@"`);
   write("package.json", '{"scripts":{"start":"./worker"}}');
 });
@@ -62,6 +64,7 @@ describe("a job under a lock", { timeout: 60_000 }, () => {
     ["lock run a -- npm start", "a"],
     ["elect run b -- ./wrapper", "b"],
     ["group join c w1 -- ./wrapper", "c/w1"],
+    ["lock run d -- ./timed", "d"],
   ])("%s keeps the lock after SIGTERM until the wrapper's worker is gone", async (line, lock) => {
     const running = start(line);
     await logged("start");
@@ -94,6 +97,20 @@ describe("a job under a lock", { timeout: 60_000 }, () => {
     await said(running, "Waiting for the processes");
     running.child.kill("SIGKILL");
     await workerGone();
+  });
+
+  test.each(["SIGKILL", "SIGSTOP"] as const)("loses its other process groups too when the CLI gets %s", async (signal) => {
+    const running = start(`lock run timed-${signal} --ttl 3s -- ./timed`);
+    await logged("start");
+    running.child.kill(signal);
+    await workerGone().finally(() => running.child.kill("SIGCONT"));
+  });
+
+  test("does not include a daemon", async () => {
+    const running = start("lock run daemon -- sh -c", "setsid ./worker >/dev/null 2>&1 &");
+    expect((await running.ended()).status).toBe(0);
+    write("finish");
+    await logged("done");
   });
 
   test("ends although its orphan stays a zombie under a PID 1 that does not reap", async (context) => {
@@ -138,6 +155,15 @@ describe("a job on a terminal", { timeout: 60_000 }, () => {
     write("finish");
     await terminal.shows("piped");
     expect([read("events"), await holders("tty")]).toEqual(["start\nINT\nTERM\ndone\n", 0]);
+  });
+
+  test("includes its other process groups", async (context) => {
+    const terminal = new Terminal(context, "./keyhold lock run tty-timed -- ./timed", surroundings());
+    await logged("start");
+    process.kill(Number(read("cli")), "SIGTERM");
+    await terminal.shows("Waiting for the processes");
+    await logged("TERM");
+    expect(await holders("tty-timed")).toBe(1);
   });
 
   test("is suspended by Ctrl-Z, and does not outlive its lock", async (context) => {

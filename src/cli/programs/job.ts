@@ -1,9 +1,9 @@
 /**
  * The supervisor behind `lock run`, `elect run`, `group join`, `env` and `render`.
  *
- * A job is a program and the processes that it starts, other than daemons that move to a process group of their own. Normally the job gets
- * its own process group. Node.js can only create one with setsid(2), which also takes away the controlling terminal. So on a terminal the
- * job stays in the CLI's group, as under flock(1): prompts, Ctrl-C and Ctrl-Z then work as they do without Keyhold.
+ * A job is a program and the processes that it starts, other than daemons that move to a session of their own. Normally the job gets
+ * its own session. That takes away the controlling terminal, so on a terminal the job stays in the CLI's process group, as under flock(1):
+ * prompts, Ctrl-C and Ctrl-Z then work as they do without Keyhold.
  */
 import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -15,7 +15,7 @@ import { err, ok, type Result } from "../../base/result.ts";
 import { reasonOf } from "../documents/values.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
 import { fail, say } from "../terminal/messages.ts";
-import { type Members, ownGroup, sharedGroup } from "./members.ts";
+import { type Members, ownSession, sharedGroup } from "./members.ts";
 import { exitCodeOf, hasTerminal } from "./signals.ts";
 import { Watchdog } from "./watchdog.ts";
 
@@ -77,7 +77,7 @@ export class Job {
   async #run(command: readonly string[], marker: string, { variables, deadlineMs, isHook }: JobOptions): Promise<number> {
     const [file = "", ...args] = command;
     const isShared = hasTerminal();
-    // Under a lock, the marker also covers a CLI that dies between starting the program and telling the watchdog its group.
+    // Under a lock, the marker also covers a CLI that dies between starting the program and telling the watchdog its session.
     const env = { ...process.env, ...variables, ...(isShared || deadlineMs !== undefined ? { [marker]: "1" } : {}) };
     const path = findProgram(file, env);
     if (!path.ok) return exitCodes[fail(path.error.exit, path.error.message)];
@@ -89,7 +89,7 @@ export class Job {
     } catch (error) {
       return exitCodes[fail("notExecutable", `cannot start ${file}: ${reasonOf(error)}`)];
     }
-    const members = isShared ? sharedGroup(child.pid, marker) : ownGroup(child.pid);
+    const members = isShared ? sharedGroup(child.pid, marker) : ownSession(child.pid);
     this.#members = members;
     this.#watchdog.watch(isShared ? child.pid : -child.pid);
     if (deadlineMs !== undefined) this.extendDeadline(deadlineMs);

@@ -1,5 +1,5 @@
 /**
- * Finds and signals the processes of a job.
+ * Finds and signals the processes of a job. A job can span several process groups: timeout(1) and shells with job control create their own.
  */
 import { hasVariable, listProcesses, type ProcessRow } from "./processes.ts";
 
@@ -11,32 +11,35 @@ export type Members = {
   signal(name: NodeJS.Signals, reachedOurGroup?: boolean): void;
 };
 
-/** A job that has a process group of its own. */
-export function ownGroup(group: number): Members {
+/** A job that has a session of its own. `leader` is also the id of that session and of its first process group. */
+export function ownSession(leader: number): Members {
+  const find = () => listProcesses().filter((row) => row.session === leader);
   return {
     isAlive() {
-      if (!kill(-group, 0)) return false;
-      // kill(2) also finds zombies. If no member is visible at all, /proc hides it from us, and it may be running.
-      const rows = listProcesses().filter((row) => row.group === group);
-      return rows.length === 0 || rows.some((row) => !row.isZombie);
+      const rows = find();
+      // kill(2) also finds zombies. If it finds a group with no visible member, /proc hides one from us, and it may be running.
+      return rows.some((row) => !row.isZombie) || (!rows.some((row) => row.group === leader) && kill(-leader, 0));
     },
-    signal: (name) => void kill(-group, name),
+    signal(name) {
+      for (const group of new Set([leader, ...find().map((row) => row.group)])) kill(-group, name);
+    },
   };
 }
 
 /**
  * A job that shares the CLI's process group, which may also contain the calling script and the rest of a pipeline. Its members are the
- * program, the program's descendants in that group, and orphans there that inherited the environment variable `marker`.
+ * program, the program's descendants in the CLI's session, and orphans there that inherited the variable `marker`.
  */
 export function sharedGroup(leader: number, marker: string): Members {
   let known = new Set([leader]);
   let ourGroup: number | undefined;
-  const find = (): readonly ProcessRow[] => {
+  const find = (): readonly Pick<ProcessRow, "pid" | "group">[] => {
     const table = listProcesses().filter((row) => !row.isZombie);
-    ourGroup = table.find((row) => row.pid === process.pid)?.group;
-    if (ourGroup === undefined) return kill(leader, 0) ? [{ pid: leader, parent: process.pid, group: 0, isZombie: false }] : [];
-    // An interactive shell moves to a group of its own.
-    const near = table.filter((row) => row.group === ourGroup || row.group === leader);
+    const self = table.find((row) => row.pid === process.pid);
+    ourGroup = self?.group;
+    if (self === undefined) return kill(leader, 0) ? [{ pid: leader, group: 0 }] : [];
+    // Where sessions are not visible, at least follow a program that has moved to a group of its own.
+    const near = table.filter((row) => row.session === self.session || row.group === leader);
     const found = new Set(near.filter((row) => known.has(row.pid) || hasVariable(row.pid, marker)));
     // A Set's iterator also visits what is added meanwhile.
     for (const { pid } of found) for (const row of near) if (row.parent === pid) found.add(row);

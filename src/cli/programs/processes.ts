@@ -9,6 +9,8 @@ export type ProcessRow = {
   readonly pid: number;
   readonly parent: number;
   readonly group: number;
+  /** Without /proc this is the group, because the `ps` of macOS does not show session ids. */
+  readonly session: number;
   /** It has exited, but its parent has not reaped it. A container's PID 1 may never do so. */
   readonly isZombie: boolean;
 };
@@ -24,6 +26,7 @@ export function listProcesses(): readonly ProcessRow[] {
         pid: Number(pid),
         parent: Number(parent),
         group: Number(group),
+        session: Number(group),
         isZombie: state.startsWith("Z"),
       }));
   }
@@ -36,7 +39,7 @@ export function listProcesses(): readonly ProcessRow[] {
       const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
       // A process whose main thread has exited shows as Z while its other threads still run.
       const isZombie = fields[0] === "Z" && Number(fields[17]) <= 1;
-      return [{ pid: Number(pid), parent: Number(fields[1]), group: Number(fields[2]), isZombie }];
+      return [{ pid: Number(pid), parent: Number(fields[1]), group: Number(fields[2]), session: Number(fields[3]), isZombie }];
     });
 }
 

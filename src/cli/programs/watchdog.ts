@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { say } from "../terminal/messages.ts";
 
 /**
- * Reads one instruction per line. End of input means that the CLI died. Until it is told a process group, it finds the job by its marker
+ * Reads one instruction per line. End of input means that the CLI died. Until it is told a session, it finds the job by its marker
  * variable, in several passes because a process may fork during one. The timer reaps its `sleep`, which would otherwise stay a zombie in a
  * container without an init process.
  */
@@ -11,9 +11,13 @@ marked() {
   if [ -d /proc/self ]; then grep -ls "$marker=" /proc/[0-9]*/environ | cut -d/ -f3
   else ps axeww -o pid= -o command= | while read -r pid rest; do case $rest in *"$marker="*) echo "$pid";; esac; done; fi
 }
+# A /proc that belongs to another PID namespace would name the wrong processes.
+read -r self rest </proc/self/stat
+in_session() { [ "$self" != $$ ] || grep -ls ") . [0-9]* [0-9]* \${target#-} [^)]*\\$" /proc/[0-9]*/stat | cut -d/ -f3; }
 kill_job() {
   [ -z "$target" ] || kill -s KILL -- "$target"
-  case $target in -*) ;; *) for pass in 1 2 3; do for pid in $(marked); do kill -s KILL "$pid"; done; done;; esac
+  case $target in -*) members=in_session;; *) members=marked;; esac
+  for pass in 1 2 3; do for pid in $($members); do kill -s KILL "$pid"; done; done
 }
 cancel() { [ -z "$timer" ] || { kill "$timer"; wait "$timer"; }; }
 read -r marker || exit
@@ -44,7 +48,7 @@ export class Watchdog {
     this.#input.write(`${marker}\n`);
   }
 
-  /** Names the process to kill, or with a negative number the process group. */
+  /** Names the process to kill, or with a negative number the session. */
   watch(target: number): void {
     this.#input.write(`target ${target}\n`);
   }
