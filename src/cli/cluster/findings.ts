@@ -29,6 +29,11 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
   const names = (some: readonly { readonly id: string }[]) => some.map(({ id }) => id).join(", ");
   const urls = members.map(({ apiUrl }) => apiUrl);
   const strange = endpoints.filter((endpoint) => !urls.includes(endpoint));
+  // A membership change needs a quorum.
+  const ifLost =
+    left < 0
+      ? "regain a quorum first, or rebuild the cluster from `keyhold snapshot save --stale`"
+      : "use `keyhold member replace`";
   return [
     {
       level: leaderId === null || left < 0 ? "wrong" : left === 0 && voters > 1 ? "warning" : "ok",
@@ -38,7 +43,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
     ...silent.map(({ id, apiUrl }) => ({
       level: "warning" as const,
       what: `${id} is unreachable at ${apiUrl}`,
-      help: "start the node; if its data directory is lost, use `keyhold member replace`",
+      help: `start the node; if its data directory is lost, ${ifLost}`,
     })),
     ...members.flatMap(({ id, waiting }) => (waiting === undefined ? [] : [waitingFinding({ name: id, cause: waiting })])),
     ...members.flatMap(({ id, own }) =>

@@ -112,6 +112,12 @@ describe("the picture of a cluster", () => {
     ]);
   });
 
+  test("doctor suggests replacing a member only while there is a quorum", () => {
+    const advice = (seen: ClusterView) => findingsOf(seen, ["http://n1"])[1]?.help;
+    expect(advice(view([true, true, false]))).toContain("member replace");
+    expect(advice(view([true, false, false], null))).toContain("snapshot save --stale");
+  });
+
   test("doctor warns about http:// peer URLs only when a node has a peer certificate", () => {
     const healthy = view([true, true, true]);
     const problems = (hasPeerCertificate: boolean, plain: readonly string[]) => {
