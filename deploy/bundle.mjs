@@ -53,6 +53,8 @@ const settings = {
   target: "node20",
   // They load native code from their own folders.
   external: ["lmdb", "msgpackr"],
+  // The package's default build loads its files in a way that a bundler cannot follow.
+  alias: { "jsonc-parser": "jsonc-parser/lib/esm/main.js" },
   inject: ["dist/src/cli/plain-headers.js"],
   // Packages written for CommonJS ask for modules of Node.js this way.
   banner: { js: 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);' },

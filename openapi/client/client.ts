@@ -99,6 +99,7 @@ const optionRules: OptionRules<KeyholdClient> = {
   config: {
     get: readAt,
     put: write(2, ...putOptions),
+    getText: readAt,
     resolve: readAt,
     check: read(2),
     delete: remove,
@@ -141,6 +142,7 @@ const optionRules: OptionRules<KeyholdClient> = {
   barriers: { arrive: write(1) },
   cluster: {
     status: read(0),
+    storeId: read(0),
     addLearner: write(1),
     promote: write(1),
     remove: write(1),

@@ -39,6 +39,17 @@ export type ClusterClient = {
     options?: CallOptions & { readonly endpoint?: string },
   ) => Promise<Result<wire.ClusterStatus, ProblemOf<"getCluster"> | ClientError>>;
   /**
+   * Returns the store's id. Revisions and fencing tokens are comparable only within one store. Unlike `status`, this call needs no
+   * permission.
+   *
+   * @example
+   * ```ts
+   * const id = await client.cluster.storeId();
+   * if (id.ok) console.log(id.value);
+   * ```
+   */
+  readonly storeId: (options?: CallOptions) => Promise<Result<string, ProblemOf<"getSelf"> | ClientError>>;
+  /**
    * Adds a node as a learner, which replicates the log but does not vote. You can start the node before or after this call. Fails
    * with `id_reused` if the id belonged to a removed member.
    *
@@ -130,6 +141,16 @@ export function createClusterClient(transport: Transport): ClusterClient {
         endpoint: options.endpoint,
       });
       return reply.ok ? ok(reply.value.data) : reply;
+    },
+    storeId: async ({ timeoutMs, signal } = {}) => {
+      let storeId = "";
+      const send = async (target: Target) => {
+        const fetched = await rest.GET("/v1/identity/self", { ...target });
+        storeId = fetched.response.headers.get("keyhold-store") ?? "";
+        return fetched;
+      };
+      const reply = await transport.call({ operation: "getSelf", send, mutates: false, timeoutMs, signal });
+      return reply.ok ? ok(storeId) : reply;
     },
     addLearner: ({ id, peerUrl, apiUrl }, options = {}) =>
       admin("addMember", (target) => rest.POST("/v1/cluster/members", { ...target, body: { id, peerUrl, apiUrl } }), options),

@@ -19,6 +19,7 @@ import { createRollouts, type RolloutClient } from "./rollouts.ts";
 import type { InputOf, InvalidValue, OutputOf, StandardSchema } from "./schema.ts";
 import { type Check, createCheck, createSchemas, type SchemaClient } from "./schemas.ts";
 import { createStaged, type StagedClient } from "./staged.ts";
+import { createGetText, type GetText } from "./stored-text.ts";
 import { createTransact, type Expectation, type Guard, guardQuery, sentExpectation, type Transact } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
 import { createPatch, createUpdate, type Patch, typed } from "./update.ts";
@@ -99,6 +100,16 @@ export type ConfigClient = {
     ): Promise<Result<TypedEntry<OutputOf<Schema>>, GetError | InvalidValue>>;
     (key: string, options?: GetOptions): Promise<Result<ConfigEntry, GetError>>;
   };
+  /**
+   * Reads a JSON or text value exactly as it was written, without parsing it. For binary values, use `get`.
+   *
+   * @example
+   * ```ts
+   * const pool = await client.config.getText("payments/pool");
+   * if (pool.ok) console.log(pool.value.text);
+   * ```
+   */
+  readonly getText: GetText;
   /**
    * Writes a value: any JSON value, a string with a `text/*` content type, or a Uint8Array. Resolves once a quorum has it on
    * disk.
@@ -352,6 +363,7 @@ export function createConfigClient(transport: Transport): ConfigClient {
   const typedGet = createGet(get) as ConfigClient["get"];
   return {
     get: typedGet,
+    getText: createGetText(transport),
     put,
     check,
     schemas: createSchemas({ get: typedGet, put, delete: remove, list, check }),

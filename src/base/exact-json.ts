@@ -19,6 +19,24 @@ export class ExactNumber {
 /** To be used in place of `JSON`, for values of others. Without such a number it takes hardly longer. */
 export const exactJson = { parse, stringify };
 
+/** Like `exactJson`, and also keeps the spelling of numbers such as 1.10 or 1e3. It is slower, so nodes do not use it. */
+export const jsonAsWritten = { parse: parseAsWritten, stringify };
+
+/** Converts the text of a JSON number to a number, or to an ExactNumber if JavaScript would write it differently. */
+export function numberAsWritten(text: string): number | ExactNumber {
+  return isCanonical(text) ? Number(text) : new ExactNumber(text);
+}
+
+function parseAsWritten(text: string): unknown {
+  const parsed: unknown = JSON.parse(text);
+  const marked = withMarks(text, Number.POSITIVE_INFINITY, isCanonical);
+  return marked.kind === "marked" ? unmarked(JSON.parse(marked.text)) : parsed;
+}
+
+function isCanonical(number: string): boolean {
+  return String(Number(number)) === number;
+}
+
 type Replace = (name: string, value: unknown) => unknown;
 
 /** Sixteen digits, or a power of three: all other numbers are exact. */
@@ -41,7 +59,7 @@ function parse(text: string): unknown {
 export function parseWithin(text: string, itemsMax: number): unknown {
   const parsed: unknown = JSON.parse(text);
   if (!mayBeInexact.test(text)) return parsed;
-  const marked = withMarks(text, itemsMax);
+  const marked = withMarks(text, itemsMax, isHeld);
   if (marked.kind === "tooMany") return undefined;
   return marked.kind === "exact" ? parsed : unmarked(JSON.parse(marked.text));
 }
@@ -52,7 +70,7 @@ type Marked = { readonly kind: "exact" } | { readonly kind: "tooMany" } | { read
  * JSON `text` with a marked string for each such number. One pass over its characters: a client chooses them,
  * and a regular expression for each number of a MiB takes half an election timeout.
  */
-function withMarks(text: string, itemsMax: number): Marked {
+function withMarks(text: string, itemsMax: number, isPlain: (number: string) => boolean): Marked {
   let marked = "";
   let copied = 0;
   let items = 0;
@@ -64,7 +82,7 @@ function withMarks(text: string, itemsMax: number): Marked {
     else if (first === '"' && text.startsWith(writtenMark, at) && !isName(text, end)) {
       marked += text.slice(copied, at) + writtenMark;
       copied = at + 1;
-    } else if (first !== '"' && end - at >= inexactLengthMin && !isHeld(text.slice(at, end))) {
+    } else if (first !== '"' && end - at > 1 && !isPlain(text.slice(at, end))) {
       marked += `${text.slice(copied, at)}${writtenMark}${text.slice(at, end)}"`;
       copied = end;
       isExact = false;
@@ -134,13 +152,15 @@ function unmarked(value: unknown): unknown {
   return value;
 }
 
-function holdsExactNumber(value: unknown): boolean {
+/** Whether `value` contains an ExactNumber at any depth. */
+export function holdsExactNumber(value: unknown): boolean {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return false;
   return value instanceof ExactNumber || (Array.isArray(value) ? value : Object.values(value)).some(holdsExactNumber);
 }
 
 /** Whether JavaScript writes the same number again. It is the nearest that it has, so the same digits mean the same power as well. */
 function isHeld(text: string): boolean {
+  if (text.length < inexactLengthMin) return true;
   const digits = significantDigits(text);
   const size = Math.abs(Number(text));
   if (size === 0 || size === Number.POSITIVE_INFINITY) return digits === "";

@@ -20,6 +20,7 @@ export function configOf(flags: Record<string, unknown>): Result<Config, ConfigE
     env: process.env,
     configFile: typeof config === "string" ? config : undefined,
     readText: (path) => readFileSync(path, "utf8"),
+    readBytes: (path) => readFileSync(path),
     homeDirectory: homeDirectory(),
   });
 }

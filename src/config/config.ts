@@ -52,6 +52,8 @@ export type ConfigSources = {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly configFile: string | undefined;
   readonly readText: (path: string) => string;
+  /** Reads the settings file, whose encoding is then detected. Default: `readText`. */
+  readonly readBytes?: (path: string) => Uint8Array;
   /** The user's home directory. Without it there is no `localSecretFile`. */
   readonly homeDirectory?: string | undefined;
 };
@@ -62,7 +64,7 @@ export function loadConfig(sources: ConfigSources): Result<Config, ConfigError> 
   if (foreign !== undefined) return err(foreign);
   const path = sources.configFile ?? sources.env[configFileEnv];
   const names = Object.entries<OptionSpec>(options).flatMap(([name, spec]) => spellingsOf(name, spec).map((one) => one.name));
-  const file = path === undefined ? ok({}) : readFileValues(path, sources.readText, names);
+  const file = path === undefined ? ok({}) : readFileValues(path, sources.readBytes ?? sources.readText, names);
   if (!file.ok) return file;
   const given: Record<string, unknown> = {};
   const optionSources: Record<string, OptionSource> = {};

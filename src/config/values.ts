@@ -1,8 +1,10 @@
 /** Parses and validates raw setting values from flags, environment variables and config files. */
-import { parse } from "yaml";
 import { unreachable } from "../base/assert.ts";
+import { ExactNumber } from "../base/exact-json.ts";
 import type { Result } from "../base/result.ts";
 import { err, ok } from "../base/result.ts";
+import { parseFile } from "../formats/parse.ts";
+import { isFields } from "../formats/reading.ts";
 import { addressLengthMax, membersMax } from "../raft/ceilings.ts";
 import { isNodeId } from "../raft/types.ts";
 
@@ -119,25 +121,33 @@ function originOf(text: string): string | undefined {
   return url.origin;
 }
 
-/** Reads option values from a YAML or JSON file and refuses names that are not options. */
+/** Reads option values from a YAML, JSON or TOML file and rejects names that are not options. */
 export function readFileValues(
   path: string,
-  readText: (path: string) => string,
+  read: (path: string) => Uint8Array | string,
   known: readonly string[],
 ): Result<Readonly<Record<string, unknown>>, ConfigError> {
   const refuse = (message: string) => err({ option: "config", message: `config file ${path}: ${message}`, exitCode: 2 as const });
-  let content: unknown;
+  let bytes: Uint8Array | string;
   try {
-    content = parse(readText(path));
+    bytes = read(path);
   } catch (error) {
-    return refuse(error instanceof Error ? (error.message.split("\n", 1)[0] ?? "") : String(error));
+    return refuse(error instanceof Error ? error.message : String(error));
   }
-  if (content === null || content === undefined) return ok({});
-  if (typeof content !== "object" || Array.isArray(content)) return refuse("must be a map of setting names to values");
-  for (const name of Object.keys(content)) {
+  // Any other name means YAML or JSON, whatever its extension suggests.
+  const name = /\.(?:toml|jsonc?)$/i.test(path) ? path : "settings.yaml";
+  const parsed = parseFile(bytes, { name, warn: () => {} });
+  if (!parsed.ok) return refuse(parsed.error);
+  if (parsed.value.length > 1) return refuse(`has ${parsed.value.length} documents, but must have one`);
+  const [content = {}] = parsed.value;
+  if (!isFields(content)) return refuse("must be a map of setting names to values");
+  const settings = Object.entries(content);
+  for (const [name] of settings) {
     if (!known.includes(name)) return refuse(`unknown setting ${name}${suggestion(name, known)}`);
   }
-  return ok(content as Readonly<Record<string, unknown>>);
+  return ok(
+    Object.fromEntries(settings.map(([name, value]) => [name, value instanceof ExactNumber ? Number(value.text) : value])),
+  );
 }
 
 /** `; did you mean X?` when a known name is close to `name`, else nothing. */

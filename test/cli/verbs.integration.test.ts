@@ -195,13 +195,13 @@ describe("config as a file", () => {
   });
 
   test("an apply that is stopped in the midst says how far it came, and the same command goes on", async () => {
-    const lines = Array.from({ length: 3_000 }, (_, number) => `many/${number}: ${number}`);
+    const lines = Array.from({ length: 20_000 }, (_, number) => `many/${number}: ${number}`);
     writeFileSync(join(folder, "many.yaml"), lines.join("\n"));
     const apply = start("apply", "many.yaml");
-    while ((await keyhold("get", "many/0")).status !== 0) expect(apply.hasEnded).toBe(false);
+    while (!apply.stderr.includes("Writing 20000 changes")) await once(apply.child.stderr, "data");
     apply.child.kill("SIGINT");
     const { status, stderr } = await apply.ended();
-    const [, written] = /^(\d+) of 3000 changes were written\. Run the same command again/m.exec(stderr) ?? [];
+    const [, written] = /^(\d+) of 20000 changes were written\. Run the same command again/m.exec(stderr) ?? [];
     const keys = (await outputOf("ls", "many/", "-o", "raw")).trim().split("\n");
     expect([status, Number(written)]).toEqual([130, keys.length]);
   });

@@ -3,7 +3,7 @@
  */
 import { readFileSync, statSync } from "node:fs";
 import { type ClientOptions, createClient, type KeyholdClient } from "../../../openapi/client/index.ts";
-import { exactJson } from "../../base/exact-json.ts";
+import { jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Place } from "./contexts.ts";
 
@@ -15,7 +15,7 @@ export function openClient(place: Place, options: Omit<ClientOptions, "endpoints
   const tls = tlsOf(place);
   if (!tls.ok) return tls;
   try {
-    return ok(createClient({ ...options, ...tls.value, json: exactJson, endpoints: place.endpoints, token: tokenOf(place) }));
+    return ok(createClient({ ...options, ...tls.value, json: jsonAsWritten, endpoints: place.endpoints, token: tokenOf(place) }));
   } catch (error) {
     if (error instanceof TypeError) return err(`${error.message} (from ${place.from})`);
     throw error;

@@ -1,42 +1,31 @@
 /**
- * This file reads and writes YAML with every digit of its numbers. It is loaded only when YAML is asked for, because the package for it takes
- * longer than a simple verb.
+ * Writes YAML with each number as it was written. It is loaded only on demand, because the package is slow to load.
  */
-import * as yaml from "yaml";
-import { ExactNumber, exactJson } from "../../base/exact-json.ts";
+import { Document, isScalar, type ScalarTag, visit } from "yaml";
+import { ExactNumber, jsonAsWritten } from "../../base/exact-json.ts";
 
-/** To be used in place of `yaml`, for values of others. `parse` throws for what is no YAML. */
+/** Replaces `yaml.stringify` for stored values. */
 export const exactYaml = {
-  parse: (text: string): unknown => yaml.parse(text, { customTags }),
-  stringify: (value: unknown): string => yaml.stringify(value, { customTags }),
-  /** The same data in YAML. */
-  fromJson: (json: string): string => exactYaml.stringify(exactJson.parse(json)),
+  stringify,
+  /** Converts JSON text to YAML. */
+  fromJson: (json: string): string => stringify(jsonAsWritten.parse(json)),
 };
 
-/** Decimal numbers, and whole ones to the bases of 8 and 16. */
-const number: yaml.ScalarTag = {
+const exactNumber: ScalarTag = {
   tag: "tag:yaml.org,2002:float",
   default: true,
-  test: /^(?:[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|0o[0-7]+|0x[\da-fA-F]+)$/,
   identify: (value) => value instanceof ExactNumber,
-  resolve: (text) => exactJson.parse(/^0[ox]/.test(text) ? String(BigInt(text)) : jsonNumberOf(text)),
+  resolve: (text) => new ExactNumber(text),
   stringify: ({ value }) => String(value),
 };
 
-/** JSON would have null in their place. */
-const noNumber: yaml.ScalarTag = {
-  tag: "tag:yaml.org,2002:float",
-  default: true,
-  test: /^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/,
-  resolve: (text, refuse) => refuse(`${text} cannot be represented in JSON`),
-};
-
-function customTags(tags: yaml.Tags): yaml.Tags {
-  return [number, noNumber, ...tags];
-}
-
-/** `+007.` is 7 in YAML, and nothing in JSON. */
-function jsonNumberOf(text: string): string {
-  const [, sign = "", whole = "", fraction = "", power = ""] = /^\+?(-?)0*(\d*)\.?(\d*)(.*)$/.exec(text) ?? [];
-  return `${sign}${whole || "0"}${fraction === "" ? "" : `.${fraction}`}${power}`;
+function stringify(value: unknown): string {
+  const document = new Document(value, { customTags: (tags) => [exactNumber, ...tags] });
+  visit(document, {
+    Pair(_, { key }) {
+      // Without quotes, it would be read back as a merge.
+      if (isScalar(key) && key.value === "<<") key.type = "QUOTE_DOUBLE";
+    },
+  });
+  return document.toString();
 }

@@ -1,13 +1,22 @@
 /**
- * This file decides what must be written so that the store says what a file says, and what nobody may decide but a person: keys that both
- * the file's author and somebody else have changed. Pure; each write carries the revision that the decision was made for.
+ * Decides which writes make the store match a file, and which keys are in conflict because both the file and the store changed.
+ * Each write carries the revision on which the decision was based.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { ConfigItem, Expectation } from "../../../openapi/client/index.ts";
-import type { Document } from "./document.ts";
-import type { Typed } from "./values.ts";
+import type { Typed } from "../../formats/reading.ts";
+import { textInBytes } from "../../formats/text.ts";
 
-/** One write. `before` is undefined for a key that does not exist, `after` for one that is to be deleted. */
+/** The state that a file asks for. */
+export type Desired = {
+  readonly entries: ReadonlyMap<string, Typed>;
+  /** Keys under this prefix that the file lacks are deleted. Undefined deletes nothing. */
+  readonly prunePrefix: string | undefined;
+  /** The revision at which the file and the store last agreed on a key. If undefined, the file overrides the store. */
+  readonly baseRevisionOf: ((key: string) => number) | undefined;
+};
+
+/** One write. `before` is undefined for a key that does not exist, and `after` for a key to delete. */
 export type Step = {
   readonly key: string;
   readonly before: ConfigItem | undefined;
@@ -15,43 +24,40 @@ export type Step = {
   readonly expect: Expectation;
 };
 
-/** A key that somebody else changed since the file was made, and that the file changes as well. */
+/** A key that changed in both the file and the store. */
 export type Conflict = { readonly key: string; readonly base: unknown; readonly theirs: unknown; readonly yours: unknown };
 
-/** What `apply` does. `kept`: keys that others changed and the file did not; they stay as they are. */
+/** What `apply` does. `kept` lists the keys that changed only in the store. */
 export type Plan = { readonly steps: readonly Step[]; readonly conflicts: readonly Conflict[]; readonly kept: readonly string[] };
 
-/** A value at the revision of the file: null when there was none, undefined when that revision is no longer kept. */
+/** A value at its base revision: null if the key did not exist, undefined if that revision was compacted. */
 export type Base = { readonly value: unknown } | null | undefined;
 
-/** What all keys begin with that the file is compared with: its own, which need not be under the prefix of the export, and those under that. */
-export function prefixToRead({ exportedFrom, entries }: Document): string {
-  const [first = "", ...others] = [...(exportedFrom === undefined ? [] : [exportedFrom.prefix]), ...entries.keys()];
-  let length = first.length;
-  for (const key of others) while (!key.startsWith(first.slice(0, length))) length--;
-  // Half of a character is in no URL.
-  return first.slice(0, length).replace(/[\uD800-\uDBFF]$/, "");
+/** The longest prefix that covers the file's keys and the keys to prune. */
+export function prefixToRead({ prunePrefix, entries }: Desired): string {
+  const [first = "", ...others] = [...(prunePrefix === undefined ? [] : [prunePrefix]), ...entries.keys()];
+  let prefix = first;
+  for (const key of others) while (!key.startsWith(prefix)) prefix = prefix.slice(0, -1);
+  // A URL cannot hold half of a surrogate pair.
+  return prefix.replace(/[\uD800-\uDBFF]$/, "");
 }
 
-/** The keys of the file whose value at the file's revision decides: those that are not now as they were then, or that are gone. */
-export function keysToCompare({ exportedFrom, entries }: Document, present: ReadonlyMap<string, ConfigItem>): readonly string[] {
-  if (exportedFrom === undefined) return [];
+/** The keys whose base value is needed: those that are missing, or that changed in the store and differ from the file. */
+export function keysToCompare({ baseRevisionOf, entries }: Desired, present: ReadonlyMap<string, ConfigItem>): readonly string[] {
+  if (baseRevisionOf === undefined) return [];
   return [...entries]
     .filter(([key, typed]) => {
       const item = present.get(key);
-      return item === undefined || (item.modRevision > exportedFrom.revision && !isSame(item, typed));
+      return item === undefined || (item.modRevision > baseRevisionOf(key) && !isSame(item, typed));
     })
     .map(([key]) => key);
 }
 
-/**
- * The plan for a file. `present` is the store now, `bases` what `keysToCompare` asked for. `prune` deletes keys under the file's prefix that
- * it does not have, unless they changed after it was made; `force` writes the file's values over those of others.
- */
+/** Plans the writes. `present` is the store's current state, and `bases` has an entry for each of `keysToCompare`. */
 export function planOf(
-  { exportedFrom, entries }: Document,
+  { entries, prunePrefix, baseRevisionOf }: Desired,
   present: ReadonlyMap<string, ConfigItem>,
-  options: { readonly bases: ReadonlyMap<string, Base>; readonly prune: boolean; readonly force: boolean },
+  bases: ReadonlyMap<string, Base>,
 ): Plan {
   const steps: Step[] = [];
   const conflicts: Conflict[] = [];
@@ -60,26 +66,22 @@ export function planOf(
     const before = present.get(key);
     if (before !== undefined && isSame(before, after)) continue;
     const expect = before === undefined ? "absent" : { revision: before.modRevision };
-    const wasChanged = options.bases.has(key);
-    const base = options.bases.get(key);
-    if (!wasChanged || options.force || (base === null && before === undefined)) steps.push({ key, before, after, expect });
+    const base = bases.get(key);
+    if (!bases.has(key) || (base === null && before === undefined)) steps.push({ key, before, after, expect });
     else if (base && isDeepStrictEqual(base.value, after.value)) kept.push(key);
     else conflicts.push({ key, base: base?.value, theirs: before?.value, yours: after.value });
   }
-  if (options.prune && exportedFrom !== undefined) {
-    for (const [key, before] of present) {
-      if (entries.has(key) || before.leaseId !== null || !key.startsWith(exportedFrom.prefix)) continue;
-      if (before.modRevision > exportedFrom.revision && !options.force) kept.push(key);
-      else steps.push({ key, before, after: undefined, expect: { revision: before.modRevision } });
-    }
+  for (const [key, before] of present) {
+    if (prunePrefix === undefined || entries.has(key) || before.leaseId !== null || !key.startsWith(prunePrefix)) continue;
+    if (baseRevisionOf !== undefined && before.modRevision > baseRevisionOf(key)) kept.push(key);
+    else steps.push({ key, before, after: undefined, expect: { revision: before.modRevision } });
   }
   return { steps, conflicts, kept };
 }
 
-function isSame(item: ConfigItem, { value, contentType }: Typed): boolean {
-  if (value instanceof Uint8Array) {
-    const isSameType = item.contentType === (contentType ?? "application/octet-stream");
-    return isSameType && item.value instanceof Uint8Array && Buffer.from(value).equals(item.value);
-  }
-  return item.contentType === (contentType ?? "application/json") && isDeepStrictEqual(item.value, value);
+/** A file without content types, such as a flat export, matches a stored value of any type. */
+function isSame(item: ConfigItem, { value, contentType = item.contentType }: Typed): boolean {
+  if (item.contentType !== contentType) return false;
+  if (!(item.value instanceof Uint8Array)) return isDeepStrictEqual(item.value, value);
+  return value instanceof Uint8Array ? Buffer.from(value).equals(item.value) : textInBytes(item.value) === value;
 }

@@ -6,9 +6,9 @@
  *   {{ payments/pool .size | 10 }}   what stands there when there is none: JSON
  *   {{ "{{" }}                       two literal opening braces
  */
-import { exactJson } from "../../base/exact-json.ts";
+import { jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { rawOf } from "../terminal/output.ts";
+import { textOf } from "./environment.ts";
 
 /** A place in the text. */
 type Place = {
@@ -25,13 +25,15 @@ export type Template = { readonly parts: readonly (string | Place)[]; readonly k
 export function parseTemplate(text: string): Result<Template, string> {
   const parts: (string | Place)[] = [];
   let end = 0;
+  let line = 1;
   for (const match of text.matchAll(/\{\{([\s\S]*?)\}\}/g)) {
-    const line = text.slice(0, match.index).split("\n").length;
+    line += text.slice(end, match.index).split("\n").length - 1;
     const inner = (match[1] ?? "").trim();
     const place = inner === '"{{"' ? ok("{{") : placeOf(inner, line);
     if (!place.ok) return place;
     parts.push(text.slice(end, match.index), place.value);
     end = match.index + match[0].length;
+    line += match[0].split("\n").length - 1;
   }
   parts.push(text.slice(end));
   return ok({ parts, keys: [...new Set(parts.flatMap((part) => (typeof part === "string" ? [] : [part.key])))] });
@@ -49,8 +51,8 @@ export function render({ parts }: Template, values: ReadonlyMap<string, unknown>
     const what = [part.key, ...part.fields].join(" .");
     if (found === undefined)
       return err(`line ${part.line}: ${what} does not exist; create it, or set a default with {{ ${what} | "..." }}`);
-    const raw = rawOf(found);
-    if (typeof raw !== "string") return err(`line ${part.line}: ${part.key} has a binary value, which a template cannot include`);
+    const raw = textOf(found);
+    if (raw === undefined) return err(`line ${part.line}: ${part.key} has a binary value, which a template cannot include`);
     text += raw;
   }
   return ok(text);
@@ -65,7 +67,7 @@ function placeOf(text: string, line: number): Result<Place, string> {
   const fields = path.split(".").slice(1);
   if (fallback === undefined) return ok({ key, fields, fallback: undefined, line });
   try {
-    return ok({ key, fields, fallback: { value: exactJson.parse(fallback) }, line });
+    return ok({ key, fields, fallback: { value: jsonAsWritten.parse(fallback) }, line });
   } catch {
     return err(`line ${line}: the default ${fallback} is not valid JSON; put a string in double quotes`);
   }

@@ -1,42 +1,13 @@
 /**
- * This file turns what a user types, or has in a file, into a value with its content type, and back into the text of a file.
+ * Turns an argument or the content of a file into one value with its content type.
  */
-import { isUtf8 } from "node:buffer";
 import { extname } from "node:path";
-import { exactJson } from "../../base/exact-json.ts";
+import { holdsExactNumber, jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
+import type { Typed } from "../../formats/reading.ts";
+import { decodeText, utf8Of } from "../../formats/text.ts";
 
-/** A value as `config.put` takes it. */
-export type Typed = { readonly value: unknown; readonly contentType?: string };
-
-/**
- * A value on the command line: JSON if it is JSON, else a string, so that `dark`, `20` and `{"size":20}` all mean what they look like.
- * What begins like JSON and is none is refused: it is a mistake more often than a string. The error is a sentence.
- */
-export function typedArgument(text: string): Result<Typed, string> {
-  try {
-    return ok({ value: exactJson.parse(text) });
-  } catch (error) {
-    if (!/^\s*[[{"]/.test(text)) return ok({ value: text });
-    return err(`the value looks like JSON but is not valid (${reasonOf(error)}); use --string to store it as text`);
-  }
-}
-
-/** The bytes of a file, by its name or by `contentType`. Without either, text that is JSON is JSON, and other text a string. */
-export function typedFile(name: string, bytes: Uint8Array, contentType: string | undefined): Result<Typed, string> {
-  const type = contentType ?? typeOfName[extname(name)];
-  if (type === undefined && !isUtf8(bytes)) return ok({ value: bytes });
-  if (type !== undefined && !/^application\/(.*\+)?json\b/.test(type)) {
-    return ok({ value: type.startsWith("text/") ? Buffer.from(bytes).toString("utf8") : bytes, contentType: type });
-  }
-  const text = Buffer.from(bytes).toString("utf8");
-  if (type === undefined) return typedArgument(text.replace(/\r?\n$/, ""));
-  try {
-    return ok({ value: exactJson.parse(text), contentType: type });
-  } catch (error) {
-    return err(`${name} is not valid JSON: ${reasonOf(error)}`);
-  }
-}
+export type { Typed };
 
 const typeOfName: Readonly<Record<string, string>> = {
   ".json": "application/json",
@@ -45,6 +16,84 @@ const typeOfName: Readonly<Record<string, string>> = {
   ".css": "text/css",
   ".pem": "application/x-pem-file",
 };
+
+function contentTypeOf(name: string): string | undefined {
+  return typeOfName[extname(name)];
+}
+
+/** Whether values of this content type are JSON. */
+export function isJsonType(contentType: string): boolean {
+  return /^application\/(.*\+)?json\b/i.test(contentType);
+}
+
+/**
+ * Reads an argument as JSON if it is valid JSON, and otherwise as a string. An argument that starts like JSON and is invalid is
+ * rejected, because it is more often a mistake than a string.
+ */
+export function typedArgument(text: string): Result<Typed, string> {
+  try {
+    return ok({ value: jsonAsWritten.parse(text) });
+  } catch (error) {
+    if (!/^\s*[[{"]/.test(text)) return ok({ value: text });
+    return err(`the value looks like JSON but is not valid (${reasonOf(error)}); use --string to store it as text`);
+  }
+}
+
+/** Parses a file by `contentType` or its extension. Without either, it is JSON, a string or bytes, whichever fits first. */
+export function typedFile(name: string, bytes: Uint8Array, contentType: string | undefined): Result<Typed, string> {
+  const type = contentType ?? contentTypeOf(name);
+  const text = utf8Of(bytes);
+  if (type === undefined) return text === undefined ? ok({ value: bytes }) : typedArgument(text.replace(/\r?\n$/, ""));
+  if (!isJsonType(type)) {
+    if (!/^text\//i.test(type)) return ok({ value: bytes, contentType: type });
+    return text === undefined ? err(`${name} is not UTF-8, which ${type} requires`) : ok({ value: text, contentType: type });
+  }
+  const decoded = decodeText(bytes);
+  if (!decoded.ok || decoded.value.encoding === "Windows-1252") return err(`${name} is not UTF-8, which JSON requires`);
+  try {
+    return ok({ value: jsonAsWritten.parse(decoded.value.text), contentType: type });
+  } catch (error) {
+    return err(`${name} is not valid JSON: ${reasonOf(error)}`);
+  }
+}
+
+/**
+ * Chooses how to store a file so that `keyhold get` prints the same bytes. JSON keeps its layout. Returns undefined for a file
+ * that must be JSON and is not strictly valid.
+ */
+export function verbatimFile(
+  name: string,
+  bytes: Uint8Array,
+  contentType: string | undefined,
+): Result<Typed, string> | undefined {
+  const type = contentType ?? contentTypeOf(name);
+  const text = utf8Of(bytes);
+  const json = text === undefined ? undefined : parsed(text);
+  if (type !== undefined && isJsonType(type)) return json === undefined ? undefined : ok({ value: bytes, contentType: type });
+  if (text === undefined && contentType === undefined && type !== "application/x-pem-file") return ok({ value: bytes });
+  if (type !== undefined || text === undefined) return typedFile(name, bytes, type);
+  const hasExtension = extname(name) !== "";
+  // `get` prints a JSON string without its quotes.
+  if (json !== undefined && !(hasExtension && typeof json === "string"))
+    return ok({ value: bytes, contentType: "application/json" });
+  if (!hasExtension && /^\s*(?:\{\s*"|\[\s*[{"])/.test(text)) return typedArgument(text);
+  // `get` ends a JSON string with a line break unless it has one, so only such text survives as a string.
+  return ok(/[^\r\n]\n$/.test(text) ? { value: text.slice(0, -1) } : { value: text, contentType: "text/plain" });
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** In a batch or a transaction, a node rewrites a JSON number such as 1.10 as 1.1. It leaves JSON that is sent as bytes alone. */
+export function forSending({ value, contentType }: Typed): Typed {
+  if (!holdsExactNumber(value)) return contentType === undefined ? { value } : { value, contentType };
+  return { value: Buffer.from(jsonAsWritten.stringify(value)), contentType: contentType ?? "application/json" };
+}
 
 /** The message of what was thrown. */
 export function reasonOf(error: unknown): string {

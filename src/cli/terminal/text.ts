@@ -32,7 +32,7 @@ export type Cell = string | number | null;
 /** Lines whose columns are two spaces apart; numbers stand to the right, and the last column is as long as it is. */
 export function columns(heads: readonly string[], rows: readonly (readonly Cell[])[]): readonly string[] {
   const lines = [heads, ...rows].map((row) => row.map((cell) => inOneLine(cell === null ? "-" : String(cell), 200)));
-  const widths = heads.map((_, column) => Math.max(...lines.map((line) => [...(line[column] ?? "")].length)));
+  const widths = heads.map((_, column) => lines.reduce((width, line) => Math.max(width, [...(line[column] ?? "")].length), 0));
   const isNumeric = heads.map(
     (_, column) => rows.length > 0 && rows.every((row) => typeof row[column] === "number" || row[column] === null),
   );

@@ -1,21 +1,19 @@
 /**
- * This file is `keyhold diff`: in what the store differs from a file.
+ * `keyhold diff` shows how the store differs from a file.
  */
 import type { Command } from "commander";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
-import { examples, fail } from "../terminal/messages.ts";
-import { documentAt, planFor, reportOf } from "./planned.ts";
+import { examples } from "../terminal/messages.ts";
+import { type FileFlags, planFile, reportOf, withFileFlags } from "./planned.ts";
 
-/** Describes the verb. */
+/** Defines the subcommand. */
 export function define(command: Command): void {
-  withClusterFlags(command, "table")
-    .argument("<file>", "output of keyhold export, or a YAML or JSON map of keys to values; - reads standard input")
-    .addHelpText("after", examples("keyhold diff payments.yaml", "keyhold diff payments.yaml -o raw   # only the keys"))
+  withFileFlags(withClusterFlags(command, "table"))
+    .option("--prefix <text>", "prefix to add to each key; other keys under it are listed as deletes", "")
+    .addHelpText("after", examples("keyhold diff payments.yaml", "keyhold diff web.env --prefix web/ -o raw   # only the keys"))
     .action(
-      onCluster<object, [string]>(async ({ client, print }, path) => {
-        const document = documentAt(path);
-        if (!document.ok) return fail("usage", document.error);
-        const planned = await planFor(client, document.value, { prune: true, force: true });
+      onCluster<FileFlags, [string]>(async ({ client, flags, print }, path) => {
+        const planned = await planFile(client, path, { ...flags, prune: "ifScoped", force: true });
         if ("exit" in planned) return planned.exit;
         await print(reportOf(planned.plan));
         return planned.plan.steps.length === 0 ? "ok" : "found";

@@ -2,7 +2,9 @@
  * This file is `keyhold get`: one value.
  */
 import type { Command } from "commander";
+import type { ConfigEntry, GetOptions, KeyholdClient } from "../../../openapi/client/index.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
+import { isJsonType } from "../documents/values.ts";
 import { revision } from "../terminal/flag-values.ts";
 import { examples, failWith } from "../terminal/messages.ts";
 import { rawOf, shownValue } from "../terminal/output.ts";
@@ -21,7 +23,7 @@ export function define(command: Command): void {
       examples("keyhold get app/theme", "keyhold get payments/pool -o json", "THEME=$(keyhold get app/theme)"),
     )
     .action(
-      onCluster<Flags, [string]>(async ({ client, flags, print }, key) => {
+      onCluster<Flags, [string]>(async ({ client, flags, format, print }, key) => {
         const options = {
           ...(flags.revision === undefined ? {} : { revision: flags.revision }),
           ...(flags.stale === true ? { consistency: "stale" as const } : {}),
@@ -39,7 +41,7 @@ export function define(command: Command): void {
         const { value, version, modRevision, updatedAt, comment } = read.value;
         await print({
           data: read.value,
-          raw: rawOf(value),
+          raw: format === "raw" ? await asWritten(client, read.value, options) : "",
           people: {
             heads: ["KEY", "VALUE", "VERSION", "REVISION", "UPDATED", "COMMENT"],
             rows: [[key, shownValue(value), version, modRevision, updatedAt, comment]],
@@ -48,4 +50,14 @@ export function define(command: Command): void {
         return "ok";
       }),
     );
+}
+
+/** Returns the value as it was written, so that `get` reproduces a file from `put --file`. */
+async function asWritten(client: KeyholdClient, entry: ConfigEntry, options: GetOptions): Promise<string | Uint8Array> {
+  const { key, value, contentType, modRevision } = entry;
+  if (!isJsonType(contentType)) return typeof value === "string" && !process.stdout.isTTY ? Buffer.from(value) : rawOf(value);
+  if (typeof value !== "object") return rawOf(value);
+  // Parsing has lost the layout of an object or a list. If the key has changed since, the first read still stands.
+  const stored = await client.config.getText(key, options);
+  return stored.ok && stored.value.modRevision === modRevision ? stored.value.text : rawOf(value);
 }

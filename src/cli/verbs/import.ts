@@ -2,27 +2,32 @@
  * This file is `keyhold import`: brings config from elsewhere. It only creates: what is there already stays as it is.
  */
 import type { Command } from "commander";
+import type { Document } from "../../formats/document.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster.ts";
-import type { Document } from "../documents/document.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { redisUrl } from "../terminal/flag-values.ts";
 import { examples, fail } from "../terminal/messages.ts";
-import { carryOut, documentAt, planFor, reportOf, tryOut } from "./planned.ts";
+import { documentAt, execute, type FileFlags, planFor, reportOf, withFileFlags } from "./planned.ts";
 
 type Flags = { readonly dryRun?: true; readonly prefix: string; readonly comment?: string };
 type RedisFlags = Flags & { readonly from: string; readonly match: string; readonly strip: string };
 
-/** Describes the verbs. */
+const namesShownMax = 20;
+
+/** Defines the subcommands. */
 export function define(command: Command): void {
-  withImportFlags(command)
-    .argument("<file>", "a YAML or JSON map of keys to values, an export, or a .env file; - reads standard input")
+  withFileFlags(withImportFlags(command))
     .addHelpText(
       "after",
-      examples("keyhold import settings.json --prefix payments/ --dry-run", "keyhold import .env --prefix web/"),
+      examples(
+        "keyhold import settings.json --prefix payments/ --dry-run",
+        "keyhold import .env --prefix web/",
+        "keyhold import application.yml --flatten --prefix shop/",
+      ),
     )
     .action(
-      onCluster<Flags, [string]>(async (session, path) => {
-        const read = documentAt(path);
+      onCluster<Flags & FileFlags, [string]>(async (session, path) => {
+        const read = documentAt(path, { ...session.flags, prefix: "" });
         return read.ok ? create(session, read.value.entries) : fail("usage", read.error);
       }),
     );
@@ -59,15 +64,15 @@ function withImportFlags(command: Command): Command {
 
 async function create({ client, flags, print }: Session<Flags>, given: Document["entries"]): Promise<Exit | number> {
   const entries = new Map([...given].map(([key, typed]) => [flags.prefix + key, typed]));
-  // Without where it was exported from, so that no revision is compared: only what exists counts.
-  const document: Document = { exportedFrom: undefined, entries };
-  const planned = await planFor(client, document, { prune: false, force: false });
+  const planned = await planFor(client, { entries, prunePrefix: undefined, baseRevisionOf: undefined });
   if ("exit" in planned) return planned.exit;
-  const steps = planned.plan.steps.filter(({ before }) => before === undefined);
-  const others = planned.plan.steps.filter(({ before }) => before !== undefined);
-  await print(reportOf({ steps, conflicts: [], kept: [] }));
-  const exit = await (flags.dryRun === true ? tryOut(client, steps) : carryOut(client, steps, flags.comment));
-  if (exit !== "ok" || others.length === 0) return exit;
-  const names = others.map(({ key }) => key).join(", ");
-  return fail("conflict", `skipped keys that exist with a different value: ${names}. Use \`keyhold apply\` to overwrite them`);
+  const plan = { ...planned.plan, steps: planned.plan.steps.filter(({ before }) => before === undefined) };
+  const skipped = planned.plan.steps.filter(({ before }) => before !== undefined).map(({ key }) => key);
+  await print(reportOf(plan, skipped.length === 0 ? undefined : "nothing to create"));
+  const exit = await execute(client, { ...planned, plan }, flags);
+  if (exit !== "ok" || skipped.length === 0) return exit;
+  const more = skipped.length > namesShownMax ? ` and ${skipped.length - namesShownMax} more` : "";
+  const names = skipped.slice(0, namesShownMax).join(", ") + more;
+  const apply = flags.prefix === "" ? "`keyhold apply`" : "`keyhold apply` with the same --prefix";
+  return fail("conflict", `skipped keys that exist with a different value: ${names}. Use ${apply} to overwrite them`);
 }

@@ -1,197 +1,178 @@
 /**
- * This file is what `apply`, `diff` and `import` share: a file is read, compared with the store, shown, and written, but only if the keys are
- * still as they were when they were compared.
+ * The steps that `apply`, `diff` and `import` share: read a file, compare it with the store, show the plan and write it.
  */
-import { readFileSync } from "node:fs";
-import { constants } from "node:os";
-import type { ConfigItem, KeyholdClient, Result, TransactionWrite } from "../../../openapi/client/index.ts";
+import { type Command, Option } from "commander";
+import type { ConfigItem, KeyholdClient, Result } from "../../../openapi/client/index.ts";
+import { type Document, type DocumentOptions, fileFormats, readDocument } from "../../formats/document.ts";
+import { fileBytesMax } from "../../formats/reading.ts";
 import { allItems } from "../cluster/listed.ts";
-import { type Document, readDocument, readEnvironmentFile } from "../documents/document.ts";
-import { type Base, keysToCompare, type Plan, planOf, prefixToRead, type Step } from "../documents/plan.ts";
-import { reasonOf } from "../documents/values.ts";
+import { type Applied, appliedOf } from "../documents/applied.ts";
+import { type Base, type Desired, keysToCompare, type Plan, planOf, prefixToRead, type Step } from "../documents/plan.ts";
+import { type Permits, predict } from "../documents/predict.ts";
+import { fileLabel, readFileWithin } from "../documents/read-file.ts";
+import { transactionsOf, writeSteps } from "../documents/write-steps.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
-import { fail, failWith, say, showProgress } from "../terminal/messages.ts";
+import { integer } from "../terminal/flag-values.ts";
+import { fail, failWith, say } from "../terminal/messages.ts";
 import { type Report, shownValue } from "../terminal/output.ts";
 import { inOneLine } from "../terminal/text.ts";
 import { conflictLines } from "./conflicts.ts";
 
 const shownLengthMax = 50;
+const warningsMax = 20;
+const readsAtOnce = 256;
 
-/** A plan, or how the verb ends without one; the reason was said. */
-export type Planned = { readonly plan: Plan } | { readonly exit: Exit };
+/** The flags that `withFileFlags` adds, and `--prefix`. */
+export type FileFlags = Pick<DocumentOptions, "format" | "document" | "flatten"> & { readonly prefix: string };
 
-/** The document in a file; `-` is standard input. The error is a sentence. */
-export function documentAt(path: string): Result<Document, string> {
-  try {
-    const text = readFileSync(path === "-" ? 0 : path, "utf8");
-    const read = /\.env$/.test(path) ? readEnvironmentFile(text) : readDocument(text);
-    return read.ok ? read : { ok: false, error: `${path} ${read.error}` };
-  } catch (error) {
-    return { ok: false, error: `cannot read ${path}: ${reasonOf(error)}` };
-  }
+/** A plan, with the caller's permissions. */
+export type Planned = { readonly plan: Plan; readonly permits: Permits; readonly applied?: Applied | undefined };
+
+/** The exit code after an error that has been printed. */
+type Ended = { readonly exit: Exit };
+
+/** Adds the file argument and the flags that say how to read it. */
+export function withFileFlags(command: Command): Command {
+  return command
+    .argument(
+      "<file>",
+      "config file, or output of keyhold export, consul kv export or etcdctl get -w json; - reads standard input",
+    )
+    .addOption(new Option("--format <name>", "file format (default: detected from the name and content)").choices(fileFormats))
+    .option("--flatten", "make a key of each nested value, such as server/port")
+    .option("--document <number>", "which document of a YAML file to read, counted from 1", integer(1, 1_000_000));
 }
 
-/** Compares a document with the store. */
-export async function planFor(
+/** Reads a file, prints its warnings, and adds `--prefix` to its keys. */
+export function documentAt(path: string, { prefix, format, document, flatten }: FileFlags): Result<Document, string> {
+  const bytes = readFileWithin(path, fileBytesMax);
+  if (!bytes.ok) return bytes;
+  const warnings: string[] = [];
+  const read = readDocument(bytes.value, { name: path, format, document, flatten, warn: (message) => warnings.push(message) });
+  if (!read.ok) return { ok: false, error: `${fileLabel(path)} ${read.error}` };
+  for (const warning of warnings.slice(0, warningsMax)) say(`Warning: ${fileLabel(path)} ${warning}.`);
+  if (warnings.length > warningsMax) say(`${warnings.length - warningsMax} more warnings are not shown.`);
+  const entries = new Map([...read.value.entries].map(([key, typed]) => [prefix + key, typed]));
+  return { ok: true, value: { exportedFrom: read.value.exportedFrom, entries } };
+}
+
+/** Plans `apply` or `diff` for a file. `prune` is `"ifScoped"` to list extra keys only where the file has a prefix. */
+export async function planFile(
   client: KeyholdClient,
-  document: Document,
-  options: { readonly prune: boolean; readonly force: boolean },
-): Promise<Planned> {
-  const cluster = await client.cluster.status();
-  if (!cluster.ok) return { exit: failWith("cluster status", cluster.error) };
-  // The revision of another store says nothing about this one.
-  const isOfThisStore = document.exportedFrom?.storeId === cluster.value.storeId;
-  const { entries } = document;
-  const known: Document = { entries, exportedFrom: isOfThisStore ? document.exportedFrom : undefined };
-  const prefix = prefixToRead(known);
+  path: string,
+  flags: FileFlags & { readonly prune?: true | "ifScoped"; readonly force?: true },
+): Promise<Planned | Ended> {
+  const document = documentAt(path, flags);
+  if (!document.ok) return { exit: fail("usage", document.error) };
+  const { exportedFrom, entries } = document.value;
+  const scope = exportedFrom === undefined ? flags.prefix || undefined : flags.prefix + exportedFrom.prefix;
+  if (flags.prune === true && scope === undefined) {
+    return { exit: fail("usage", "--prune requires --prefix, or a file from keyhold export, which records its prefix") };
+  }
+  if (flags.prune === true && exportedFrom === undefined && entries.size === 0) {
+    return { exit: fail("usage", `${fileLabel(path)} has no keys, so --prune would delete everything under ${scope}`) };
+  }
+  let applied: Applied | undefined;
+  // An export's revision says nothing about other keys or another store.
+  if (exportedFrom !== undefined && flags.prefix === "" && flags.flatten !== true) {
+    const storeId = await client.cluster.storeId();
+    if (!storeId.ok) return { exit: failWith("reading the store id", storeId.error) };
+    if (storeId.value === exportedFrom.storeId) applied = appliedOf(path, exportedFrom);
+  }
+  const prunePrefix = flags.prune === undefined ? undefined : scope;
+  const baseRevisionOf = flags.force === true ? undefined : applied?.baseRevisionOf;
+  const planned = await planFor(client, { entries, prunePrefix, baseRevisionOf });
+  return "exit" in planned ? planned : { ...planned, applied };
+}
+
+/** Compares the desired state with the store. */
+export async function planFor(client: KeyholdClient, desired: Desired): Promise<Planned | Ended> {
+  const self = await client.identity.whoami();
+  if (!self.ok) return { exit: failWith("reading your permissions", self.error) };
+  const { principal, grants } = self.value;
+  const permits: Permits = (action, key) =>
+    principal === null ||
+    grants.some(
+      ({ kind, verbs, exact, prefix = "" }) =>
+        kind === "config" && verbs.includes(action) && (exact === undefined ? key.startsWith(prefix) : key === exact),
+    );
+  // A list omits the keys that the caller may not read, so they would seem to be missing.
+  const hidden = [...desired.entries.keys()].find((key) => !permits("read", key));
+  if (hidden !== undefined) {
+    return { exit: failWith(hidden, { code: "permission_denied", detail: "You lack the permission to read this key." }) };
+  }
+  const prefix = prefixToRead(desired);
   const read = await allItems((next) => client.config.list({ prefix, limit: 1000, ...next }));
   if (!read.ok) return { exit: failWith("listing keys", read.error) };
   const present = new Map<string, ConfigItem>(read.value.items.map((item) => [item.key, item]));
   const bases = new Map<string, Base>();
-  for (const key of options.force ? [] : keysToCompare(known, present)) {
-    const base = await client.config.get(key, { revision: known.exportedFrom?.revision ?? 0 });
-    if (base.ok) bases.set(key, { value: base.value.value });
-    else if (base.error.code === "key_not_found") bases.set(key, null);
-    else if (base.error.code === "compacted") bases.set(key, undefined);
-    else return { exit: failWith(key, base.error) };
+  const keys = keysToCompare(desired, present);
+  const readBase = async (key: string) =>
+    [key, await client.config.get(key, { revision: desired.baseRevisionOf?.(key) ?? 0 })] as const;
+  for (let start = 0; start < keys.length; start += readsAtOnce) {
+    for (const [key, base] of await Promise.all(keys.slice(start, start + readsAtOnce).map(readBase))) {
+      if (base.ok) bases.set(key, { value: base.value.value });
+      else if (base.error.code === "key_not_found") bases.set(key, null);
+      else if (base.error.code === "compacted") bases.set(key, undefined);
+      else return { exit: failWith(key, base.error) };
+    }
   }
-  return { plan: planOf(known, present, { bases, ...options }) };
+  return { plan: planOf(desired, present, bases), permits };
 }
 
-/** Shows each conflict, three-way, and says how to go on; undefined when there is none. */
+/** Shows each conflict and how to resolve it. Returns undefined if there is none. */
 export function refuseConflicts({ conflicts }: Plan): Exit | undefined {
   if (conflicts.length === 0) return undefined;
   for (const { key, ...versions } of conflicts) say(key, ...conflictLines(versions), "");
   const keys = conflicts.length === 1 ? "1 key has" : `${conflicts.length} keys have`;
   return fail(
     "conflict",
-    `nothing was written: ${keys} changed since the file's revision, through another client or an earlier apply. Export again, or overwrite with --force`,
+    `nothing was written: ${keys} changed in the store since the export. Export again, or overwrite with --force`,
   );
 }
 
-/** What the steps do, for every form of output. */
-export function reportOf({ steps, kept }: Plan): Report {
+/** Describes the steps in every output format. */
+export function reportOf({ steps, kept }: Plan, ifEmpty = "nothing differs"): Report {
   const items = steps.map((step) => ({
     key: step.key,
     change: kindOf(step),
     before: step.before?.value ?? null,
     after: step.after?.value ?? null,
   }));
-  const shown = (value: unknown) => (value === undefined ? "" : inOneLine(shownValue(value), shownLengthMax));
+  // Cutting first keeps a large value from being escaped in full.
+  const shown = (value: unknown) => inOneLine(shownValue(value).slice(0, 4 * shownLengthMax), shownLengthMax);
   for (const key of kept) say(`Kept ${key}: it changed in the store after the export.`);
+  const rows = steps.map((step) => [kindOf(step), step.key, shown(step.before?.value), shown(step.after?.value)]);
   return {
     data: items,
     items,
     raw: steps.map(({ key }) => key).join("\n"),
-    people:
-      steps.length === 0
-        ? "nothing differs"
-        : {
-            heads: ["CHANGE", "KEY", "CURRENT", "NEW"],
-            rows: steps.map((step) => [kindOf(step), step.key, shown(step.before?.value), shown(step.after?.value)]),
-          },
+    people: steps.length === 0 ? ifEmpty : { heads: ["CHANGE", "KEY", "CURRENT", "NEW"], rows },
   };
 }
 
-/** For a dry run: says which values would be refused, as far as that can be found out, and writes nothing. */
-export async function tryOut(client: KeyholdClient, steps: readonly Step[]): Promise<Exit> {
-  let exit: Exit = "ok";
-  // Schemas in the file count for its values as well, which only the write itself can tell.
-  const tried = steps.some(({ key }) => key.startsWith("_schemas/")) ? [] : steps;
-  for (const { key, after } of tried) {
-    if (after === undefined) continue;
-    const { value, contentType } = after;
-    const checked = await client.config.check(key, value, contentType === undefined ? {} : { contentType });
-    if (checked.ok) continue;
-    exit = failWith(key, checked.error);
-    // What is wrong is not this value, and would be with the next one, too.
-    if (checked.error.code !== "schema_violation" && checked.error.code !== "permission_denied") break;
-  }
-  say("Dry run: nothing was written.");
-  return exit;
-}
-
 /**
- * Writes all steps at one revision where a transaction has room for them; else one after the other, up to the first that fails, or to a Ctrl-C. Then
- * it says how many were written, and returns 128 and the number of the signal.
+ * Writes the plan, or in a dry run reports what would be rejected. A plan of several transactions is checked first, so that a
+ * predictable error does not leave it half written.
  */
-export async function carryOut(
+export async function execute(
   client: KeyholdClient,
-  steps: readonly Step[],
-  comment: string | undefined,
+  { plan: { steps }, permits, applied }: Planned,
+  { dryRun, comment }: { readonly dryRun?: true; readonly comment?: string },
 ): Promise<Exit | number> {
-  return steps.length <= together ? writeTogether(client, steps, comment) : writeInTurn(client, steps, comment);
-}
-
-/** Writes of a transaction. */
-const together = 64;
-
-async function writeTogether(client: KeyholdClient, steps: readonly Step[], comment: string | undefined): Promise<Exit | number> {
-  if (steps.length === 0) return "ok";
-  const conditions = steps.map(({ key, expect }) => ({ key, expect }));
-  const writes = steps.map(({ key, before, after }): TransactionWrite => {
-    if (after === undefined) return { key, delete: true };
-    return {
-      key,
-      value: after.value,
-      ...(after.contentType === undefined ? {} : { contentType: after.contentType }),
-      ...(before?.leaseId ? { leaseId: before.leaseId } : {}),
-      ...(comment === undefined ? {} : { comment }),
-    };
-  });
-  const done = await client.config.transact({ conditions, writes });
-  // More than a transaction may hold; or some members do not know transactions yet.
-  if (!done.ok && (done.error.code === "too_large" || done.error.code === "upgrade_in_progress"))
-    return writeInTurn(client, steps, comment);
-  if (!done.ok) return failWith(steps.length === 1 ? (steps[0]?.key ?? "") : "applying the changes", done.error);
-  if (done.value.succeeded) {
-    const keys = steps.length === 1 ? "1 key" : `${steps.length} keys`;
-    say(
-      `${keys} written at revision ${done.value.revision}. Before you edit and apply an exported file again, set its revision to ${done.value.revision}.`,
-    );
-    return "ok";
-  }
-  const changed = steps[done.value.unmet ?? 0]?.key;
-  return fail("conflict", `nothing was written: another client changed ${changed} during this command. Run it again`);
-}
-
-async function writeInTurn(client: KeyholdClient, steps: readonly Step[], comment: string | undefined): Promise<Exit | number> {
-  const progress = showProgress(steps.length);
-  const stopped = heardSignal();
-  for (const [index, step] of steps.entries()) {
-    const signal = stopped();
-    const written = signal === undefined ? await writeOne(client, step, comment) : undefined;
-    if (written?.ok) {
-      progress(index + 1);
-      continue;
+  const count = transactionsOf(steps).length;
+  if (dryRun === true || count > 1) {
+    const rejections = await predict(client, { steps, comment, permits, isThorough: dryRun === true });
+    const [exit] = rejections.map(({ subject, error }) => failWith(subject, error));
+    if (dryRun === true && count > 1) say(`The changes need ${count} transactions, so the file would not be applied atomically.`);
+    if (dryRun === true || exit !== undefined) {
+      say(dryRun === true ? "Dry run: nothing was written." : "Nothing was written.");
+      return exit ?? "ok";
     }
-    progress(steps.length);
-    say(`${index} of ${steps.length} changes were written. Run the same command again to write the rest.`);
-    return written === undefined ? 128 + constants.signals[signal ?? "SIGINT"] : failWith(step.key, written.error);
   }
-  return "ok";
-}
-
-function writeOne(client: KeyholdClient, { key, before, after, expect }: Step, comment: string | undefined) {
-  if (after === undefined) return client.config.delete(key, { expect: expect === "absent" ? "exists" : expect });
-  const { contentType, value } = after;
-  return client.config.put(key, value, {
-    expect,
-    ...(comment === undefined ? {} : { comment }),
-    ...(contentType === undefined ? {} : { contentType }),
-    ...(before?.leaseId ? { leaseId: before.leaseId } : {}),
-  });
-}
-
-/** From now on the first Ctrl-C does not end the process at once: what is returned tells of it. A second one does. */
-function heardSignal(): () => "SIGINT" | "SIGTERM" | undefined {
-  let heard: "SIGINT" | "SIGTERM" | undefined;
-  for (const name of ["SIGINT", "SIGTERM"] as const) {
-    process.once(name, () => {
-      heard = name;
-    });
-  }
-  return () => heard;
+  const written = await writeSteps(client, steps, comment);
+  applied?.remember(written.revisions);
+  return written.exit;
 }
 
 function kindOf({ before, after }: Step): "create" | "change" | "delete" {

@@ -1,15 +1,21 @@
 /**
- * This file is `keyhold put`: writes one value.
+ * `keyhold put` writes one value.
  */
-
-import { readFileSync } from "node:fs";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { Expectation, Guard } from "../../../openapi/client/index.ts";
-import type { Result } from "../../base/result.ts";
-import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
-import { reasonOf, type Typed, typedArgument, typedFile } from "../documents/values.ts";
-import { guard, revision } from "../terminal/flag-values.ts";
-import { examples, fail, failWith } from "../terminal/messages.ts";
+import { err, ok, type Result } from "../../base/result.ts";
+import { numberDoubt } from "../../formats/reading.ts";
+import { utf8Of } from "../../formats/text.ts";
+import { valueBytesMax } from "../../machine/limits.ts";
+import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster.ts";
+import { fileLabel, readFileWithin } from "../documents/read-file.ts";
+import { isJsonType, type Typed, typedArgument, typedFile, verbatimFile } from "../documents/values.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { duration, given, guard, revision } from "../terminal/flag-values.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
+
+/** Larger than a value, because indented JSON may fit once it is compacted. */
+const readBytesMax = 8 * valueBytesMax;
 
 type Flags = {
   readonly file?: string;
@@ -19,10 +25,11 @@ type Flags = {
   readonly ifRevision?: number;
   readonly ifHeld?: Guard;
   readonly lease?: string;
+  readonly ttl?: number;
   readonly comment?: string;
 };
 
-/** Describes the verb. */
+/** Defines the subcommand. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
     .argument("<key>", "key to write")
@@ -38,6 +45,9 @@ export function define(command: Command): void {
       guard,
     )
     .option("--lease <id>", "attach the key to a lease, so that it is deleted when the lease expires or is revoked")
+    .addOption(
+      new Option("--ttl <time>", "delete the key after this time, such as 30s or 2h").argParser(duration).conflicts("lease"),
+    )
     .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText(
       "after",
@@ -47,29 +57,33 @@ export function define(command: Command): void {
         "keyhold put tls/cert --file cert.pem",
       ),
     )
-    .action(
-      onCluster<Flags, [string, string | undefined]>(async ({ client, flags, print }, key, text) => {
-        const given = givenValue(text, flags);
-        if (!given.ok) return fail("usage", given.error);
-        const expect = expectationOf(flags);
-        const { value, contentType = flags.type } = given.value;
-        const written = await client.config.put(key, value, {
-          ...(expect === undefined ? {} : { expect }),
-          ...(contentType === undefined ? {} : { contentType }),
-          ...(flags.ifHeld === undefined ? {} : { guard: flags.ifHeld }),
-          ...(flags.lease === undefined ? {} : { leaseId: flags.lease }),
-          ...(flags.comment === undefined ? {} : { comment: flags.comment }),
-        });
-        if (!written.ok) return failWith(key, written.error);
-        const { created, modRevision } = written.value;
-        await print({
-          data: written.value,
-          raw: String(modRevision),
-          people: `${key} ${created ? "created" : "updated"} at revision ${modRevision}`,
-        });
-        return "ok";
-      }),
-    );
+    .action(onCluster<Flags, [string, string | undefined]>(put));
+}
+
+async function put({ client, flags, print }: Session<Flags>, key: string, text: string | undefined): Promise<Exit> {
+  const typed = await givenValue(text, flags);
+  if (!typed.ok) return fail("usage", typed.error);
+  const lease = flags.ttl === undefined ? undefined : await client.leases.grant({ ttlMs: flags.ttl });
+  if (lease?.ok === false) return failWith("--ttl", lease.error);
+  const { value, contentType = flags.type } = typed.value;
+  const leaseId = lease?.value.leaseId ?? flags.lease;
+  const options = given({ expect: expectationOf(flags), contentType, guard: flags.ifHeld, leaseId, comment: flags.comment });
+  const written = await client.config.put(key, value, options);
+  if (!written.ok) {
+    const exit = failWith(key, written.error);
+    // If the write may have been applied, revoking the lease would delete the key.
+    if (lease !== undefined && exit !== "unknown" && exit !== "unavailable") await client.leases.revoke(lease.value.leaseId);
+    return exit;
+  }
+  const doubt = numberDoubt(value);
+  if (doubt !== undefined) say(`Stored ${doubt}. Use --string if it is text.`);
+  const { created, modRevision } = written.value;
+  await print({
+    data: written.value,
+    raw: String(modRevision),
+    people: `${key} ${created ? "created" : "updated"} at revision ${modRevision}`,
+  });
+  return "ok";
 }
 
 function expectationOf({ create, ifRevision }: Flags): Expectation | undefined {
@@ -77,22 +91,30 @@ function expectationOf({ create, ifRevision }: Flags): Expectation | undefined {
   return ifRevision === undefined ? undefined : { revision: ifRevision };
 }
 
-function givenValue(text: string | undefined, { file, string, type }: Flags): Result<Typed, string> {
-  if ((text === undefined) === (file === undefined)) {
-    return { ok: false, error: "pass exactly one value: as an argument, or with --file (- reads standard input)" };
+async function givenValue(text: string | undefined, { file, string, type }: Flags): Promise<Result<Typed, string>> {
+  if (text !== undefined && file === undefined)
+    return string === true || type !== undefined ? asText(text, type) : typedArgument(text);
+  if (text !== undefined || file === undefined) {
+    return err("pass exactly one value: as an argument, or with --file (- reads standard input)");
   }
-  if (text !== undefined) return string === true || type !== undefined ? ok(text, type) : typedArgument(text);
-  const path = file ?? "-";
-  try {
-    const bytes = readFileSync(path === "-" ? 0 : path);
-    return string === true ? ok(bytes.toString("utf8"), type) : typedFile(path, bytes, type);
-  } catch (error) {
-    return { ok: false, error: `cannot read ${path === "-" ? "standard input" : path}: ${reasonOf(error)}` };
+  const bytes = readFileWithin(file, readBytesMax, `a value can have at most ${valueBytesMax / 2 ** 20} MiB`);
+  if (!bytes.ok) return bytes;
+  const name = fileLabel(file);
+  if (string === true) {
+    const content = utf8Of(bytes.value);
+    return content === undefined ? err(`${name} is not UTF-8; omit --string to store its bytes`) : asText(content, type);
   }
+  const verbatim = verbatimFile(name, bytes.value, type);
+  if (verbatim !== undefined) return bytes.value.length > valueBytesMax ? typedFile(name, bytes.value, type) : verbatim;
+  const { jsonTextOf } = await import("../documents/json-file.ts");
+  const json = jsonTextOf(bytes.value, { name, syntax: "json" });
+  if (!json.ok) return json;
+  say(`Converted ${name} to plain UTF-8 JSON. Use --type application/octet-stream to keep its bytes.`);
+  return typedFile(name, Buffer.from(json.value), type ?? "application/json");
 }
 
-/** A JSON type asks for a parsed value; a string that only looks like JSON is for `--string`. */
-function ok(value: string, contentType: string | undefined): Result<Typed, string> {
-  if (contentType !== undefined && /json\b/.test(contentType)) return typedFile("the value", Buffer.from(value), contentType);
-  return { ok: true, value: contentType === undefined ? { value } : { value, contentType } };
+/** With a JSON content type, the text is still parsed. */
+function asText(value: string, contentType: string | undefined): Result<Typed, string> {
+  if (contentType !== undefined && isJsonType(contentType)) return typedFile("the value", Buffer.from(value), contentType);
+  return ok(contentType === undefined ? { value } : { value, contentType });
 }

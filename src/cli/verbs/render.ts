@@ -1,10 +1,12 @@
 /**
  * `keyhold render` keeps a file up to date from a template, and runs a reload command after each change.
  */
-import { readFileSync } from "node:fs";
 import type { Command } from "commander";
+import { fileBytesMax } from "../../formats/reading.ts";
+import { decodeText, guessedEncodingWarning, utf8Of } from "../../formats/text.ts";
 import { liveKeys } from "../cluster/live-keys.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster.ts";
+import { readFileWithin } from "../documents/read-file.ts";
 import { replaceFile } from "../documents/replace-file.ts";
 import { parseTemplate, render } from "../documents/template.ts";
 import { reasonOf } from "../documents/values.ts";
@@ -93,10 +95,13 @@ async function publish(text: string, { flags, reload, signal }: Publishing): Pro
 }
 
 function templateAt(path: string): ReturnType<typeof parseTemplate> {
-  try {
-    const template = parseTemplate(readFileSync(path, "utf8"));
-    return template.ok ? template : { ok: false, error: `${path}, ${template.error}` };
-  } catch (error) {
-    return { ok: false, error: `cannot read ${path}: ${reasonOf(error)}` };
-  }
+  const bytes = readFileWithin(path, fileBytesMax);
+  if (!bytes.ok) return bytes;
+  const decoded = decodeText(bytes.value);
+  if (!decoded.ok) return { ok: false, error: `${path} ${decoded.error}` };
+  const { text, encoding } = decoded.value;
+  if (encoding === "Windows-1252") say(`Warning: ${path} ${guessedEncodingWarning}. The output is UTF-8.`);
+  // A UTF-8 template keeps its byte order mark, which the reader of the output may need.
+  const template = parseTemplate(encoding === "UTF-8" ? (utf8Of(bytes.value) ?? text) : text);
+  return template.ok ? template : { ok: false, error: `${path}, ${template.error}` };
 }

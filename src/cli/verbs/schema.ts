@@ -1,12 +1,14 @@
 /**
  * This file is `keyhold schema`: JSON Schemas for all keys that begin alike.
  */
-import { readFileSync } from "node:fs";
 import type { Command } from "commander";
 import type { Result } from "../../../openapi/client/index.ts";
+import { jsonAsWritten } from "../../base/exact-json.ts";
+import { fileBytesMax } from "../../formats/reading.ts";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
-import { reasonOf, typedFile } from "../documents/values.ts";
+import { jsonTextOf } from "../documents/json-file.ts";
+import { fileLabel, readFileWithin } from "../documents/read-file.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { shownValue } from "../terminal/output.ts";
 import { defineRuleVerbs, prefixText } from "./rules.ts";
@@ -18,7 +20,7 @@ export function define(command: Command): void {
   withClusterFlags(command.command("set"), "table")
     .description("require values under a prefix to match a JSON Schema")
     .argument("<prefix>", prefixText)
-    .argument("<file>", "JSON Schema file (draft 2020-12); - reads standard input")
+    .argument("<file>", "JSON Schema, written in JSON or YAML; - reads standard input")
     .option("--force", "set the schema even if existing values violate it")
     .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText("after", examples("keyhold schema set payments/ payments.schema.json -m 'sizes are numbers'"))
@@ -73,10 +75,7 @@ export function define(command: Command): void {
 }
 
 function schemaIn(file: string): Result<object, string> {
-  try {
-    const read = typedFile(file, readFileSync(file === "-" ? 0 : file), "application/json");
-    return read.ok ? { ok: true, value: read.value.value as object } : read;
-  } catch (error) {
-    return { ok: false, error: `cannot read ${file}: ${reasonOf(error)}` };
-  }
+  const bytes = readFileWithin(file, fileBytesMax);
+  const json = bytes.ok ? jsonTextOf(bytes.value, { name: fileLabel(file) }) : bytes;
+  return json.ok ? { ok: true, value: jsonAsWritten.parse(json.value) as object } : json;
 }

@@ -5,7 +5,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import type { Condition, TransactionWrite } from "../../../openapi/client/index.ts";
 import { at } from "../../base/at.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
-import { typedArgument } from "../documents/values.ts";
+import { forSending, typedArgument } from "../documents/values.ts";
 import { given, guard, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 
@@ -75,7 +75,7 @@ function withValue(text: string) {
   const typed = typedArgument(rest);
   if (!typed.ok)
     throw new InvalidArgumentError("The value looks like JSON but is not valid. To store a string, put it in double quotes.");
-  return { key, ...typed.value };
+  return { key, ...forSending(typed.value) };
 }
 
 function withRevision(text: string): Condition {

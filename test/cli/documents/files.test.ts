@@ -4,10 +4,17 @@
 import { describe, expect, test } from "vitest";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { ExactNumber } from "../../../src/base/exact-json.ts";
-import { documentText, readDocument, readEnvironmentFile } from "../../../src/cli/documents/document.ts";
 import { variablesOf } from "../../../src/cli/documents/environment.ts";
+import { exportText } from "../../../src/cli/documents/export-text.ts";
 import { parseTemplate, render } from "../../../src/cli/documents/template.ts";
-import { typedArgument, typedFile } from "../../../src/cli/documents/values.ts";
+import { typedArgument, typedFile, verbatimFile } from "../../../src/cli/documents/values.ts";
+import { readDocument as read } from "../../../src/formats/document.ts";
+
+const readDocument = (text: string, name = "-", flatten = false) => read(text, { name, flatten, warn: () => {} });
+const documentText = (origin, items, form = {}) => {
+  const text = exportText(origin, items, { format: "yaml", layout: "revisioned", ...form });
+  return text.ok ? text.value : text.error;
+};
 
 describe("a value on the command line", () => {
   test.each([
@@ -54,6 +61,17 @@ describe("a file has the type of its name, and else of its bytes", () => {
   });
 });
 
+test.each([
+  ["-", "dark\n", { value: "dark" }],
+  ["-", "dark", { value: "dark", contentType: "text/plain" }],
+  ["a.conf", "a\r\nb\r\n", { value: "a\r\nb\r\n", contentType: "text/plain" }],
+  ["a.yaml", "x\n\n", { value: "x\n\n", contentType: "text/plain" }],
+  ["a.ini", "[a]\nb=1\n", { value: "[a]\nb=1" }],
+  ["a.json", "{ }\n", { value: Buffer.from("{ }\n"), contentType: "application/json" }],
+])("put --file stores %s with %j so that get can reproduce it", (name, text, typed) => {
+  expect(verbatimFile(name, Buffer.from(text), undefined)).toEqual({ ok: true, value: typed });
+});
+
 describe("an export", () => {
   const item = (key: string, value: unknown, contentType = "application/json") =>
     ({ key, value, contentType, modRevision: 1, leaseId: null }) as ConfigItem;
@@ -79,7 +97,7 @@ describe("an export", () => {
           ["a/null", { value: null }],
           ["a/list", { value: [1, { b: "x\ny" }] }],
           ["a/text", { contentType: "text/plain", value: "20" }],
-          ["a/bytes", { contentType: "application/octet-stream", value: Buffer.from([0, 255]) }],
+          ["a/bytes", { contentType: "application/octet-stream", value: Uint8Array.of(0, 255) }],
         ]),
       },
     });
@@ -91,8 +109,8 @@ describe("an export", () => {
     expect(read.ok && [...read.value.entries.values()]).toEqual(items.map(({ value }) => ({ value })));
     const said = readDocument("{a: +012345678901234567890, b: 0xffffffffffffffff, c: .5, d: 007., e: 0o17, f: -1.50, g: '0x1'}");
     expect(said.ok && [...said.value.entries.values()].map(({ value }) => value)).toEqual([
-      ...[new ExactNumber("12345678901234567890"), new ExactNumber("18446744073709551615")],
-      ...[0.5, 7, 15, -1.5, "0x1"],
+      ...["+012345678901234567890", new ExactNumber("18446744073709551615")],
+      ...[0.5, "007.", 15, new ExactNumber("-1.50"), "0x1"],
     ]);
   });
 
@@ -127,14 +145,28 @@ describe("an export", () => {
     for (const text of ["[1]", "text", "a: b: c", ""]) expect(readDocument(text).ok, text).toBe(false);
   });
 
-  test("NAME=value lines, with comments, quotes and export", () => {
-    const read = readEnvironmentFile('# of the shop\nexport PORT=80\nNAME="a b"\n\nURL=http://x/?a=b\n');
-    expect(read.ok && [...read.value.entries]).toEqual([
-      ["PORT", { value: "80" }],
-      ["NAME", { value: "a b" }],
-      ["URL", { value: "http://x/?a=b" }],
-    ]);
-    expect(readEnvironmentFile("PORT\n")).toEqual({ ok: false, error: "has an invalid line 1: expected NAME=value" });
+  const origin = { storeId: "5e1", revision: 7, prefix: "a/" };
+
+  test.each([
+    ["yaml", "flat"],
+    ["yaml", "nested"],
+    ["json", "flat"],
+    ["json", "nested"],
+  ])("in %s, %s, is read back without its prefix", (format, layout) => {
+    const values = { "db/<<": [{}], "db/zip": "007", "db/v": new ExactNumber("1.10"), off: null };
+    const items = Object.entries(values).map(([key, value]) => item(`a/${key}`, value));
+    const back = readDocument(documentText(origin, items, { format, layout }), `a.${format}`, true);
+    expect(back.ok && Object.fromEntries([...back.value.entries].map(([key, { value }]) => [key, value]))).toEqual(values);
+  });
+
+  test("as .env quotes what needs it, and names a value that it cannot hold", () => {
+    const items = [item("a/db/port", 80), item("a/http_proxy", "a #b\nc"), item("a/Q", `it's "x"`)];
+    expect(documentText(origin, items, { format: "env" })).toBe("DB_PORT=80\nhttp_proxy='a #b\nc'\nQ=`it's \"x\"`\n");
+    expect(documentText(origin, [item("a/Q", "a\r")], { format: "env" })).toContain("Q has a carriage return");
+  });
+
+  test("cannot nest a key under one that has a value", () => {
+    expect(documentText(origin, [item("a/b", 1), item("a/b/c", 2)], { layout: "nested" })).toContain("a/b/c cannot be nested");
   });
 });
 
@@ -146,6 +178,12 @@ describe("variables of config", () => {
       ["web/2x", { a: 1 }],
     ]);
     expect(variablesOf("web/", values)).toEqual({ ok: true, value: { DB_POOL_SIZE: "20", NAME: "a b", _2X: '{"a":1}' } });
+  });
+
+  test("a key that is a variable name also keeps that name, and a PEM file is text", () => {
+    const values = Object.entries({ "w/Log__Level": 1, "w/proxy": "a", "w/PROXY": "b", "w/CERT": Buffer.from("x\n") });
+    const value = { Log__Level: "1", LOG_LEVEL: "1", proxy: "a", PROXY: "b", CERT: "x\n" };
+    expect(variablesOf("w/", new Map(values))).toEqual({ ok: true, value });
   });
 
   test.each([

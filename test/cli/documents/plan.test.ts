@@ -3,10 +3,8 @@
  */
 import { describe, expect, test } from "vitest";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import type { Document } from "../../../src/cli/documents/document.ts";
 import { type Base, keysToCompare, planOf, prefixToRead } from "../../../src/cli/documents/plan.ts";
 
-const exportedFrom = { storeId: "s", revision: 10, prefix: "" };
 const item = (value: unknown, modRevision: number, leaseId: string | null = null): ConfigItem => ({
   ...{ key: "k", value, contentType: "application/json", version: 1, createRevision: 1, modRevision, leaseId },
   ...{ author: null, comment: null, updatedAt: "2026-12-18T00:00:00.000Z" },
@@ -17,13 +15,14 @@ function fateOf(
   given: { readonly file?: unknown; readonly now?: ConfigItem; readonly base?: Base; readonly isHandWritten?: true },
   options: { readonly prune?: true; readonly force?: true } = {},
 ): string {
-  const document: Document = {
-    exportedFrom: given.isHandWritten === true ? undefined : exportedFrom,
+  const document = {
+    baseRevisionOf: given.isHandWritten === true || options.force === true ? undefined : () => 10,
+    prunePrefix: options.prune === true ? "" : undefined,
     entries: new Map("file" in given ? [["k", { value: given.file }]] : []),
   };
   const present = new Map(given.now === undefined ? [] : [["k", given.now]]);
   const bases = new Map(keysToCompare(document, present).map((key) => [key, given.base]));
-  const plan = planOf(document, present, { bases, prune: options.prune === true, force: options.force === true });
+  const plan = planOf(document, present, bases);
   const [step] = plan.steps;
   if (plan.conflicts.length > 0) return "conflict";
   if (plan.kept.length > 0) return "kept";
@@ -56,16 +55,17 @@ test("--prune deletes what the file left out, but not what is newer than the fil
 });
 
 test("--prune deletes only what is under the prefix of the export", () => {
-  const document = { exportedFrom: { ...exportedFrom, prefix: "a/" }, entries: new Map([["b", { value: 1 }]]) };
+  const document = { prunePrefix: "a/", baseRevisionOf: () => 10, entries: new Map([["b", { value: 1 }]]) };
   const present = new Map(["a/x", "b", "c"].map((key) => [key, { ...item(1, 5), key }]));
-  const { steps } = planOf(document, present, { bases: new Map(), prune: true, force: false });
+  const { steps } = planOf(document, present, new Map());
   expect(steps.map(({ key }) => key)).toEqual(["a/x"]);
 });
 
 test("the file is compared with all keys that it names, in whole characters, and with those under its prefix", () => {
   const prefixOf = (keys: readonly string[], prefix?: string) =>
     prefixToRead({
-      exportedFrom: prefix === undefined ? undefined : { ...exportedFrom, prefix },
+      prunePrefix: prefix,
+      baseRevisionOf: undefined,
       entries: new Map(keys.map((key) => [key, { value: 1 }])),
     });
   expect(prefixOf(["app/pool", "app/port"])).toBe("app/po");
