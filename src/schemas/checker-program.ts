@@ -1,12 +1,8 @@
-/**
- * This file is the program of the checker: JavaScript as a text, because the node itself runs from TypeScript, compiled, or bundled into one file, and a
- * file of its own would have to be found from each. It answers each message, in order.
- */
+// The checker's main program. It is a string so that it can close inherited files before it loads anything.
+import { textMax } from "./check.ts";
 
-/** Bytes that may stay from earlier checks: the rest of the memory is for the next one. ajv never lets go of a schema that it has tried. */
+/** Compiled schemas are dropped when the heap holds more than this, so that the rest of the memory is free for the next check. */
 const keptBytesMax = 64 * 1024 * 1024;
-/** Characters of a path, or of what is wrong: the names in a value may be long. */
-const textMax = 200;
 
 /** Milliseconds of a processor for one check, however many values it has: a value of a MiB takes some 20. */
 export const checkMsMax = 1_000;
@@ -30,8 +26,8 @@ for (;;) {
 `;
 
 /**
- * Needs `--expose-gc`, and the paths of ajv and its formats as arguments. Says `"ready"`, then one answer for each `{ schema, values }`, and ends with its channel to
- * the node.
+ * Needs `--expose-gc`. Its arguments are the URL of the validator module and, optionally, that of a module loader. It sends `"ready"`,
+ * then one response for each `{ schema, values }`, and exits when its channel to the node closes.
  */
 export const checkerProgram = `
 "use strict";
@@ -53,53 +49,19 @@ try {
   // Only Linux has it.
 }
 const steps = new Int32Array(new SharedArrayBuffer(4));
-const watchdog = new Worker(${JSON.stringify(watchdogProgram)}, { eval: true, workerData: steps });
-const { Ajv2020 } = require(process.argv[1]);
-const addFormats = require(process.argv[2]);
+const watchdog = new Worker(${JSON.stringify(watchdogProgram)}, { eval: true, execArgv: [], workerData: steps });
 process.title = "keyhold schemas";
-let ajv;
+let compileSchema;
 const kept = new Map();
-renew();
-
-function renew() {
-  // A keyword that nobody knows is a typing error. Schemas with the same $id must not meet.
-  ajv = new Ajv2020({ strict: false, strictSchema: true, addUsedSchema: false, logger: false });
-  addFormats(ajv);
-  // With it a check would give a promise, which says nothing of the value.
-  ajv.removeKeyword("$async");
-  kept.clear();
-}
-
-function validatorOf(text) {
-  const known = kept.get(text);
-  if (known !== undefined) return known;
-  const validate = ajv.compile(JSON.parse(text));
-  kept.set(text, validate);
-  return validate;
-}
-
-function faultOf(validate, bytes) {
-  let value;
-  try {
-    value = JSON.parse(Buffer.from(bytes).toString());
-  } catch {
-    return { path: "", message: "is no JSON" };
-  }
-  if (validate(value) === true) return null;
-  const { instancePath, message, params } = validate.errors[0];
-  const extra = params.additionalProperty ?? params.unevaluatedProperty;
-  const allowed = params.allowedValues === undefined ? "" : ": " + JSON.stringify(params.allowedValues).slice(1, -1);
-  const path = extra === undefined ? instancePath : instancePath + "/" + extra;
-  const what = extra === undefined ? message + allowed : "is not a known property";
-  return { path: path.slice(0, ${textMax}), message: what.slice(0, ${textMax}) };
-}
 
 function answerTo({ schema, values }) {
   try {
-    const validate = validatorOf(schema);
-    return { ok: true, value: values.map((bytes) => faultOf(validate, bytes)) };
+    const validate = kept.get(schema) ?? compileSchema(schema);
+    kept.set(schema, validate);
+    return { ok: true, value: values.map(validate) };
   } catch (error) {
-    return { ok: false, error: { kind: "unusable", why: String(error.message).slice(0, ${textMax}) } };
+    const why = error instanceof RangeError ? "the schema or the value is nested too deeply" : String(error.message);
+    return { ok: false, error: { kind: "unusable", why: why.slice(0, ${2 * textMax}) } };
   }
 }
 
@@ -107,7 +69,7 @@ function makeRoom() {
   const isFull = () => getHeapStatistics().used_heap_size > ${keptBytesMax};
   if (isFull()) gc();
   if (isFull()) {
-    renew();
+    kept.clear();
     gc();
   }
 }
@@ -124,7 +86,9 @@ process.on("message", (asked) => {
   step();
   process.send(answer);
 });
-watchdog.once("online", () => {
+watchdog.once("online", async () => {
+  if (process.argv[2] !== undefined) await import(process.argv[2]);
+  ({ compileSchema } = await import(process.argv[1]));
   watchdog.unref();
   process.send("ready");
 });

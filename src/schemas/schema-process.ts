@@ -4,11 +4,11 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { createRequire } from "node:module";
+import { pathToFileURL } from "node:url";
 import { err, type Result } from "../base/result.ts";
+import type { SchemaFault } from "./check.ts";
 import { checkerProgram, checkMsMax } from "./checker-program.ts";
 
-/** What is wrong with a value; `path` leads to the place in it, as a JSON pointer. */
-export type SchemaFault = { readonly path: string; readonly message: string };
 /** Why values were not checked: the schema cannot be used for them, or nothing was tried, which may be repeated after `retryMs`. */
 export type Unchecked =
   | { readonly kind: "unusable"; readonly why: string }
@@ -30,7 +30,11 @@ const tooMuch = err({
   why: `a check took more than ${checkMsMax} ms or ${memoryMiBMax} MiB of memory`,
 } as const);
 const putOff = (retryMs: number) => err({ kind: "putOff", retryMs } as const);
-const { resolve } = createRequire(import.meta.url);
+
+/** Tests run the node from its TypeScript source, which the checker can load only through tsx. */
+const isSource = import.meta.url.endsWith(".ts");
+/** This module is two directories below the root of the source or of `dist`, also when it is bundled into `dist/bin/modules`. */
+const validatorUrl = new URL(`../../src/schemas/validator.${isSource ? "ts" : "js"}`, import.meta.url).href;
 
 /** The checker; it is started by the first check, and again by the one after it has ended. */
 export class SchemaProcess {
@@ -87,10 +91,11 @@ export class SchemaProcess {
   }
 
   async #start(): Promise<ChildProcess> {
-    // V8's cache would keep the code of schemas that are let go of.
-    const memory = [`--max-old-space-size=${memoryMiBMax}`, "--expose-gc", "--no-compilation-cache"];
+    // The validator takes several stack frames for each level of a nested value. The main thread has 8 MiB of stack.
+    const memory = [`--max-old-space-size=${memoryMiBMax}`, "--expose-gc", "--stack-size=4000"];
+    const loader = isSource ? [pathToFileURL(createRequire(import.meta.url).resolve("tsx")).href] : [];
     const flags = [...memory, "--input-type=commonjs", "--eval", checkerProgram];
-    const checker = spawn(process.execPath, [...flags, resolve("ajv/dist/2020.js"), resolve("ajv-formats")], {
+    const checker = spawn(process.execPath, [...flags, validatorUrl, ...loader], {
       // That of the node may have been deleted.
       cwd: "/",
       stdio: ["ignore", "ignore", "ignore", "ipc"],

@@ -120,7 +120,7 @@ export function describeSchemas(api: () => TestApi): void {
         key: "_schemas/typos/",
         prefix: "_schemas/",
         path: "",
-        message: 'is not a valid schema: strict mode: unknown keyword: "tpye"',
+        message: expect.stringContaining('is not a valid schema: unknown keyword: "tpye"'),
       },
     ]);
   });

@@ -13,14 +13,10 @@ const doubling = Object.fromEntries(
     i === 0 ? { type: "string" } : { anyOf: [{ $ref: `#/$defs/s${i - 1}` }, { $ref: `#/$defs/s${i - 1}` }] },
   ]),
 );
-/** The name is in the code of each of the alternatives, nine characters for each of its own. */
-const longCode = (alternatives: number) => ({
-  properties: { ["€".repeat(20_000)]: { properties: { a: { anyOf: Array(alternatives).fill(false) } } } },
-});
 const endless = [
   ["a pattern that tries everything", { pattern: "^(a+)+$" }, JSON.stringify(`${"a".repeat(60)}!`)],
   ["schemas that double with each step", { $defs: doubling, $ref: "#/$defs/s59" }, "1"],
-  ["a schema whose code is one piece of more memory than there is", longCode(700), "1"],
+  ["a value that needs more memory than there is", { type: "array" }, `[${"{},".repeat(8_000_000)}{}]`],
 ] as const;
 
 test.each(endless)(
@@ -55,10 +51,25 @@ test("the checker has room for others, however many texts were no schemas", { ti
     });
 });
 
-test("schemas that were compiled before leave room for the next check, however short their texts were", async () => {
-  for (let i = 0; i < 24; i++)
-    expect(await checker.check(JSON.stringify({ title: `${i}`, ...longCode(40) }), [bytes("1")])).toEqual({
-      ok: true,
-      value: [null],
-    });
+test("schemas that were compiled before leave room for the next check", { timeout: 120_000 }, async () => {
+  const text = "x".repeat(1024 * 1024);
+  for (let i = 0; i < 300; i++)
+    expect(await checker.check(JSON.stringify({ const: `${i}${text}` }), [])).toEqual({ ok: true, value: [] });
+});
+
+const integers = Array.from({ length: 140_000 }, (_, i) => i);
+const rows = integers.slice(0, 30_000).map((id) => ({ id, price: 19.99 }));
+const row = { properties: { id: { type: "integer" }, price: { multipleOf: 0.01 } }, unevaluatedProperties: false };
+
+test.each([
+  [
+    "many numbers",
+    { items: { anyOf: [{ type: "null" }, { type: "integer", minimum: 0 }] } },
+    JSON.stringify(Array(500_000).fill(1)),
+  ],
+  ["unique items", { uniqueItems: true }, JSON.stringify(integers)],
+  ["many objects", { items: row }, JSON.stringify(rows)],
+  ["deep nesting", { type: "array", items: { $ref: "#" } }, "[".repeat(5_000) + "]".repeat(5_000)],
+])("a large value with %s is validated within the limits", async (_, schema, value) => {
+  expect(await checker.check(JSON.stringify(schema), [bytes(value)])).toEqual({ ok: true, value: [null] });
 });
