@@ -6,7 +6,7 @@
 import { err, ok, type Result } from "../client/result.ts";
 import { write } from "../client/unknown-options.ts";
 
-/** An argument to a script. Pass bytes as a Buffer. */
+/** An argument to a script. A Uint8Array or Buffer is sent as its bytes. */
 export type RedisArgument = string | number | Uint8Array;
 
 /** The part of a Redis client that is used: `eval`, with the signature that ioredis has. */
@@ -26,7 +26,7 @@ export type FencedError =
    * Nothing was written. Call `claim` with `adoptStore` to switch to the new store.
    */
   | { readonly code: "store_changed"; readonly detail: string; readonly seen: string }
-  /** Redis failed or did not respond. The write may have taken effect; `cause` is the client's error. */
+  /** Redis failed, did not respond, or the script returned an error. The write may have taken effect; `cause` is the error. */
   | { readonly code: "redis_failed"; readonly detail: string; readonly cause: unknown };
 
 /** Options of `fencedRedis`. */
@@ -99,8 +99,8 @@ export type FencedRedis = {
    */
   hset(hold: FenceProof, key: string, fields: Readonly<Record<string, string | number>>): Promise<Result<number, FencedError>>;
   /**
-   * Runs your Lua script atomically with the fencing check. It sees `KEYS` and `ARGV` as usual. As always in Redis, a script that
-   * fails midway keeps the writes that it has made.
+   * Runs your Lua script atomically with the fencing check. It sees `KEYS` and `ARGV` as usual. If it raises or returns an
+   * error, the result is `redis_failed`. As always in Redis, a script that fails midway keeps the writes that it has made.
    *
    * @example
    * ```ts
@@ -146,7 +146,7 @@ export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {
     const proof = [hold.storeId, hold.fence, step.adoptStore === true ? 1 : 0];
     const keys = [fenceKey(hold.name), ...step.keys];
     try {
-      const answer = await redis.eval(guarded(step.script), keys.length, ...keys, ...proof, ...step.arguments);
+      const answer = await redis.eval(guarded(step.script), keys.length, ...keys, ...proof, ...step.arguments.map(sendable));
       return read<Value>(answer, hold);
     } catch (cause) {
       const detail = `Redis did not confirm the write, which may have taken effect: ${String(cause)}`;
@@ -166,6 +166,11 @@ export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {
     hset: (hold, key, fields) => run(hold, { script: hashScript, keys: [key], arguments: Object.entries(fields).flat() }),
     eval: (hold, script, keys, arguments_ = []) => run(hold, { script, keys, arguments: arguments_ }),
   };
+}
+
+/** ioredis sends only a Buffer as bytes, and any other Uint8Array as the text "1,2,255". */
+function sendable(argument: RedisArgument): RedisArgument {
+  return ArrayBuffer.isView(argument) && typeof Buffer === "function" ? Buffer.from(argument) : argument;
 }
 
 const setScript = `
@@ -198,12 +203,18 @@ for i = 4, #ARGV do arguments[i - 3] = ARGV[i] end
 local function write(KEYS, ARGV)
 ${script}
 end
-return {"written", write(keys, arguments)}`;
+local result = write(keys, arguments)
+if type(result) == "table" and type(result.err) == "string" then return {"script_failed", result.err} end
+return {"written", result}`;
 }
 
 function read<Value>(answer: unknown, hold: FenceProof): Result<Value, FencedError> {
   const [kind, value] = Array.isArray(answer) ? (answer as readonly unknown[]) : [];
   if (kind === "written") return ok((value ?? undefined) as Value);
+  if (kind === "script_failed") {
+    const detail = `The script returned an error, and keeps any writes that it made before: ${String(value)}`;
+    return err({ code: "redis_failed", detail, cause: new Error(String(value)) });
+  }
   if (kind === "stale_fence") {
     const seen = Number(value);
     const detail = `Nothing was written: fence ${hold.fence} is stale, because Redis has seen fence ${seen} for ${hold.name}`;

@@ -1,15 +1,13 @@
-/**
- * This file holds the bridge from a real node to a Redis: against ioredis-mock, and against a real redis-server.
- */
 import { Redis } from "ioredis";
-import RedisMock from "ioredis-mock";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { type ConfigEntry, createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import type { RedisScripts } from "../../openapi/redis/fenced-redis.ts";
 import { type BridgeCounts, type BridgeOptions, runBridge } from "../../src/cli/redis/bridge.ts";
+import { connectRedis } from "../../src/cli/redis/connection.ts";
 import { Mirror } from "../../src/cli/redis/mirror.ts";
 import { readRedis } from "../../src/cli/redis/redis-entries.ts";
 import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { freePorts } from "../cluster/ports.ts";
 import { until } from "../cluster/until.ts";
 import { hasRedisServer, startRedisServer } from "./redis-server.ts";
 
@@ -30,24 +28,19 @@ afterAll(async () => {
 });
 
 /** A Redis for the tests, and one more connection to it for a subscriber. */
-type Opened = { readonly redis: Redis; readonly second: Redis; readonly close: () => Promise<void> };
+type Opened = { readonly redis: Redis; readonly second: Redis; readonly url: string; readonly close: () => Promise<void> };
 
-describe("on ioredis-mock", () =>
-  exercise(async () => ({
-    redis: new RedisMock({ port: 7 }) as Redis,
-    second: new RedisMock({ port: 7 }) as Redis,
-    close: async () => undefined,
-  })));
 describe.skipIf(!hasRedisServer)("on redis-server", () =>
   exercise(async () => {
-    const server = await startRedisServer();
+    const [port] = await freePorts(1);
+    const server = await startRedisServer({ port });
     const [redis, second] = [new Redis({ path: server.path }), new Redis({ path: server.path })];
     const close = async () => {
       redis.disconnect();
       second.disconnect();
       await server[Symbol.asyncDispose]();
     };
-    return { redis, second, close };
+    return { redis, second, url: `redis://127.0.0.1:${port}`, close };
   }),
 );
 
@@ -225,10 +218,25 @@ function exercise(open: () => Promise<Opened>): void {
     expect(await mirror.beat(7)).toEqual({ ok: true, value: "written" });
   });
 
+  test.each(["1499", "__keys"])("withdraws its revision when Redis has lost %s", async (name) => {
+    const mirror = mirrorUnder(1);
+    await mirror.claim({ adoptStore: false });
+    await mirror.replace(
+      5,
+      Array.from({ length: 1_500 }, (_, at) => entryOf(String(at), at)),
+    );
+    expect(await mirror.beat(6)).toEqual({ ok: true, value: "written" });
+    await opened.redis.del(`m${folder}:${name}`);
+    expect(await mirror.beat(7)).toEqual({ ok: true, value: "lost" });
+    expect(await opened.redis.hget(`m${folder}:__meta`, "revision")).toBeNull();
+  });
+
   test("strings of a Redis are read as config", async () => {
     await opened.redis.mset({ [`i${folder}:a`]: '{"b":1}', [`i${folder}:c`]: "text" });
     await opened.redis.hset(`i${folder}:hash`, "a", 1);
-    const read = await readRedis(opened.redis, { match: `i${folder}:*`, strip: `i${folder}:` });
+    const connection = connectRedis(opened.url);
+    const read = await readRedis(connection, { match: `i${folder}:*`, strip: `i${folder}:` });
+    connection.disconnect();
     expect(read.ok && Object.fromEntries(read.value)).toEqual({ a: { value: { b: 1 } }, c: { value: "text" } });
   });
 }

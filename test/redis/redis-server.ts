@@ -12,7 +12,7 @@ import { createInterface } from "node:readline";
 export type RedisServer = AsyncDisposable & { readonly path: string };
 
 /** `port`: also of 127.0.0.1; 0 for none. Resolves when the server accepts connections; rejects when redis-server is not installed, or ends at once. */
-export async function startRedisServer({ port = 0 }: { readonly port?: number } = {}): Promise<RedisServer> {
+export async function startRedisServer({ port = 0, settings: extra = [] as readonly string[] } = {}): Promise<RedisServer> {
   const folder = mkdtempSync(join(tmpdir(), "keyhold-redis-"));
   const path = join(folder, "redis.sock");
   const settings = [
@@ -29,7 +29,7 @@ export async function startRedisServer({ port = 0 }: { readonly port?: number } 
     "--dir",
     folder,
   ];
-  const child = spawn("redis-server", settings, { stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn("redis-server", [...settings, ...extra], { stdio: ["ignore", "pipe", "inherit"] });
   const ended = once(child, "close");
   const ready = (async () => {
     for await (const line of createInterface({ input: child.stdout })) if (/ready to accept connections/i.test(line)) return;

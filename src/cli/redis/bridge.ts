@@ -6,7 +6,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Hold, KeyholdClient, WatchOptions } from "../../../openapi/client/index.ts";
 import type { FencedError, RedisScripts } from "../../../openapi/redis/fenced-redis.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { Mirror, type MirrorPosition, type Written } from "./mirror.ts";
+import { RedisMisconfigured, reasonOf } from "./connection.ts";
+import { Mirror, type MirrorPosition, probe, type Written } from "./mirror.ts";
 
 /** What is mirrored, where to, and what one bridge is given. */
 export type BridgeOptions = {
@@ -31,15 +32,20 @@ export type BridgeCounts = { isActive: boolean; revision: number; writes: number
 
 const waitMs = 3_600_000;
 const pauseMs = 1_000;
-/** How often Redis is told that the mirror is fresh; a flush is noticed as soon. */
+/** How often Redis is told that the mirror is fresh; a flush or an eviction is noticed as soon. */
 const beatMs = 2_000;
 
-/** Mirrors until `signal` aborts. An error ends it that only an operator can mend; it is a sentence. */
-export async function runBridge(options: BridgeOptions): Promise<Result<void, string>> {
+/** A failure that only an operator can fix. */
+type BridgeFailure = { readonly exit: "usage" | "conflict"; readonly why: string };
+
+/** Mirrors until `signal` aborts. A bridge competes for the lock only while it can write to Redis, so that it never blocks one that can. */
+export async function runBridge(options: BridgeOptions): Promise<Result<void, BridgeFailure>> {
   const { client, prefix, into, ttlMs, signal, say, counts } = options;
   const lock = `keyhold/bridge/redis/${into}`;
   const owner = `bridge on ${hostname()}, process ${process.pid}`;
   while (!signal.aborted) {
+    const usable = await untilWritable(options);
+    if (!usable.ok || signal.aborted) return usable;
     let acquired = await client.locks.acquire(lock, { ttlMs, owner, signal });
     if (!acquired.ok && acquired.error.code === "lock_held") {
       say("Another bridge is active. Waiting on standby.");
@@ -62,21 +68,44 @@ export async function runBridge(options: BridgeOptions): Promise<Result<void, st
   return ok(undefined);
 }
 
+async function untilWritable(options: BridgeOptions): Promise<Result<void, BridgeFailure>> {
+  const { signal, say, counts, into } = options;
+  let said = "";
+  while (!signal.aborted) {
+    const failure = await writeFailure(options);
+    if (failure === undefined) break;
+    const why = reasonOf(failure);
+    if (failure instanceof RedisMisconfigured) return err({ exit: "usage", why });
+    if (why.startsWith("CROSSSLOT"))
+      return err({ exit: "usage", why: `in Redis Cluster, --into needs a hash tag such as '{keyhold}:', but it is '${into}'` });
+    counts.failures += 1;
+    if (why !== said) say(`Cannot write to Redis: ${why}. Retrying without the bridge's lock.`);
+    said = why;
+    await pause(signal);
+  }
+  return ok(undefined);
+}
+
+function writeFailure({ redis, into }: BridgeOptions): Promise<unknown> {
+  return probe(redis, into).catch((error: unknown) => error);
+}
+
 /** Why a round of mirroring ended: `again` when the next one can do better. */
 type RoundEnd = { readonly kind: "again" | "fatal"; readonly why: string };
 
-async function whileHeld(hold: Hold, options: BridgeOptions): Promise<Result<void, string>> {
+async function whileHeld(hold: Hold, options: BridgeOptions): Promise<Result<void, BridgeFailure>> {
   const { signal, say, counts } = options;
   const over = AbortSignal.any([signal, hold.signal]);
   let said = "";
   while (!over.aborted) {
     const { kind, why } = await mirrorOnce(hold, options, over);
     if (over.aborted) break;
-    if (kind === "fatal") return err(why);
+    if (kind === "fatal") return err({ exit: "conflict", why });
     counts.failures += 1;
     if (why !== said) say(`${why}. Retrying.`);
     said = why;
     await pause(over);
+    if (!over.aborted && (await writeFailure(options)) !== undefined) return ok(undefined);
   }
   if (!signal.aborted) say("Lost the bridge's lock. Another bridge may take over.");
   return ok(undefined);
@@ -132,7 +161,10 @@ function endOf(error: FencedError): RoundEnd {
   if (error.code === "redis_failed") return { kind: "again", why: error.detail };
   // A later bridge writes already; the hold is about to notice.
   if (error.code === "stale_fence") return { kind: "again", why: error.detail };
-  return { kind: "fatal", why: `${error.detail.split(";")[0]}: pass --adopt-store to mirror this store instead` };
+  return {
+    kind: "fatal",
+    why: `the mirror in Redis was made from another store (${error.seen}): pass --adopt-store to mirror this store instead`,
+  };
 }
 
 /** How far the mirror is. It tells Redis so now and then, unless a snapshot is being written. */

@@ -13,7 +13,7 @@ import {
 import { exactJson } from "../../base/exact-json.ts";
 import { ok, type Result } from "../../base/result.ts";
 
-/** What a write found: `lost` when Redis no longer has all that it had, as after a flush, or a crash that took the last writes away. */
+/** What a write found: `lost` when Redis no longer has all that it had, after a flush, an eviction, a crash or a failover. */
 export type Written = "written" | "lost";
 
 /** What is mirrored: config keys that begin with `prefix`, with `into` before each in Redis. */
@@ -26,6 +26,16 @@ type ScriptArguments = NonNullable<Parameters<FencedRedis["eval"]>[3]>;
 
 /** Keys that are set by one script: some milliseconds in which Redis answers nobody else. */
 const pageKeysMax = 200;
+
+/** Each heartbeat checks that this many pages of keys still exist, and the next one continues from there. */
+const auditPagesMax = 10;
+const auditPageKeys = 1_000;
+
+/** Rejects unless Redis accepts the mirror's writes. It changes nothing, so it needs no fence. */
+export async function probe(redis: RedisScripts, into: string): Promise<void> {
+  const { meta, keys, next, fence } = mirrorNames(into);
+  await redis.eval('return redis.call("HDEL", KEYS[1], "")', 4, meta, keys, next, fence);
+}
 
 /** The names in Redis that are not those of config keys. */
 export function mirrorNames(into: string) {
@@ -46,6 +56,7 @@ export class Mirror {
   readonly #names: ReturnType<typeof mirrorNames>;
   /** The newest revision that Redis is known to have had. Where it shows an older one, it has lost what came between. */
   #confirmed = 0;
+  #auditCursor = "0";
 
   constructor(redis: RedisScripts, hold: FenceProof, place: MirrorPlace) {
     this.#names = mirrorNames(place.into);
@@ -93,10 +104,18 @@ export class Mirror {
     return this.#written(revision, { script: changeScript, keys: [meta, keys, ...names], given });
   }
 
-  /** Says that nothing has changed up to `revision`, so that readers see how fresh the mirror is. */
-  beat(revision: number): Promise<Result<Written, FencedError>> {
-    const { meta, changes } = this.#names;
-    return this.#written(revision, { script: beatScript, keys: [meta], given: [changes, this.#confirmed] });
+  /** Looks for keys that Redis has evicted, then records that nothing has changed up to `revision`, so that readers see how fresh the mirror is. */
+  async beat(revision: number): Promise<Result<Written, FencedError>> {
+    const { meta, keys, changes } = this.#names;
+    const confirmed = this.#confirmed;
+    for (let page = 0; page < auditPagesMax; page++) {
+      const audited = await this.#run(auditScript, [meta, keys], [this.#auditCursor, auditPageKeys]);
+      if (!audited.ok) return audited;
+      if (audited.value === "lost") return ok("lost");
+      this.#auditCursor = String(audited.value);
+      if (this.#auditCursor === "0") break;
+    }
+    return this.#written(revision, { script: beatScript, keys: [meta, keys], given: [changes, confirmed] });
   }
 
   /** Runs a script that ends with the mirror at `revision`. */
@@ -127,7 +146,7 @@ export class Mirror {
 
 /** JSON as JSON, text as text, bytes as bytes. */
 function bodyOf({ value, contentType }: Pick<ConfigEntry, "value" | "contentType">): string | Uint8Array {
-  if (value instanceof Uint8Array) return Buffer.from(value);
+  if (value instanceof Uint8Array) return value;
   return typeof value === "string" && !/^application\/(.*\+)?json\b/.test(contentType) ? value : exactJson.stringify(value);
 }
 
@@ -143,7 +162,8 @@ for i = 2, #KEYS do
 end`;
 /** The arguments of all that follow begin with revision, store, fence, time, prefix, and the channel of changes. */
 const stampScript = `
-redis.call("HSET", KEYS[1], "revision", ARGV[1], "storeId", ARGV[2], "fence", ARGV[3], "updatedAt", ARGV[4], "prefix", ARGV[5])`;
+redis.call("HSET", KEYS[1], "revision", ARGV[1], "storeId", ARGV[2], "fence", ARGV[3], "updatedAt", ARGV[4], "prefix", ARGV[5])
+redis.call("HSET", KEYS[1], "keyCount", redis.call("SCARD", KEYS[2]))`;
 /** Then the number of keys: with fewer, Redis has lost pages since the beginning. */
 const endScript = `
 if redis.call("SCARD", KEYS[3]) ~= tonumber(ARGV[7]) then return "lost" end
@@ -152,10 +172,18 @@ redis.call("DEL", KEYS[2])
 if redis.call("EXISTS", KEYS[3]) == 1 then redis.call("RENAME", KEYS[3], KEYS[2]) end
 ${stampScript}
 redis.call("PUBLISH", ARGV[6], ARGV[1])`;
-/** Then the revision that Redis is known to have had. */
+/**
+ * Then the revision that Redis is known to have had. If the set of keys was evicted, the keys of this change start a new one, so that the
+ * rebuild deletes them if they are gone. Without a revision, the mirror tells its readers and the next bridge that it is incomplete.
+ */
 const knownScript = `
 local known = redis.call("HGET", KEYS[1], "revision")
-if not known or tonumber(known) < tonumber(ARGV[7]) then return "lost" end`;
+if not known or tonumber(known) < tonumber(ARGV[7]) then return "lost" end
+if tonumber(redis.call("HGET", KEYS[1], "keyCount")) ~= redis.call("SCARD", KEYS[2]) then
+  for i = 3, #KEYS do redis.call("SADD", KEYS[2], KEYS[i]) end
+  redis.call("HDEL", KEYS[1], "revision")
+  return "lost"
+end`;
 const changeScript = `${knownScript}
 if tonumber(known) >= tonumber(ARGV[1]) then return "known" end
 for i = 3, #KEYS do
@@ -173,3 +201,13 @@ redis.call("PUBLISH", ARGV[6], ARGV[1])`;
 const beatScript = `${knownScript}
 if tonumber(known) > tonumber(ARGV[1]) then return "known" end
 ${stampScript}`;
+/** Takes a cursor and a page size, and returns the next cursor. */
+const auditScript = `
+local page = redis.call("SSCAN", KEYS[2], ARGV[1], "COUNT", ARGV[2])
+for _, key in ipairs(page[2]) do
+  if redis.call("EXISTS", key) == 0 then
+    redis.call("HDEL", KEYS[1], "revision")
+    return "lost"
+  end
+end
+return page[1]`;

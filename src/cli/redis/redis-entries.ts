@@ -1,10 +1,10 @@
-/**
- * This file reads the strings of a Redis as config.
- */
+import { isUtf8 } from "node:buffer";
 import type { Redis } from "ioredis";
 import { err, ok, type Result } from "../../base/result.ts";
-import { reasonOf, type Typed, typedFile } from "../documents/values.ts";
+import { type Typed, typedFile } from "../documents/values.ts";
 import { say } from "../terminal/messages.ts";
+import { type RedisConnection, reasonOf } from "./connection.ts";
+import { onEachPrimary } from "./primaries.ts";
 
 const scanCount = 500;
 
@@ -13,21 +13,34 @@ const scanCount = 500;
  * values in files, other text a string, and anything else bytes. The error is a sentence.
  */
 export async function readRedis(
-  redis: Redis,
+  connection: RedisConnection,
   { match, strip }: { readonly match: string; readonly strip: string },
 ): Promise<Result<ReadonlyMap<string, Typed>, string>> {
   const entries = new Map<string, Typed>();
-  let cursor = "0";
+  /** The Redis key of each entry. */
+  const sources = new Map<string, string>();
+  const add = async (redis: Redis, bytes: Buffer) => {
+    const key = bytes.toString();
+    if (!isUtf8(bytes)) throw new Error(`the key ${JSON.stringify(key)} is not valid UTF-8. Exclude it with --match`);
+    const typed = await readString(redis, key);
+    if (typed === undefined) return;
+    const name = key.startsWith(strip) ? key.slice(strip.length) : key;
+    // SCAN may return a key more than once.
+    const earlier = sources.get(name) ?? key;
+    if (earlier !== key)
+      throw new Error(`${JSON.stringify(earlier)} and ${JSON.stringify(key)} have the same name after --strip. Narrow --match`);
+    sources.set(name, key);
+    entries.set(name, typed);
+  };
   try {
-    do {
-      const [next, keys] = await redis.scan(cursor, "MATCH", match, "COUNT", scanCount);
-      cursor = next;
-      for (const key of keys) {
-        const name = key.startsWith(strip) ? key.slice(strip.length) : key;
-        const typed = entries.has(name) ? undefined : await readString(redis, key);
-        if (typed !== undefined) entries.set(name, typed);
-      }
-    } while (cursor !== "0");
+    await onEachPrimary(connection, async (redis) => {
+      let cursor = "0";
+      do {
+        const [next, keys] = await redis.scanBuffer(cursor, "MATCH", match, "COUNT", scanCount);
+        cursor = next.toString();
+        await Promise.all(keys.map((key) => add(redis, key)));
+      } while (cursor !== "0");
+    });
   } catch (error) {
     return err(`cannot read from Redis: ${reasonOf(error)}`);
   }

@@ -40,7 +40,7 @@ export function define(command: Command): void {
         const redis = connectRedis(flags.to);
         try {
           const ended = await runBridge({ client, redis, prefix, into, ttlMs, adoptStore, signal: stop.signal, say, counts });
-          return ended.ok ? "ok" : fail("conflict", ended.error);
+          return ended.ok ? "ok" : fail(ended.error.exit, ended.error.why);
         } finally {
           redis.disconnect();
           metrics?.close();
