@@ -25,6 +25,12 @@ export async function runServer(flags: Record<string, unknown>): Promise<void> {
   const logger = createLogger(config.value);
   const broken = endOnBreakage(logger);
   const starting = stopWhileStarting();
+  const { clusterCaFile, peerCertFile, apiCertFile, encryptionKeyFile, jwtKeys } = config.value;
+  // Supervisors ask so that files are read again. Without such files, a node still ends with the terminal that it was started in.
+  const isReloaded = `${clusterCaFile}${peerCertFile}${apiCertFile}${encryptionKeyFile}${jwtKeys}` !== "" || !process.stdin.isTTY;
+  // A node that is still waiting for its peers must survive the signal too. It finds replaced files by polling them.
+  let reload: () => void = () => undefined;
+  if (isReloaded) process.on("SIGHUP", () => reload());
   const { startNode } = await import("../composition/start-node.ts");
   let node: RunningNode;
   // A node may be retired while it is still starting.
@@ -45,10 +51,7 @@ export async function runServer(flags: Record<string, unknown>): Promise<void> {
     process.exit(exitCodeOf(error, exitFailed));
   }
   const stop = endOnSignals(node, logger);
-  const { clusterCaFile, peerCertFile, apiCertFile, encryptionKeyFile, jwtKeys } = config.value;
-  // Supervisors ask so that files are read again. Without such files, a node still ends with the terminal that it was started in.
-  const isReloaded = `${clusterCaFile}${peerCertFile}${apiCertFile}${encryptionKeyFile}${jwtKeys}` !== "" || !process.stdin.isTTY;
-  if (isReloaded) process.on("SIGHUP", () => void node.reloadKeys());
+  reload = () => void node.reloadKeys();
   starting.over();
   void retired.then(({ kind, message }) => {
     logger.error({ retired: kind }, message);

@@ -8,7 +8,7 @@ import type { CallTls } from "../../api/node-call.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import type { Config } from "../config/config.ts";
 import { type Credentials, certificatesIn, checkCredentials, timeFault } from "../tls/credentials.ts";
-import { WatchedFiles } from "../tls/watched-files.ts";
+import { WatchedFiles, type WatchedOptions } from "../tls/watched-files.ts";
 import type { EventLogger } from "./event-log.ts";
 import type { NodeGauge } from "./node-gauges.ts";
 import { UnusableKeys } from "./unusable-keys.ts";
@@ -111,7 +111,7 @@ async function openFiles<Value>(
     tell,
     ...teller
   }: Teller & {
-    readonly parse: (texts: readonly string[]) => Result<Value, string>;
+    readonly parse: WatchedOptions<Value>["parse"];
     readonly refuse?: (value: Value) => string | undefined;
     readonly tell: (teller: Teller, value: Value) => void;
   },
@@ -129,7 +129,7 @@ async function openFiles<Value>(
   throw new UnusableKeys(`the certificate for ${use} cannot be used: ${opened.error}`);
 }
 
-function credentialsIn([cert = "", key = "", ...cas]: readonly string[], nodeId?: string): Result<Credentials, string> {
+function credentialsIn([cert = "", key = "", ...cas]: readonly string[], nodeId?: string): Promise<Result<Credentials, string>> {
   const ca = cas.length === 0 ? {} : { ca: cas.join("\n") };
   return checkCredentials({ cert, key, ...ca }, nodeId);
 }

@@ -9,7 +9,7 @@ import { err, type Result } from "../base/result.ts";
 export type WatchedOptions<Value> = {
   readonly paths: readonly string[];
   /** The meaning of their contents, in the order of `paths`, or a sentence about what is wrong. */
-  readonly parse: (texts: readonly string[]) => Result<Value, string>;
+  readonly parse: (texts: readonly string[]) => Result<Value, string> | Promise<Result<Value, string>>;
   /** Why a value may not take the place of the one that is in use; undefined when it may. */
   readonly refuse?: (value: Value) => string | undefined;
   /** New contents are in use. */
@@ -27,6 +27,7 @@ export class WatchedFiles<Value> {
   readonly #listeners: ((value: Value) => void)[] = [];
   readonly #timer: NodeJS.Timeout;
   #current: Value;
+  #reloading = Promise.resolve();
   /** The contents that are in use. */
   #taken: string;
   /** Contents that were wrong when they were last seen: perhaps only some of the files are written yet. */
@@ -45,7 +46,7 @@ export class WatchedFiles<Value> {
   static async open<Value>(options: WatchedOptions<Value>): Promise<Result<WatchedFiles<Value>, string>> {
     const texts = await read(options.paths);
     if (!texts.ok) return texts;
-    const parsed = options.parse(texts.value);
+    const parsed = await options.parse(texts.value);
     if (!parsed.ok) return err(`${options.paths.join(", ")}: ${parsed.error}`);
     return { ok: true, value: new WatchedFiles(options, { value: parsed.value, text: textOf(texts.value) }) };
   }
@@ -68,11 +69,18 @@ export class WatchedFiles<Value> {
     clearInterval(this.#timer);
   }
 
-  async #look(isAsked: boolean): Promise<void> {
+  /** One at a time, so that a slow check of older contents cannot replace newer ones. */
+  #look(isAsked: boolean): Promise<void> {
+    const reload = () => this.#reload(isAsked);
+    this.#reloading = this.#reloading.then(reload, reload);
+    return this.#reloading;
+  }
+
+  async #reload(isAsked: boolean): Promise<void> {
     const texts = await read(this.#options.paths);
     const text = texts.ok ? textOf(texts.value) : texts.error;
     if (text === this.#taken) return;
-    const parsed = texts.ok ? this.#acceptable(texts.value) : texts;
+    const parsed = texts.ok ? await this.#acceptable(texts.value) : texts;
     if (!parsed.ok) {
       const isToldNow = isAsked || (this.#doubtful === text && this.#refused !== text);
       this.#doubtful = text;
@@ -88,8 +96,8 @@ export class WatchedFiles<Value> {
     for (const listener of this.#listeners) listener(parsed.value);
   }
 
-  #acceptable(texts: readonly string[]): Result<Value, string> {
-    const parsed = this.#options.parse(texts);
+  async #acceptable(texts: readonly string[]): Promise<Result<Value, string>> {
+    const parsed = await this.#options.parse(texts);
     const why = parsed.ok ? this.#options.refuse?.(parsed.value) : undefined;
     return why === undefined ? parsed : err(why);
   }

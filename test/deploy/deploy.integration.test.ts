@@ -120,7 +120,7 @@ describe("compose.yaml", () => {
     ]);
   });
 
-  test("every node finds the certificate that is made for it", () => {
+  test("every node finds the certificate that is made for it", async () => {
     const folder = mkdtempSync(join(tmpdir(), "keyhold-compose-"));
     try {
       const [, , script = ""] = certs?.entrypoint ?? [];
@@ -137,7 +137,7 @@ describe("compose.yaml", () => {
           key: text("KEYHOLD_PEER_KEY_FILE"),
           ca: text("KEYHOLD_CLUSTER_CA_FILE"),
         };
-        expect(checkCredentials(texts, name), name).toMatchObject({ ok: true });
+        expect(await checkCredentials(texts, name), name).toMatchObject({ ok: true });
         expect(new X509Certificate(text("KEYHOLD_API_CERT_FILE")).checkHost(name)).toBe(name);
       }
     } finally {

@@ -75,15 +75,15 @@ const wrong = [
   { name: "no key", texts: { ...n1, key: "" }, says: "cannot be used" },
 ];
 for (const { name, texts, says } of wrong) {
-  test(`${name} is refused before it is used`, () => {
-    const checked = checkCredentials({ ...texts, ca: lab.cert }, "n1");
+  test(`${name} is refused before it is used`, async () => {
+    const checked = await checkCredentials({ ...texts, ca: lab.cert }, "n1");
     expect(checked.ok ? "taken" : checked.error).toContain(says);
   });
 }
 
-test("credentials end when the first certificate ends that they rest on", () => {
+test("credentials end when the first certificate ends that they rest on", async () => {
   const brief = createAuthority("brief", { fromMs: nowMs - dayMs, untilMs: nowMs + dayMs });
-  const checked = checkCredentials({ ...ofNode("n1", valid, brief), ca: `${lab.cert}\n${brief.cert}` }, "n1");
+  const checked = await checkCredentials({ ...ofNode("n1", valid, brief), ca: `${lab.cert}\n${brief.cert}` }, "n1");
   expect(checked.ok && Math.round((checked.value.endsAtMs - nowMs) / dayMs)).toBe(1);
 });
 
@@ -92,9 +92,9 @@ for (const { name, fromDays, untilDays, says } of [
   { name: "of today", fromDays: -1, untilDays: 1, says: undefined },
   { name: "of tomorrow", fromDays: 1, untilDays: 2, says: "is not valid before" },
 ]) {
-  test(`others refuse a certificate ${name}: ${says ?? "they do not"}`, () => {
+  test(`others refuse a certificate ${name}: ${says ?? "they do not"}`, async () => {
     const issued = ofNode("n1", { fromMs: nowMs + fromDays * dayMs, untilMs: nowMs + untilDays * dayMs });
-    const checked = checkCredentials({ ...issued, ca: lab.cert }, "n1");
+    const checked = await checkCredentials({ ...issued, ca: lab.cert }, "n1");
     if (!checked.ok) throw new Error(checked.error);
     expect(/expired on|is not valid before/.exec(timeFault(checked.value, nowMs) ?? "")?.[0]).toBe(says);
   });

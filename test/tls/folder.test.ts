@@ -17,18 +17,18 @@ const checked = ({ ca, cert, key }: CertificateFiles, id: string) => {
   return checkCredentials({ ca: read(ca), cert: read(cert), key: read(key) }, id);
 };
 
-test("the certificates of a folder are signed by one CA, which is made with the first", () => {
+test("the certificates of a folder are signed by one CA, which is made with the first", async () => {
   const [n1, n2] = [certify(folder, subjectOf("n1"), 10), certify(folder, subjectOf("n2"), 10)];
   expect([n1.isNewCa, n2.isNewCa]).toEqual([true, false]);
-  expect(checked(n1, "n1")).toMatchObject({ ok: true });
-  expect(checked({ ...n2, ca: n1.ca }, "n2")).toMatchObject({ ok: true });
+  expect(await checked(n1, "n1")).toMatchObject({ ok: true });
+  expect(await checked({ ...n2, ca: n1.ca }, "n2")).toMatchObject({ ok: true });
   expect(statSync(join(folder, "ca.key")).mode & 0o777).toBe(0o600);
   expect(statSync(n1.key).mode & 0o777).toBe(0o600);
 });
 
-test("a certificate is replaced by one that is valid for longer", () => {
-  const before = checked(certify(folder, subjectOf("n3"), 1), "n3");
-  const after = checked(certify(folder, subjectOf("n3"), 3), "n3");
+test("a certificate is replaced by one that is valid for longer", async () => {
+  const before = await checked(certify(folder, subjectOf("n3"), 1), "n3");
+  const after = await checked(certify(folder, subjectOf("n3"), 3), "n3");
   if (!before.ok || !after.ok) throw new Error("one of them is wrong");
   expect(Math.round((after.value.endsAtMs - before.value.endsAtMs) / 86_400_000)).toBe(2);
 });
