@@ -31,7 +31,9 @@ export function define(command: Command): void {
         const written = await client.config.schemas.set(prefix, schema.value, flags);
         if (!written.ok) {
           const exit = failWith(prefix, written.error);
-          if (written.error.code === "schema_violation" && flags.force === undefined)
+          // A violation of the schema's own key means that the schema is invalid, and --force cannot help with that.
+          const violations = written.error.code === "schema_violation" ? (written.error.violations ?? []) : [];
+          if (violations.some(({ key }) => key !== `_schemas/${prefix}`) && flags.force === undefined)
             say("Fix the values that violate the schema, or set it anyway with --force.");
           return exit;
         }
