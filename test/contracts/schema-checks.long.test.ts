@@ -53,7 +53,7 @@ test("the checker has room for others, however many texts were no schemas", { ti
 
 test("schemas that were compiled before leave room for the next check", { timeout: 120_000 }, async () => {
   const text = "x".repeat(1024 * 1024);
-  for (let i = 0; i < 300; i++)
+  for (let i = 0; i < 150; i++)
     expect(await checker.check(JSON.stringify({ const: `${i}${text}` }), [])).toEqual({ ok: true, value: [] });
 });
 

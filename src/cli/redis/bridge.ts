@@ -126,7 +126,9 @@ async function mirrorOnce(hold: Hold, options: BridgeOptions, over: AbortSignal)
   });
   const end = await follow(client.watch({ prefix, ...startAt(claimed.value, hold), resync: true, signal }), mirror, progress);
   round.abort();
-  return end ?? (await beating) ?? { kind: "again", why: "The watch was closed" };
+  // A heartbeat that outlived its round could reopen the connection after the bridge has stopped.
+  const beatEnd = await beating;
+  return end ?? beatEnd ?? { kind: "again", why: "The watch was closed" };
 }
 
 function startAt(position: MirrorPosition, { storeId }: Hold): Pick<WatchOptions, "from" | "storeId"> {

@@ -24,6 +24,8 @@ export class RedisConnection {
 
   /** Runs `work` in the database that the URL names. Rejects within seconds if Redis is down or does not respond. */
   async use<Value>(work: (redis: Redis) => Promise<Value>): Promise<Value> {
+    // Redis may have closed an idle connection.
+    if (this.#open?.redis.status === "end") this.#open = undefined;
     this.#open ??= this.#connect(this.#address);
     const open = this.#open;
     try {
