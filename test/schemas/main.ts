@@ -13,13 +13,15 @@ const drafts = {
   draft7: "http://json-schema.org/draft-07/schema#",
 };
 
+const warn = (line: string) => void process.stderr.write(`${line}\n`);
+
 const directory = process.argv[2];
 if (directory === undefined) {
-  console.error("Usage: node --import tsx test/schemas/main.ts DIRECTORY");
+  warn("Usage: node --import tsx test/schemas/main.ts DIRECTORY");
   process.exit(2);
 }
 
-const checker = new SchemaProcess(console.error);
+const checker = new SchemaProcess(warn);
 for (const [draft, $schema] of Object.entries(drafts)) {
   const counts = { right: 0, "format enforced": 0, "schema rejected": 0, "valid rejected": 0, "invalid accepted": 0 };
   for (const file of readdirSync(join(directory, draft)).filter((name) => name.endsWith(".json"))) {
@@ -36,13 +38,13 @@ for (const [draft, $schema] of Object.entries(drafts)) {
         counts[outcome] += 1;
         if (outcome === "right") continue;
         const reason = JSON.stringify(result.ok ? violation : result.error);
-        console.error(`${outcome}: ${draft}/${file}: ${group.description}: ${description}: ${reason}`);
+        warn(`${outcome}: ${draft}/${file}: ${group.description}: ${description}: ${reason}`);
       }
     }
   }
   const total = Object.values(counts).reduce((sum, count) => sum + count);
   const listed = Object.entries(counts).map(([outcome, count]) => `${count} ${outcome}`);
-  console.log(`${draft}: ${total} cases, ${listed.join(", ")}`);
+  process.stdout.write(`${draft}: ${total} cases, ${listed.join(", ")}\n`);
   const isEnough = counts.right >= 0.97 * (total - counts["format enforced"]);
   if (!isEnough || counts["invalid accepted"] + counts["valid rejected"] > 0) process.exitCode = 1;
 }
