@@ -9,7 +9,7 @@ import { assert } from "../src/base/assert.ts";
 import type { ApiContext } from "./context.ts";
 import { normaliseKeyPath } from "./contract/key-path.ts";
 import { internalProblem, invalidRequest, methodNotAllowed, notFound, type Problem, problemReply } from "./contract/problem.ts";
-import type { AppResponse } from "./native-classes.ts";
+import { type AppResponse, isForSocket } from "./native-classes.ts";
 import { bindBatchRoute } from "./rest/batches/batch-routes.ts";
 import { bindTransactionRoute } from "./rest/batches/transaction-route.ts";
 import { bindClusterRoutes } from "./rest/cluster/cluster-routes.ts";
@@ -33,6 +33,9 @@ import { bindElectionRoutes } from "./rest/locks/election-routes.ts";
 import { bindLeaseRoutes } from "./rest/locks/lease-routes.ts";
 import { bindLockRoutes } from "./rest/locks/lock-routes.ts";
 import { createRouter, expressPath } from "./rest/routing.ts";
+
+const upgradeMissing =
+  "This path accepts only WebSocket connections. If there is a proxy, it must pass the Upgrade and Connection headers.";
 
 /** Adds more paths than those of the document. */
 export type OtherFace = (app: Express, context: ApiContext) => void;
@@ -79,7 +82,10 @@ export function createApp(app: Express, context: ApiContext, others: readonly Ot
       respond(context, response, methodNotAllowed(request.method, methods));
     });
   }
-  app.use((request, response) => respond(context, response, notFound(request.path)));
+  app.use((request, response) => {
+    const lostUpgrade = isForSocket(request) && request.url.includes("transport=websocket");
+    respond(context, response, lostUpgrade ? invalidRequest(upgradeMissing, "header/Upgrade") : notFound(request.path));
+  });
   app.use(lastResort(context));
   return app as unknown as RequestListener;
 }

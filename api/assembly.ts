@@ -11,6 +11,7 @@ import type { Authentication } from "./callers.ts";
 import type { ApiContext, ApiLimits, Logger } from "./context.ts";
 import type { Contract } from "./contract/contract.ts";
 import { type Problem, problemReply } from "./contract/problem.ts";
+import { preflightReply } from "./cors.ts";
 import { bindEtcdFace } from "./etcd/face.ts";
 import { createHostCheck } from "./hosts.ts";
 import { JwtConnections } from "./jwt-connections.ts";
@@ -135,7 +136,9 @@ export function assembleApi(options: AssemblyOptions): Assembly {
     handle(request, response, refusal) {
       const refused = admit(request) ?? refusal;
       if (refused === null) {
-        routes(request, response);
+        const preflight = preflightReply(request);
+        if (preflight === undefined) routes(request, response);
+        else context.responder.send(response, preflight);
         return;
       }
       response.shouldKeepAlive = false;

@@ -1,22 +1,24 @@
 /**
- * This file decides under which names a request may address this node. A browser that was led here under another name
- * (DNS rebinding) sends that name in `Host`, and the origin of its page in `Origin`: other names than this node's are refused.
+ * Checks `Host` and `Origin`. In a DNS rebinding attack the browser sends the attacker's name in `Host`, so the name must be one
+ * of this node's. The port proves nothing there, and proxies drop or change it. In `Origin` the port counts, because another port
+ * is another site.
  */
 import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../src/base/result.ts";
 import { invalidRequest, type Problem } from "./contract/problem.ts";
 import { misdirectedRequest, originNotAllowed } from "./contract/refused-request.ts";
+import type { AppRequest } from "./native-classes.ts";
 
 /** The names of this node besides the addresses of its connections. */
 export type HostRules = {
-  /** Configured names, `name` (any port) or `name:port`. */
+  /** Configured names, `name` or `name:port`. As an origin, `name` means the default port. */
   readonly names: readonly string[];
   /** This node's URL in the membership; undefined while it is no member. Called when no other rule fits. */
   readonly ownUrl: () => string | undefined;
 };
 
-/** A problem for a request whose `Host` or `Origin` is not this node's; null when it may pass. */
-export type HostCheck = (request: IncomingMessage) => Problem | null;
+/** A problem for a request whose `Host` or `Origin` is not this node's; null when it may pass. Sets `allowedOrigin`. */
+export type HostCheck = (request: AppRequest) => Problem | null;
 
 /** `host` and `port` as a URL would have them: lower case, IPv6 in brackets; the port empty when none is named. */
 type Authority = { readonly host: string; readonly port: string };
@@ -31,22 +33,23 @@ export function createHostCheck(rules: HostRules): HostCheck {
     const authority = checkHost(request);
     if (!authority.ok) return authority.error;
     const own = parseUrl(rules.ownUrl);
-    const isOurs = (asked: Authority, isNamed: (asked: Authority) => boolean): boolean =>
-      isNamed(asked) || isWhereItArrived(asked, request) || isSame(asked, own());
     const host = authority.value;
-    const mayBeAsked = ({ host, port }: Authority) =>
-      names.some((name) => name.host === host && (name.port === "" || name.port === port));
     // With TLS a browser has found the name in our certificate, so nobody has led it here under another one.
     const isTls = "encrypted" in request.socket;
-    if (!isTls && !isOurs(host, mayBeAsked)) return misdirectedRequest(String(text));
+    const isOwnName =
+      isTls || isLocalAddress(host, request) || names.some((name) => name.host === host.host) || host.host === own()?.host;
+    if (!isOwnName) return misdirectedRequest(String(text));
     const { origin } = request.headers;
     if (origin === undefined) return null;
-    // Whoever is on the way can make up a page that came without TLS.
-    if (isTls && !origin.startsWith("https:")) return originNotAllowed(origin);
     const page = parseOrigin(origin);
-    // Another port is another origin: a configured name without a port means the default port, which browsers leave out.
-    const mayAsk = (asked: Authority) => names.some((name) => isSame(name, asked));
-    return page !== undefined && (isSame(page, host) || isOurs(page, mayAsk)) ? null : originNotAllowed(origin);
+    // Whoever is on the way can make up a page that came without TLS.
+    if (page === undefined || (isTls && !origin.startsWith("https:"))) return originNotAllowed(origin);
+    const isListed = names.some((name) => isSame(name, page)) || isWhereItArrived(page, request) || isSame(page, own());
+    // Matching `Host` is not enough in general: behind a proxy that drops the port, a page on port 80 would match too.
+    const isOwnPage = isSame(page, host) && (isTls || names.some((name) => name.host === host.host && name.port === ""));
+    if (!isListed && !isOwnPage) return originNotAllowed(origin);
+    request.allowedOrigin = origin;
+    return null;
   };
 }
 
@@ -60,11 +63,15 @@ function checkHost({ headers, rawHeaders }: IncomingMessage): Result<Authority, 
   return ok(authority);
 }
 
+/** Whether the host and port are those that the connection was made to. */
+function isWhereItArrived(authority: Authority, request: IncomingMessage): boolean {
+  const usualPort = "encrypted" in request.socket ? "443" : "80";
+  return (authority.port || usualPort) === String(request.socket.localPort) && isLocalAddress(authority, request);
+}
+
 /** Whether the host is the address that the connection was made to, which is this node's in any case. */
-function isWhereItArrived({ host, port }: Authority, { socket }: IncomingMessage): boolean {
-  const { localAddress = "", localPort } = socket;
-  const usualPort = "encrypted" in socket ? "443" : "80";
-  if ((port === "" ? usualPort : port) !== String(localPort)) return false;
+function isLocalAddress({ host }: Authority, { socket }: IncomingMessage): boolean {
+  const { localAddress = "" } = socket;
   const address = localAddress.startsWith("::ffff:") ? localAddress.slice("::ffff:".length) : localAddress;
   // A name that no name server can point elsewhere.
   if (host === "localhost") return isLoopback(address);

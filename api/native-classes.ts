@@ -9,8 +9,21 @@ import { assert } from "../src/base/assert.ts";
 import type { Caller, Revision } from "../src/node/service.ts";
 import type { ApiPorts } from "./ports.ts";
 
-/** A request; its id in answers and logs is made when it is first asked for. */
-export type AppRequest = IncomingMessage & { requestId?: string };
+export type AppRequest = IncomingMessage & {
+  /** The id in responses and logs. It is created on first use. */
+  requestId?: string;
+  /** The `Origin` header, once it has passed the origin check. */
+  allowedOrigin?: string | undefined;
+};
+
+/** The path of Socket.IO, the only one that switches protocols. */
+export const socketPath = "/v1/socket.io";
+
+/** Whether the request is for `socketPath`. */
+export function isForSocket({ url = "" }: IncomingMessage): boolean {
+  const [path] = url.split("?", 1);
+  return path === socketPath || path === `${socketPath}/`;
+}
 
 /** A response with the time when its request began and the path template that answers it. */
 export type AppResponse = ServerResponse & {
@@ -38,6 +51,23 @@ type HeadWriter = { _storeHeader: (this: AppResponse, statusLine: string, header
 export function createNativeClasses(app: Express, clock: ApiPorts["clock"]): NativeClasses {
   class NamedRequest extends IncomingMessage {
     requestId: string | undefined = undefined;
+    allowedOrigin: string | undefined = undefined;
+    /** Set by the constructor of IncomingMessage, before the fields of this class exist. */
+    declare offersUpgrade: boolean | null;
+
+    /**
+     * node:http takes a connection away from the HTTP parser if this is true. `Upgrade` is only an offer (RFC 9110, section 7.8),
+     * and Java's HttpClient and `curl --http2` make it on ordinary requests, so every other offer is served as HTTP/1.1.
+     * Node.js 20 has no `shouldUpgradeCallback` for this.
+     */
+    get upgrade(): boolean {
+      if (this.offersUpgrade !== true) return false;
+      return this.method === "CONNECT" || (this.headers.upgrade?.toLowerCase() === "websocket" && isForSocket(this));
+    }
+
+    set upgrade(isOffered: boolean | null) {
+      this.offersUpgrade = isOffered;
+    }
   }
   class TimedResponse<Received extends IncomingMessage = IncomingMessage> extends ServerResponse<Received> {
     readonly startedAtMs = clock.monotonicMs();

@@ -1,14 +1,13 @@
 /**
- * This file passes websockets to the watch gateway, and refuses every other upgrade with a problem: Node.js and Socket.IO
- * would answer without a body, or with HTML.
+ * Passes WebSocket handshakes to the watch gateway. An invalid one gets a problem here, because Socket.IO would respond with HTML.
  */
 import type { IncomingMessage, Server } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Intake } from "../src/intake/intake.ts";
 import type { ApiContext } from "./context.ts";
-import { invalidRequest, notFound, type Problem, problemReply, serviceProblem } from "./contract/problem.ts";
+import { invalidRequest, type Problem, problemReply, serviceProblem } from "./contract/problem.ts";
 import type { AppResponse } from "./native-classes.ts";
-import { socketPath, type WatchGateway } from "./watch/watch-gateway.ts";
+import type { WatchGateway } from "./watch/watch-gateway.ts";
 
 /** Where upgrades go, and how they are checked. */
 export type UpgradeOptions = {
@@ -19,7 +18,7 @@ export type UpgradeOptions = {
   readonly intake: Intake<AppResponse>;
 };
 
-/** Passes websocket upgrades of `server` to the gateway, and answers all others with a problem. */
+/** Handles the upgrades of `server`. Its request class (native-classes.ts) declines all but WebSockets for Socket.IO. */
 export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
   const { context, gateway, admit, intake } = options;
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
@@ -40,11 +39,8 @@ export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
 
 function refusalOf(request: IncomingMessage, context: ApiContext, gateway: WatchGateway): Problem | null {
   const url = request.url ?? "";
-  const [path, query] = [url.split("?", 1)[0] ?? "", new URLSearchParams(url.slice(url.indexOf("?") + 1))];
+  const query = new URLSearchParams(url.slice(url.indexOf("?") + 1));
   const { headers } = request;
-  if (headers.upgrade?.toLowerCase() !== "websocket")
-    return invalidRequest("This server supports only HTTP/1.1 and WebSocket. Remove the Upgrade header.");
-  if (path !== socketPath && path !== `${socketPath}/`) return notFound(path);
   const isWebsocket =
     request.method === "GET" &&
     headers["sec-websocket-version"] === "13" &&

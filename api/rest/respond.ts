@@ -10,6 +10,7 @@ import type { KeyholdService, Position } from "../../src/node/service.ts";
 import { callerUriOf } from "../../src/tls/verified-callers.ts";
 import type { Logger } from "../context.ts";
 import type { Reply } from "../contract/reply.ts";
+import { corsLines } from "../cors.ts";
 import type { Metrics } from "../metrics.ts";
 import type { AppRequest, AppResponse } from "../native-classes.ts";
 import type { ApiPorts } from "../ports.ts";
@@ -72,7 +73,7 @@ export function createResponder({ service, metrics, logger, answers, closing, po
   const positionLines = createPositionLines(linesOf(constantHeaders));
   /** What every head has; `request` is undefined when none could be parsed. */
   const commonLines = (request: IncomingMessage | undefined, position: Position, isPage = false): string =>
-    `${isPage ? pageLines : positionLines(position)}Keyhold-Request-Id: ${requestIdOf(request)}\r\n`;
+    `${isPage ? pageLines : positionLines(position)}Keyhold-Request-Id: ${requestIdOf(request)}\r\n${corsLines(request)}`;
   const noteFull = quotaWarning({ service, logger, nowMs: ports.clock.monotonicMs });
   const observe = (answered: Answered): void => {
     const { method, route, status, ms } = answered;
@@ -109,12 +110,14 @@ export function createResponder({ service, metrics, logger, answers, closing, po
         reply.stream?.close();
         return;
       }
-      // A 304 has no body and no Content-Length.
-      const body = reply.status === 304 ? undefined : reply.body;
+      // A 204 or 304 has no body and no Content-Length.
+      const body = reply.status === 204 || reply.status === 304 ? undefined : reply.body;
       const headers = [...reply.headers];
       if (body !== undefined && reply.rest === undefined && reply.stream === undefined) {
         headers.push("Content-Length", String(typeof body === "string" ? Buffer.byteLength(body) : body.byteLength));
       }
+      // By default nginx buffers a response, and would deliver events only once its buffer is full.
+      if (reply.stream !== undefined) headers.push("X-Accel-Buffering", "no");
       const position = positionFor(response, service.position());
       const { leaderUrl } = position;
       // Not for everybody: it may be an address of an inner network.

@@ -8,15 +8,13 @@ import { Server, type Socket } from "socket.io";
 import { callerOf } from "../callers.ts";
 import type { ApiContext } from "../context.ts";
 import { problemShape } from "../contract/problem.ts";
+import { socketPath } from "../native-classes.ts";
 import { InboundBacklog } from "./inbound-backlog.ts";
 import { InboundBudget, InboundGate } from "./inbound-gate.ts";
 import { allowPreencoded, Preencoded } from "./preencoded.ts";
 import { watchNamespace } from "./shared-message.ts";
 import { createPipe, type GuardedConnection, type SocketData } from "./socket-pipe.ts";
 import { createWatchClients, messageNames, type WatchClient } from "./watch-clients.ts";
-
-/** The path of Socket.IO. */
-export const socketPath = "/v1/socket.io";
 
 /** The Socket.IO server of one node. */
 export type WatchGateway = {

@@ -294,9 +294,9 @@ export function describeHostile(api: () => TestApi): void {
       expect(await exchange(api(), "nonsense\r\n\r\n")).toContain("application/problem+json");
     });
 
-    test("that ask for another protocol get a problem", async () => {
-      const upgrade = `Host: ${hostOf(api())}\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n`;
-      expect(await exchange(api(), `GET /livez HTTP/1.1\r\n${upgrade}`)).toContain('"code":"invalid_request"');
+    test("that offer another protocol are served as HTTP/1.1", async () => {
+      const upgrade = `Host: ${hostOf(api())}\r\nConnection: Upgrade, close\r\nUpgrade: h2c\r\n\r\n`;
+      expect(await exchange(api(), `GET /livez HTTP/1.1\r\n${upgrade}`)).toContain('{"status":"ok"}');
       expect(await exchange(api(), `GET /v1/socket.io/?EIO=4&transport=websocket HTTP/1.1\r\n${upgrade}`)).toContain("WebSocket");
     });
   });

@@ -66,12 +66,6 @@ const refused: readonly Case[] = [
     code: "store_changed",
   },
   {
-    name: "another port",
-    bytes: () => "GET /v1/config/a HTTP/1.1\r\nHost: 127.0.0.1:1\r\n\r\n",
-    status: 421,
-    code: "misdirected_request",
-  },
-  {
     name: "a page of somebody else",
     bytes: () => `GET /v1/config/a HTTP/1.1\r\nHost: ${host()}\r\nOrigin: http://evil.test\r\n\r\n`,
     status: 403,
@@ -174,10 +168,18 @@ test("verbs that nobody needs are refused by the routes", async () => {
   expect([tunnel.status, tunnel.body]).toMatchObject([405, { code: "method_not_allowed" }]);
 });
 
-test("another protocol is not spoken here", async () => {
-  const upgrade = "Connection: Upgrade\r\nUpgrade: h2c\r\n\r\n";
-  const answer = only(await exchange(`GET /livez HTTP/1.1\r\nHost: ${host()}\r\n${upgrade}`));
-  expect([answer.status, answer.body]).toMatchObject([400, { code: "invalid_request" }]);
+test.each(["h2c", "TLS/1.2", "websocket"])(
+  "an offer to upgrade to %s is ignored, and the connection stays usable",
+  async (to) => {
+    const head = `/v1/config/offer/${to} HTTP/1.1\r\nHost: ${host()}\r\nConnection: Upgrade\r\nUpgrade: ${to}\r\n`;
+    const answers = await exchange(
+      `PUT ${head}${json}Content-Length: 2\r\n\r\n17GET ${head}\r\nGET /livez HTTP/1.1\r\nHost: ${host()}\r\nConnection: close\r\n\r\n`,
+    );
+    expect(answers).toMatchObject([{ status: 201 }, { status: 200, body: { value: 17 } }, { status: 200 }]);
+  },
+);
+
+test("a WebSocket handshake passes the Host and Origin checks", async () => {
   const websocket = `GET /v1/socket.io/?EIO=4&transport=websocket HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n`;
   for (const [line, status] of [
     ["Host: evil.test", 421],
@@ -228,13 +230,19 @@ test("a node may be called by its own addresses, by names that were given to it,
       "keyhold.example:1",
       "door.example:8443",
       "n1.test:7001",
+      "n1.test",
+      "127.0.0.1",
+      "localhost",
+      "localhost:8080",
+      "door.example",
+      `door.example:${port}`,
     ]) {
       expect(await ask(`Host: ${name}\r\n`), name).toBe(200);
     }
     for (const name of [
-      "localhost",
-      "door.example",
-      `door.example:${port}`,
+      "evil.test",
+      `evil.test:${port}`,
+      "localhost.evil.test",
       "keyhold.example.evil.test",
       `10.0.0.1:${port}`,
       "n2.test:7001",
@@ -249,6 +257,9 @@ test("a node may be called by its own addresses, by names that were given to it,
       expect(await ask(`${own}Origin: ${origin}\r\n`), origin).toBe(403);
     }
     expect(await ask("Host: keyhold.example\r\nOrigin: https://keyhold.example\r\n")).toBe(200);
+    // The port that is ignored in Host does not make an origin acceptable.
+    for (const name of ["127.0.0.1", "localhost", "localhost:3000", "door.example", "door.example:1", "n1.test"])
+      expect(await ask(`Host: ${name}\r\nOrigin: http://${name}\r\n`), name).toBe(403);
     expect(await ask("", "1.0")).toBe(200);
     expect(await ask("Host: evil.test\r\n", "1.0")).toBe(421);
   } finally {

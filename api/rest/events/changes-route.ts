@@ -18,8 +18,7 @@ import { refuse, timeLeft } from "../exchange-options.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
 import { openAuditStream } from "./audit-stream.ts";
 
-/** Proxies such as nginx pass events on at once when they are told so. */
-const streamHeaders = ["Content-Type", "text/event-stream", "X-Accel-Buffering", "no"];
+const streamHeaders = ["Content-Type", "text/event-stream"];
 
 /** Binds the operation. */
 export function bindChangesRoute(router: Router, context: ApiContext): void {
