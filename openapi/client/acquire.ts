@@ -10,7 +10,7 @@ import type { AcquireError, AcquireOptions } from "./locks.ts";
 import { checkedOption, present, timeMsMax } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
 import type { TakenLocks } from "./taken-locks.ts";
-import type { Transport } from "./transport.ts";
+import { type Transport, tracked } from "./transport.ts";
 
 /** As `locks.acquire`. */
 export async function acquireHold(
@@ -20,7 +20,7 @@ export async function acquireHold(
 ): Promise<Result<Hold, AcquireError>> {
   const { clock } = transport.settings.environment;
   const { waitMs = 0, owner, limit, reentryKey, lockDelayMs, renewForMs } = options;
-  if (isAborted(options.signal)) return err({ code: "aborted", detail: "aborted" });
+  if (isAborted(options.signal, transport.closed)) return err({ code: "aborted", detail: "aborted" });
   checkedOption("ttlMs", options.ttlMs, { min: 0, max: timeMsMax });
   checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
   const newRequest = (leftMs: number) => ({
@@ -63,6 +63,7 @@ export async function acquireHold(
       await pause(clock, transport.backoffMs(placesLost++), options.signal, transport.closed);
       const leftMs = Math.floor(waitMs - elapsedMs(clock, beganAt));
       if (leftMs < 1) return reply;
+      if (isAborted(transport.closed)) return err({ code: "aborted", detail: "aborted" });
       if (options.signal?.aborted !== true) {
         // The old request id belongs to the lost place for ever.
         request = newRequest(leftMs);
@@ -71,7 +72,7 @@ export async function acquireHold(
       }
     } else if (reply.error.code !== "aborted") {
       // The lock may have been granted all the same, and would then stay held, unused, until its TTL is over.
-      if (reply.error.code === "outcome_unknown") void cancelAcquire(transport, request);
+      if (reply.error.code === "outcome_unknown") void tracked(transport, cancelAcquire(transport, request));
       return reply;
     }
     return err(await cancelAcquire(transport, request));
@@ -95,7 +96,7 @@ export async function confirmHold(
   const { name, fence, storeId, leaseId, ttlMs } = granted;
   const { notGrantedAt, deadlineMs, renewForMs, signal } = bounds;
   const facts = { name, fence, storeId, leaseId, ttlMs, renewForMs };
-  if (isAborted(signal)) return err(await releaseGrant(transport, granted));
+  if (isAborted(signal, transport.closed)) return err(await releaseGrant(transport, granted));
   const { clock } = transport.settings.environment;
   const ageMs = elapsedMs(clock, notGrantedAt);
   if (ageMs < ttlMs / 3) return ok(new Hold(transport, { aliveAt: notGrantedAt, ...facts }));
@@ -105,7 +106,7 @@ export async function confirmHold(
   // A grant that came with the deadline has at least one attempt.
   const timeoutMs = Math.min(livesMs, Math.max(deadlineMs - heardAtMs, attemptTimeoutMs));
   const renewal = await renewLease(transport, leaseId, { timeoutMs, attemptTimeoutMs, storeId, ...present({ signal }) });
-  // Closing the client aborts the renewal as well, and releases nothing by itself.
+  // Closing the client aborts the renewal as well. No work has started, so the grant can be released.
   const gaveUp = isAborted(signal) || (!renewal.ok && renewal.error.code === "aborted");
   if (gaveUp) return err(await releaseGrant(transport, granted));
   if (renewal.ok) return ok(new Hold(transport, { ...facts, aliveAt: renewal.value.sentAt }));
@@ -123,6 +124,6 @@ export async function confirmHold(
 }
 
 /** Asked again after each wait: the compiler takes a property that was false for one that stays so. */
-function isAborted(signal: AbortSignal | undefined): boolean {
-  return signal?.aborted === true;
+function isAborted(...signals: readonly (AbortSignal | undefined)[]): boolean {
+  return signals.some((signal) => signal?.aborted === true);
 }

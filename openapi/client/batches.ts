@@ -5,10 +5,15 @@
 import type * as wire from "../generated/types.ts";
 import type { Ending } from "./ending.ts";
 import type { Clock } from "./environment.ts";
+import { isGatewayFailure } from "./errors.ts";
 import type { RequestName } from "./request-name.ts";
 
 /** What came back for one call: `data` of a success, or the `error` of a failure. */
-export type Fetched = { readonly data?: unknown; readonly error?: unknown; readonly response: { readonly status: number } };
+export type Fetched = {
+  readonly data?: unknown;
+  readonly error?: unknown;
+  readonly response: { readonly status: number; readonly headers?: Pick<Headers, "get"> };
+};
 
 /** An operation as the text of a JSON object that is still open: its request's name follows. */
 export type OpenOperation = string & { readonly "~open": true };
@@ -168,8 +173,9 @@ export class Batches {
         if (passenger.ending.isOver) return;
         if (answer !== undefined && !isToBeSentAgain(answer)) settle(answer);
         // Refused as a whole, perhaps for one of them, before anything was done.
-        else if (answer !== undefined || (status >= 400 && status < 500)) settle(passenger.alone());
-        else settle({ error: fetched.error, response: { status } });
+        else if (answer !== undefined || (status >= 400 && status < 500 && !isGatewayFailure(status, fetched.error)))
+          settle(passenger.alone());
+        else settle({ error: fetched.error, response: fetched.response });
       });
     } catch (error) {
       for (const { fail } of passengers) fail(error);

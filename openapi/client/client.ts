@@ -5,14 +5,15 @@ import { type BarrierClient, createBarrierClient } from "./barriers.ts";
 import { type ClusterClient, createClusterClient } from "./cluster.ts";
 import { type ConfigClient, createConfigClient } from "./config.ts";
 import { createElectionClient, type ElectionClient } from "./elections.ts";
-import { linkedController } from "./environment.ts";
+import { linkedController, pause } from "./environment.ts";
 import { createGroupClient, type GroupClient } from "./groups.ts";
 import { createIdentityClient, type IdentityClient } from "./identity.ts";
 import { createLeaseClient, type LeaseClient } from "./leases.ts";
 import { createLockClient, type LockClient } from "./locks.ts";
-import { type ClientOptions, toSettings } from "./options.ts";
-import { createTransport } from "./transport.ts";
+import { type CallOptions, type ClientOptions, callMsOf, toSettings } from "./options.ts";
+import { createTransport, type Transport } from "./transport.ts";
 import { both, type OptionRules, read, transaction, withOptionChecks, write } from "./unknown-options.ts";
+import { withVariables } from "./variables.ts";
 import { openWatch, type Watch, type WatchOptions } from "./watch.ts";
 
 /** A client of one cluster. All its parts share the same endpoints, options and lifetime. */
@@ -38,8 +39,9 @@ export type KeyholdClient = {
    */
   readonly watch: (options: WatchOptions) => Watch;
   /**
-   * Closes the client, with all its calls, watches, live configs and holds. Pending and later calls fail with `aborted`. Locks
-   * are not released: they expire with their TTL.
+   * Closes the client, with all its calls, watches, live configs and holds. Pending and later calls fail with `aborted`, and
+   * waiters leave their queues. Every `hold.signal` aborts, but a lock is released only when its work is known to have stopped:
+   * when the function of `using`, `lead` or `join` returns, or when you call `hold.release()`. Otherwise it expires with its TTL.
    *
    * @example
    * ```ts
@@ -47,10 +49,24 @@ export type KeyholdClient = {
    * ```
    */
   readonly close: () => void;
+  /**
+   * Closes the client like `close`, then waits until running work has returned and its locks are released, for at most
+   * `timeoutMs` (default: the client's `requestTimeoutMs`). Await it before `process.exit()`, so that the next process takes over
+   * immediately. Do not await it inside that work.
+   *
+   * @example
+   * ```ts
+   * process.once("SIGTERM", () => void client.shutdown().then(() => process.exit()));
+   * ```
+   */
+  readonly shutdown: (options?: CallOptions) => Promise<void>;
 };
 
 /**
  * Creates a client for the cluster at `options.endpoints`, or for one node's URL. It does not connect until the first call.
+ *
+ * Without `endpoints`, it reads `KEYHOLD_ENDPOINTS`, `KEYHOLD_TOKEN` (a token or `@FILE`), `KEYHOLD_CA_FILE`, `KEYHOLD_CERT_FILE`
+ * and `KEYHOLD_KEY_FILE`, as the CLI does. Options take precedence over these variables.
  *
  * Network and cluster failures are returned as a `Result`, never thrown. Programming errors are thrown: this function and the
  * client's methods throw TypeError for invalid options. That includes an unsupported option on a write that looks like a
@@ -64,12 +80,18 @@ export type KeyholdClient = {
  * client.close();
  * ```
  */
-export function createClient(options: ClientOptions | string): KeyholdClient {
+export function createClient(given: Partial<ClientOptions> | string = {}): KeyholdClient {
+  const options = withVariables(given);
   const settings = toSettings(options);
-  const { controller, unlink } = linkedController([typeof options === "string" ? undefined : options.signal]);
+  const { controller, unlink } = linkedController([options.signal]);
   const transport = createTransport(settings, controller.signal);
-  const locks = createLockClient(transport);
-  const elections = createElectionClient(transport, locks);
+  const locks = createLockClient(transport, settings.environment.owner);
+  // The owner of an election is the value that observers act on, so it has no default.
+  const elections = createElectionClient(transport, createLockClient(transport));
+  const close = () => {
+    unlink();
+    controller.abort(new Error("the client was closed"));
+  };
   const client: KeyholdClient = {
     config: createConfigClient(transport),
     leases: createLeaseClient(transport),
@@ -80,12 +102,25 @@ export function createClient(options: ClientOptions | string): KeyholdClient {
     cluster: createClusterClient(transport),
     identity: createIdentityClient(transport),
     watch: (watchOptions) => openWatch(transport, watchOptions),
-    close: () => {
-      unlink();
-      controller.abort(new Error("the client was closed"));
+    close,
+    shutdown: async (callOptions = {}) => {
+      close();
+      await drain(transport, callOptions);
     },
   };
   return withOptionChecks(client, optionRules, (message) => settings.environment.warn?.(message));
+}
+
+/** Waits until no operation is left that may release a lock. */
+async function drain({ settings, unfinished }: Transport, { timeoutMs, signal }: CallOptions): Promise<void> {
+  const drained = new AbortController();
+  const paused = pause(settings.environment.clock, callMsOf(settings, timeoutMs), drained.signal, signal);
+  const waitForAll = async () => {
+    while (unfinished.size > 0) await Promise.allSettled([...unfinished]);
+    drained.abort();
+  };
+  void waitForAll();
+  await paused;
 }
 
 const putOptions = ["expect", "guard", "leaseId"];
@@ -166,5 +201,6 @@ const optionRules: OptionRules<KeyholdClient> = {
     audit: read(0),
   },
   watch: read(0),
+  shutdown: read(0),
   close: { writes: false, check: () => undefined },
 };

@@ -118,11 +118,11 @@ export function createClusterClient(transport: Transport): ClusterClient {
   const admin = async <Operation extends AdminOperation>(
     operation: Operation,
     send: Call<Operation>["send"],
-    { timeoutMs, signal }: CallOptions,
+    { timeoutMs, signal, isUnsafeToRetry = false }: CallOptions & { readonly isUnsafeToRetry?: boolean },
   ): Outcome<Operation> => {
     // A change may take longer than other requests; an early retry would only ask another node to repeat it.
     const attemptTimeoutMs = timeoutMs ?? transport.settings.requestTimeoutMs;
-    const reply = await transport.call({ operation, send, mutates: true, timeoutMs, attemptTimeoutMs, signal });
+    const reply = await transport.call({ operation, send, mutates: true, timeoutMs, attemptTimeoutMs, signal, isUnsafeToRetry });
     return reply.ok ? ok(reply.value.data) : reply;
   };
   return {
@@ -173,7 +173,11 @@ export function createClusterClient(transport: Transport): ClusterClient {
         options,
       ),
     transfer: ({ to, ...options } = {}) =>
-      admin("transferLeadership", (target) => rest.POST("/v1/cluster/transfer", { ...target, body: present({ to }) }), options),
+      admin("transferLeadership", (target) => rest.POST("/v1/cluster/transfer", { ...target, body: present({ to }) }), {
+        ...options,
+        // Without a target, a second attempt would move the leadership again.
+        isUnsafeToRetry: to === undefined,
+      }),
   };
 }
 

@@ -2,6 +2,7 @@
  * This file declares what the client uses of its surroundings, so that a test can replace it: a clock with timers,
  * randomness, fetch, the sockets of watches. It also holds the two ways of waiting that the package uses.
  */
+import { hostOwner, hostVariable, readHostFile } from "./host-process.ts";
 import type { WatchSocket, WatchSocketOptions } from "./watch-socket.ts";
 
 /** Two clocks in milliseconds, and timers. `setTimer` returns a function that cancels the timer. */
@@ -25,6 +26,12 @@ export type Environment = {
   readonly warn?: (message: string) => void;
   /** Opens the connection to a node for one watch. Default: Socket.IO. */
   readonly openSocket?: (options: WatchSocketOptions) => WatchSocket;
+  /** Reads an environment variable, for a client without `endpoints`. Default: `process.env`. */
+  readonly variable?: (name: string) => string | undefined;
+  /** Reads a text file that such a variable names. */
+  readonly readFile?: (path: string) => string;
+  /** The owner of locks and leases that do not name one. Default: the host name and process ID, or none in a browser. */
+  readonly owner?: () => string | undefined;
 };
 
 /** The surroundings of a Node process or a browser page. */
@@ -38,6 +45,9 @@ export const hostEnvironment: Environment = {
   },
   random: () => Math.random(),
   newRequestId,
+  variable: hostVariable,
+  readFile: readHostFile,
+  owner: hostOwner,
   // biome-ignore lint/suspicious/noConsole: the only warning channel that Node.js and browsers share
   warn: (message) => console.warn(`keyhold: ${message}`),
 };

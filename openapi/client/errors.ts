@@ -141,6 +141,17 @@ export function repeats(code: string): boolean {
   return Object.hasOwn(errorTable, code) && errorTable[code as KeyholdErrorCode].retryable;
 }
 
+/** Whether an error body comes from a node. Gateways send JSON with a `code` too. */
+export function isProblem(body: unknown): body is wire.Problem {
+  const { type, code } = (body ?? {}) as { readonly type?: unknown; readonly code?: unknown };
+  return typeof code === "string" && typeof type === "string" && type.startsWith("urn:keyhold:problem:");
+}
+
+/** Whether a response is a gateway's temporary failure. The request may have reached a node all the same. */
+export function isGatewayFailure(status: number, body: unknown): boolean {
+  return (status === 408 || status === 429 || status >= 500) && !isProblem(body);
+}
+
 /** The problem `outcome_unknown`, made by the client when a request that may have been carried out got no answer. */
 export function outcomeUnknown(detail: string): wire.OutcomeUnknownProblem {
   return {

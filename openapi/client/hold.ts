@@ -14,7 +14,7 @@ import { verifyFence } from "./lock-request.ts";
 import type { CallOptions } from "./options.ts";
 import type { RequestName } from "./request-name.ts";
 import { err, ok, type Result } from "./result.ts";
-import type { Transport } from "./transport.ts";
+import { type Transport, tracked } from "./transport.ts";
 import { read, unsupportedOption } from "./unknown-options.ts";
 
 /** The errors of `hold.release`. After a failed release, the hold expires with its TTL. */
@@ -251,7 +251,7 @@ export class Hold {
   release(options: CallOptions = {}): Promise<Result<wire.LockReleased, ReleaseError>> {
     this.#warnOfUnknown("hold.release", options);
     this.#end("released", "the hold was released");
-    this.#released ??= this.#release(options);
+    this.#released ??= tracked(this.#transport, this.#release(options));
     return this.#released;
   }
 
@@ -273,6 +273,7 @@ export class Hold {
       together: openOperation({ operation: "releaseLock", name: this.name, leaseId: this.leaseId, fence: this.fence }),
       mutates: true,
       name: this.#releaseName,
+      isCleanup: true,
       // In another store the same fence may belong to another holder.
       storeId: this.storeId,
       timeoutMs: options.timeoutMs,

@@ -2,7 +2,7 @@
  * This file sends requests in the cheapest way that the host has. In Node.js that is its own HTTP client: there `fetch`, with the objects that
  * it takes and gives, costs some four times as much processor time for a small request. Browsers have `fetch` alone.
  */
-import type { IncomingMessage } from "node:http";
+import type { Agent, IncomingMessage } from "node:http";
 import type { JsonForm } from "./value.ts";
 
 /** What is sent: the parts of a Request that are used here, without its streams and copies. */
@@ -71,7 +71,8 @@ function fetchWith(tls: ClientTls): HostFetch {
     const protocol = request.url.startsWith("https:") ? "https" : "http";
     // Not imported: bundles for browsers must not look for the modules.
     clients[protocol] ??= clientOf(load(`node:${protocol}`), tls);
-    return sendByNode(clients[protocol], request);
+    const { send, agent } = clients[protocol];
+    return sendByNode({ send, agent: proxyAgentFor(request.url, tls) ?? agent }, request);
   };
 }
 
@@ -80,7 +81,32 @@ const hostFetch = fetchWith({});
 
 function clientOf(module: typeof import("node:http") | typeof import("node:https"), tls: ClientTls) {
   // Connections that nobody uses do not keep the process alive.
-  return { send: module.request, agent: new module.Agent({ keepAlive: true, ...tls }) };
+  return { send: module.request, agent: new module.Agent({ keepAlive: true, ...tls, ...direct }) };
+}
+
+/** Agent options that rule out a proxy. */
+const direct: object = { proxyEnv: {} };
+const noTls: ClientTls = {};
+/** By TLS options, then by the global agent whose settings they copy. */
+const proxyAgents = new WeakMap<ClientTls, WeakMap<Agent, Agent>>();
+
+/**
+ * Returns the agent for `url` if Node.js was told to use a proxy: by `NODE_USE_ENV_PROXY`, `--use-env-proxy` or
+ * `http.setGlobalProxyFromEnv`. Node.js then applies `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY` itself. Loopback endpoints are
+ * always direct, because a proxy would connect to its own host.
+ */
+export function proxyAgentFor(url: string, tls: ClientTls = noTls): Agent | undefined {
+  const module = globalThis.process?.getBuiltinModule?.(url.startsWith("https:") ? "node:https" : "node:http") as
+    | typeof import("node:http")
+    | undefined;
+  const { proxyEnv } = (module?.globalAgent as { readonly options?: { readonly proxyEnv?: object } } | undefined)?.options ?? {};
+  if (module === undefined || !proxyEnv) return undefined;
+  if (/^((.+\.)?localhost|127(\.\d+){3}|0\.0\.0\.0|\[::1?\])$/.test(new URL(url).hostname)) return undefined;
+  const agents = proxyAgents.get(tls) ?? new WeakMap<Agent, Agent>();
+  const options = { keepAlive: true, ...tls, proxyEnv };
+  const agent = agents.get(module.globalAgent) ?? new module.Agent(options);
+  proxyAgents.set(tls, agents.set(module.globalAgent, agent));
+  return agent;
 }
 
 function sendByNode({ send, agent }: Client, request: PlainRequest): Promise<PlainResponse> {

@@ -70,6 +70,7 @@ export type { InputOf, InvalidValue, OutputOf, SchemaIssue, SchemaResult, Standa
 export type { Check, CheckOptions, SchemaClient, SetSchemaOptions } from "./schemas.ts";
 export type { StagedClient, StagedPage, StageOptions } from "./staged.ts";
 export type { Condition, Expectation, Guard, Transact, Transacted, Transaction, TransactionWrite } from "./transactions.ts";
+export { KeyholdError, unwrap } from "./unwrap.ts";
 export type { Patch } from "./update.ts";
 export type { ConfigEntry, ConfigItem, JsonForm } from "./value.ts";
 export type { Watch, WatchFailure, WatchItem, WatchOptions } from "./watch.ts";

@@ -86,7 +86,9 @@ export type LeaseClient = {
 export function createLeaseClient(transport: Transport): LeaseClient {
   const { rest } = transport;
   return {
-    grant: async ({ ttlMs, owner, ...options }) => {
+    grant: async ({ ttlMs, owner: named, ...options }) => {
+      // Another process may retry with the same requestId, and must then send the same arguments.
+      const owner = named ?? (options.requestId === undefined ? transport.settings.environment.owner?.() : undefined);
       const reply = await transport.call({
         operation: "grantLease",
         send: (target) => rest.POST("/v1/leases", { ...target, body: { ttlMs, ...present({ owner }) } }),

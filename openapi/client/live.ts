@@ -3,6 +3,7 @@
  * While the cluster is away the copy stays as it was; a cache gives it to the next start of the program.
  */
 
+import type { WatchTarget } from "../generated/types.ts";
 import { linkedController, pause } from "./environment.ts";
 import type { Aborted, Unreachable } from "./errors.ts";
 import { Listeners } from "./listeners.ts";
@@ -19,11 +20,12 @@ import {
   type StoredValues,
 } from "./live-values.ts";
 import { type CallOptions, callMsOf } from "./options.ts";
+import { type ResolvedView, watchResolved } from "./resolved-watch.ts";
 import { err, ok, type Result } from "./result.ts";
 import { type RolloutSubject, valueFor } from "./rollouts.ts";
 import type { InputOf, InvalidValue, OutputOf, StandardSchema } from "./schema.ts";
 import type { Transport } from "./transport.ts";
-import { openWatch, type WatchFailure } from "./watch.ts";
+import { openWatch, type Watch, type WatchFailure, type WatchItem } from "./watch.ts";
 import type { EventsItem, SnapshotItem } from "./watch-cursor.ts";
 
 /** The type of a live config that has no schema. */
@@ -45,6 +47,11 @@ export type LiveOptions<Schema extends StandardSchema = StandardSchema<AnyValues
   readonly cache?: LiveCache;
   /** Identifies this client to rollouts. Without it, a new value appears only once it is promoted. */
   readonly subject?: RolloutSubject;
+  /**
+   * Replaces each `{ "$ref": "keyhold:KEY" }` with the value of that key, and follows that key too. Up to 99 referenced keys may
+   * be outside the prefix. A name with a broken reference keeps its last valid value and appears in `status.rejected`.
+   */
+  readonly resolve?: boolean;
   /** Closes the live config when it aborts. */
   readonly signal?: AbortSignal;
 };
@@ -199,6 +206,7 @@ class LiveRun<Schema extends StandardSchema> {
   readonly #transport: Transport;
   readonly #prefix: string;
   readonly #subject: RolloutSubject | undefined;
+  readonly #resolves: boolean;
   readonly #rules: LiveRules<Schema>;
   readonly #keeper: LiveKeeper | undefined;
   readonly #closing = new AbortController();
@@ -212,8 +220,10 @@ class LiveRun<Schema extends StandardSchema> {
   /** The newest revision that was shown, and its store. The copy never shows an older one. */
   #position: Position | undefined;
   #watchesEnded = 0;
+  /** The names whose references cannot be resolved. */
+  #broken: readonly RejectedValue[] = [];
 
-  constructor(transport: Transport, prefix: string, { schema, defaults, cache, subject, signal }: LiveOptions<Schema>) {
+  constructor(transport: Transport, prefix: string, { schema, defaults, cache, subject, resolve, signal }: LiveOptions<Schema>) {
     const { environment, json } = transport.settings;
     const { clock } = environment;
     this.changes = new Listeners(clock);
@@ -221,6 +231,7 @@ class LiveRun<Schema extends StandardSchema> {
     this.#transport = transport;
     this.#prefix = prefix;
     this.#subject = subject;
+    this.#resolves = resolve === true;
     this.#rules = { schema: schema ?? (anything as Schema), defaults, json };
     if (cache !== undefined) {
       const keeper = new LiveKeeper(cache, { prefix, json }, () => this.#tell({ cacheFailure: keeper.failure }));
@@ -296,24 +307,50 @@ class LiveRun<Schema extends StandardSchema> {
   /** Follows one watch to its end; says whether it showed anything. */
   async #watchOnce(): Promise<boolean> {
     const { endpoints } = this.#transport;
-    const options = { prefix: this.#prefix, resync: true, signal: this.#signal };
-    const watch = openWatch(this.#transport, options, (isSynced) => this.#noteLink(isSynced));
+    let watch: Watch | undefined;
+    const open = (targets: readonly WatchTarget[]): Watch => {
+      watch = openWatch(this.#transport, { targets, resync: true, signal: this.#signal }, (isSynced) => this.#noteLink(isSynced));
+      return watch;
+    };
+    const targets = [{ kind: "config", prefix: this.#prefix }] as const;
+    const items: AsyncIterable<WatchItem | ResolvedView> = this.#resolves
+      ? watchResolved({ targets, subject: this.#subject, open, get: (key) => this.#read(key) })
+      : open(targets);
     let hasShown = false;
-    for await (const item of watch) {
-      const storeId = watch.storeId() ?? "";
+    for await (const item of items) {
+      const storeId = watch?.storeId() ?? "";
       if (item.kind === "failed") this.#tell({ watchFailure: item.error });
       if (item.kind === "progress") this.#position = { storeId, revision: item.revision };
-      if (item.kind !== "snapshot" && item.kind !== "events") continue;
-      if (item.kind === "snapshot" && this.#isAhead(storeId, item.revision)) {
+      if (item.kind !== "snapshot" && item.kind !== "events" && item.kind !== "resolved") continue;
+      if (item.kind !== "events" && this.#isAhead(storeId, item.revision)) {
         // This node lags behind what an earlier run has seen already.
         endpoints.leave(endpoints.current(), "refused");
         break;
       }
-      this.#newest = item.kind === "snapshot" ? this.#namesIn(item) : this.#after(item);
+      if (item.kind === "resolved") this.#takeResolved(item);
+      else this.#newest = item.kind === "snapshot" ? this.#namesIn(item) : this.#after(item);
       this.#show("cluster", { storeId, revision: item.revision });
       hasShown = true;
     }
     return hasShown;
+  }
+
+  #read(key: string): Promise<Result<unknown, { readonly code: string }>> {
+    const transport = this.#transport;
+    return transport.call({
+      operation: "getConfig",
+      send: (target) => transport.rest.GET("/v1/config/{key}", { ...target, params: { path: { key } } }),
+      mutates: false,
+      signal: this.#signal,
+    });
+  }
+
+  #takeResolved({ entries, broken }: ResolvedView): void {
+    const nameOf = (key: string) => key.slice(this.#prefix.length);
+    const lastValid = this.#shown?.stored ?? nothing;
+    this.#newest = new Map([...entries].map(([key, { value }]) => [nameOf(key), value]));
+    this.#broken = [...broken].map(([key, detail]) => ({ name: nameOf(key), detail }));
+    for (const { name } of this.#broken) if (lastValid.has(name)) this.#newest.set(name, lastValid.get(name));
   }
 
   #isAhead(storeId: string, revision: number): boolean {
@@ -337,7 +374,8 @@ class LiveRun<Schema extends StandardSchema> {
   #show(source: "cache" | "cluster", position: Position): void {
     const before = this.#shown;
     const accepted: Acceptance<OutputOf<Schema>> = acceptValues(this.#rules, this.#newest, before?.stored ?? nothing);
-    const { shown, refused } = accepted;
+    const { shown } = accepted;
+    const refused = [...this.#broken, ...accepted.refused];
     const isFirst = this.status.source !== source;
     this.#position = position;
     if (shown === null) this.#tell({ rejected: refused, refused });

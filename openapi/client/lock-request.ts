@@ -20,7 +20,12 @@ export type AcquireRequest = {
 /** Settles with a grant, with a place in the queue after `holdMs`, or with an error. With `holdMs` 0 it may travel in a batch. */
 export function requestAcquire(
   transport: Transport,
-  request: AcquireRequest & { readonly holdMs: number; readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
+  request: AcquireRequest & {
+    readonly holdMs: number;
+    readonly timeoutMs: number;
+    readonly signal: AbortSignal | undefined;
+    readonly isCleanup?: true;
+  },
 ): Promise<Result<Reply<wire.LockGranted | wire.LockQueued>, ProblemOf<"acquireLock"> | ClientError>> {
   const { name, body, holdMs } = request;
   return transport.call({
@@ -37,6 +42,7 @@ export function requestAcquire(
     timeoutMs: request.timeoutMs,
     heldMs: holdMs,
     signal: request.signal,
+    isCleanup: request.isCleanup === true,
   });
 }
 
@@ -77,6 +83,7 @@ export async function releaseGrant(transport: Transport, granted: wire.LockGrant
     mutates: true,
     name: transport.nameRequest(),
     storeId,
+    isCleanup: true,
     timeoutMs: Math.min(transport.settings.requestTimeoutMs, timeoutMs),
   });
   return aborted(
@@ -97,7 +104,13 @@ export async function cancelAcquire(transport: Transport, request: AcquireReques
   const leftMs = () => Math.max(1, deadlineMs - clock.monotonicMs());
   // Twice: between learning the ticket and cancelling it the lock may be granted.
   for (let round = 0; round < 2; round++) {
-    const reply = await requestAcquire(transport, { ...request, holdMs: 0, timeoutMs: leftMs(), signal: undefined });
+    const reply = await requestAcquire(transport, {
+      ...request,
+      holdMs: 0,
+      timeoutMs: leftMs(),
+      signal: undefined,
+      isCleanup: true,
+    });
     if (!reply.ok) return aborted(`checking the request's outcome failed with ${reply.error.code}`);
     const found = reply.value.data;
     if ("fence" in found) return releaseGrant(transport, found, leftMs());
@@ -108,6 +121,7 @@ export async function cancelAcquire(transport: Transport, request: AcquireReques
       mutates: true,
       name: transport.nameRequest(),
       timeoutMs: leftMs(),
+      isCleanup: true,
     });
     if (cancelled.ok) return aborted("the wait was cancelled");
     if (cancelled.error.code !== "ticket_not_found") break;

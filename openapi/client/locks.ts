@@ -10,10 +10,10 @@ import { type ClientError, type LockLost, LockLostError, type ProblemOf } from "
 import type { Hold, HoldToken } from "./hold.ts";
 import { type ResumeError, resumeHold } from "./hold-token.ts";
 import { createLockCare } from "./lock-care.ts";
-import type { CallOptions, ReadOptions, WriteOptions } from "./options.ts";
+import { type CallOptions, present, type ReadOptions, type WriteOptions } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
 import { TakenLocks } from "./taken-locks.ts";
-import type { Transport } from "./transport.ts";
+import { type Transport, tracked } from "./transport.ts";
 
 /** Options of `locks.acquire` and `locks.using`. */
 export type AcquireOptions = {
@@ -27,7 +27,7 @@ export type AcquireOptions = {
    * for a whole TTL, it loses its position and rejoins at the back for the remaining time.
    */
   readonly waitMs?: number;
-  /** A descriptive label for the holder, shown when the lock is inspected. At most 256 bytes. */
+  /** A descriptive label for the holder, shown when the lock is inspected. At most 256 bytes. Default: the host name and process ID. */
   readonly owner?: string;
   /**
    * The maximum number of concurrent holders, including this one, from 1 to 100. Default: 1, an exclusive lock. The lock is
@@ -214,11 +214,17 @@ export type LockClient = {
   ) => Promise<Result<wire.LockReleased, ProblemOf<"breakLock"> | ClientError>>;
 };
 
-/** Makes the lock part of a client. */
-export function createLockClient(transport: Transport): LockClient {
+/** Creates the lock part of a client. `defaultOwner` labels the holds that have no `owner`. */
+export function createLockClient(transport: Transport, defaultOwner?: () => string | undefined): LockClient {
   const taken = new TakenLocks();
 
-  const acquire: LockClient["acquire"] = (name, options) => acquireHold({ transport, taken }, name, options);
+  const owned = <Options extends AcquireAllOptions>(options: Options): Options => ({
+    ...options,
+    ...present({ owner: options?.owner ?? defaultOwner?.() }),
+  });
+
+  const acquire: LockClient["acquire"] = (name, options) =>
+    tracked(transport, acquireHold({ transport, taken }, name, owned(options)));
 
   const using: LockClient["using"] = async (name, options, work) => {
     const acquired = await acquire(name, options);
@@ -242,13 +248,13 @@ export function createLockClient(transport: Transport): LockClient {
 
   return {
     acquire,
-    acquireAll: (names, options) => acquireAll({ transport, acquire }, names, options),
+    acquireAll: (names, options) => tracked(transport, acquireAll({ transport, acquire }, names, owned(options))),
     tryAcquire: async (name, options) => {
       const acquired = await acquire(name, { ...options, waitMs: 0 });
       return !acquired.ok && acquired.error.code === "lock_held" ? ok(null) : acquired;
     },
     resume: (token, options = {}) => resumeHold(transport, token, options),
-    using,
+    using: (name, options, work) => tracked(transport, using(name, options, work)),
     ...createLockCare(transport),
   };
 }

@@ -8,7 +8,10 @@ import type { JsonForm } from "./value.ts";
 
 /** Options of `createClient`. */
 export type ClientOptions = {
-  /** The base URLs of one or more nodes, such as `http://10.0.0.1:7001`. A URL may include a proxy's path prefix. */
+  /**
+   * The base URLs of one or more nodes, such as `http://10.0.0.1:7001`. A URL may include a proxy's path prefix. A user name and
+   * password in a URL are sent as Basic authentication, unless there is a `token`, which needs the same header.
+   */
   readonly endpoints: readonly string[];
   /**
    * The deadline of a call, including all retries, in milliseconds from 1 to 86,400,000. Default: 10,000, which outlasts a leader
@@ -89,8 +92,8 @@ export type Settings = {
   readonly attemptTimeoutMs: number;
   readonly retry: RetryOptions;
   readonly headers: Readonly<Record<string, string>>;
-  /** The present value of `Authorization`; undefined without a token. */
-  readonly authorization: (() => string) | undefined;
+  /** Returns the current `Authorization` header for a URL under an endpoint. Undefined if the client has no credentials. */
+  readonly authorization: ((url: string) => string | undefined) | undefined;
   readonly hooks: ClientHooks;
   readonly environment: Environment;
   readonly json: JsonForm;
@@ -114,16 +117,16 @@ export function callMsOf(settings: Settings, timeoutMs: number | undefined): num
 }
 
 /**
- * Fills in defaults. `given` may be the URL of a single node. Throws TypeError when there is no endpoint, one is not an HTTP(S) URL, a
+ * Fills in defaults. Throws TypeError when there is no endpoint, one is not an HTTP(S) URL, a
  * number is out of its bounds, or a certificate has no key.
  */
-export function toSettings(given: ClientOptions | string): Settings {
-  const options = typeof given === "string" ? { endpoints: [given] } : given;
-  // Programs in JavaScript are told what is wrong by nobody else.
-  if (!Array.isArray(options?.endpoints)) {
-    throw new TypeError('createClient needs { endpoints: ["http://HOST:7001", ...] }, or the URL of one node');
-  }
+export function toSettings(options: ClientOptions): Settings {
   if (options.endpoints.length === 0) throw new TypeError("endpoints is empty: pass the URL of at least one node");
+  const environment = { ...hostEnvironment, ...options.environment };
+  if (hasOwnAuthorization(options) && options.endpoints.some((endpoint) => basicOf(endpoint) !== undefined))
+    environment.warn?.(
+      "the user name and password in an endpoint are not sent, because the Authorization header carries the token",
+    );
   const tls = tlsOf(options);
   const time = { min: 1, max: timeMsMax };
   const json = options.json ?? JSON;
@@ -138,9 +141,9 @@ export function toSettings(given: ClientOptions | string): Settings {
       attemptsMax: checkedOption("retry.attemptsMax", retry.attemptsMax, { min: 1, max: Number.POSITIVE_INFINITY }),
     },
     headers: { ...options.headers },
-    authorization: authorizationOf(options.token),
+    authorization: authorizationOf(options.token) ?? basicAuthorization(options),
     hooks: options.hooks ?? {},
-    environment: { ...hostEnvironment, ...options.environment },
+    environment,
     json,
     http: httpReading(json, httpOf(options.environment?.fetch, tls)),
     tls,
@@ -165,6 +168,28 @@ function authorizationOf(token: ClientOptions["token"]): Settings["authorization
   };
 }
 
+function hasOwnAuthorization({ token, headers = {} }: ClientOptions): boolean {
+  return token !== undefined || Object.keys(headers).some((name) => name.toLowerCase() === "authorization");
+}
+
+/** Each endpoint gets only the credentials in its own URL. */
+function basicAuthorization(options: ClientOptions): Settings["authorization"] {
+  const all = options.endpoints.map((endpoint) => ({ base: `${toBaseUrl(endpoint)}/`, header: basicOf(endpoint) }));
+  if (hasOwnAuthorization(options) || all.every(({ header }) => header === undefined)) return undefined;
+  all.sort((a, b) => b.base.length - a.base.length);
+  return (url) => all.find(({ base }) => `${url}/`.startsWith(base))?.header;
+}
+
+function basicOf(endpoint: string): string | undefined {
+  const { username = "", password = "" } = URL.canParse(endpoint) ? new URL(endpoint) : {};
+  if (username === "" && password === "") return undefined;
+  // URL has percent-encoded every byte outside ASCII, and btoa takes one character per byte.
+  const bytes = `${username}:${password}`.replace(/%([0-9a-f]{2})/gi, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+  return `Basic ${btoa(bytes)}`;
+}
+
 function bearer(token: string): string {
   if (typeof token !== "string") throw new TypeError("token must be a string, or a synchronous function that returns one");
   // What is read from a file often ends with a line break; a header with one would be refused with the token in the message.
@@ -175,7 +200,8 @@ function bearer(token: string): string {
 
 function toBaseUrl(endpoint: string): string {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
-  if (url === undefined || !/^https?:$/.test(url.protocol)) throw new TypeError(`endpoint ${endpoint} is not an http(s) URL`);
+  if (url === undefined || !/^https?:$/.test(url.protocol))
+    throw new TypeError(`endpoint ${String(endpoint).replace(/^(\w+:\/\/)?.*@/s, "$1***@")} is not an http(s) URL`);
   return url.origin + url.pathname.replace(/\/+$/, "");
 }
 

@@ -10,8 +10,10 @@ import { type RetryOptions, timeMsMax } from "./options.ts";
 export type Setback =
   /** A node refused with a code after which another attempt may succeed. */
   | { readonly kind: "refused"; readonly problem: Problem }
-  /** `wasSent`: the request may have reached a node. */
-  | { readonly kind: "unanswered"; readonly detail: string; readonly wasSent: boolean };
+  /** `wasSent`: the request may have reached a node. `gateway` is set if a proxy responded in the node's place. */
+  | { readonly kind: "unanswered"; readonly detail: string; readonly wasSent: boolean; readonly gateway?: GatewayFailure };
+
+type GatewayFailure = { readonly status: number; readonly retryAfterMs: number };
 
 /** The attempts of one call. `mayHaveHappened` never becomes false again: an unanswered attempt may be carried out after later refusals. */
 export type Retries = { attempts: number; mayHaveHappened: boolean };
@@ -77,7 +79,7 @@ export function toldMs(ms: number): number {
 }
 
 function retryAfterMs(setback: Setback): number {
-  if (setback.kind === "unanswered") return 0;
+  if (setback.kind === "unanswered") return setback.gateway?.retryAfterMs ?? 0;
   const { problem } = setback;
   return "retryAfterMs" in problem && typeof problem.retryAfterMs === "number" ? problem.retryAfterMs : 0;
 }

@@ -8,12 +8,15 @@ import type { operations, Problem, paths } from "../generated/types.ts";
 import { Batches, type Fetched, type LaneName, type OpenOperation } from "./batches.ts";
 import { Ending } from "./ending.ts";
 import { createEndpoints, type Endpoints } from "./endpoints.ts";
-import { type Moment, momentOf, onAbort, pause } from "./environment.ts";
+import { type Clock, type Moment, momentOf, onAbort, pause } from "./environment.ts";
 import {
   type Aborted,
   type BadResponse,
   type ClientError,
   invalidRequest,
+  isGatewayFailure,
+  isProblem,
+  outcomeUnknown,
   type ProblemOf,
   repeats,
   storeChanged,
@@ -72,7 +75,14 @@ export type Call<Operation extends keyof operations> = {
   readonly failed?: (endpoint: string, detail: string) => void;
   /** Ask this endpoint only. */
   readonly endpoint?: string | undefined;
+  /** True for a mutation that has no idempotency key and is not idempotent. It is not retried after an unknown outcome. */
+  readonly isUnsafeToRetry?: boolean;
+  /** True for a call that gives up a lock or a queue position. It gets `cleanupMsMax` even if the client is closed. */
+  readonly isCleanup?: boolean;
 };
+
+/** Bounds how long a closed client that cannot reach the cluster keeps its process alive. */
+const cleanupMsMax = 2_000;
 
 /** An answer, with the moments at which the first attempt and the answered one were sent. */
 export type Reply<Data> = { readonly data: Data; readonly firstSentAt: Moment; readonly sentAt: Moment };
@@ -88,6 +98,8 @@ export type Transport = {
   readonly settings: Settings;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
+  /** Operations that may still release a lock after the client is closed. `shutdown` waits for them. */
+  readonly unfinished: Set<Promise<unknown>>;
   readonly endpoints: Endpoints;
   /**
    * Settles with an answer, or with an error once the deadline has passed or nothing is left to try: at once, as `invalid_request`,
@@ -119,7 +131,7 @@ export function createTransport(settings: Settings, closed: AbortSignal): Transp
     type Failure = ProblemOf<Operation>;
     const callMs = callMsOf(settings, request.timeoutMs);
     const ending = new Ending();
-    const unlinks = [closed, request.signal].map((signal) => signal && onAbort(signal, () => ending.end(signal.reason)));
+    const unlink = endOnAbort(ending, request, { closed, clock });
     const firstSentAt = momentOf(clock);
     const deadlineMs = firstSentAt.monotonicMs + callMs;
     const retries = newRetries();
@@ -138,6 +150,9 @@ export function createTransport(settings: Settings, closed: AbortSignal): Transp
           // Answers are not checked here: contract tests compare what nodes send with the document.
           return ok({ data: outcome.data as Answer, firstSentAt, sentAt });
         }
+        const rejection = outcome.kind === "foreign" ? outcome.error : outcome.kind === "refused" ? outcome.problem : undefined;
+        if (retries.mayHaveHappened && rejection !== undefined && silentOnEarlierAttempts.has(rejection.code))
+          return err(outcomeUnknown(`an earlier attempt may have taken effect, and its retry failed: ${rejection.detail}`));
         if (outcome.kind === "foreign") return err(outcome.error);
         if (
           outcome.kind === "refused" &&
@@ -152,21 +167,61 @@ export function createTransport(settings: Settings, closed: AbortSignal): Transp
           continue;
         }
         if (outcome.kind === "refused" && isFinal(outcome.problem)) return err(outcome.problem as Failure);
-        request.failed?.(baseUrl, outcome.kind === "refused" ? outcome.problem.detail : outcome.detail);
+        const detail = outcome.kind === "refused" ? outcome.problem.detail : outcome.detail;
+        request.failed?.(baseUrl, detail);
         const next = afterSetback(retries, outcome, { ...context, nowMs: clock.monotonicMs() });
         if (ending.isOver) return err(aborted(retries));
         if (next.kind === "giveUp") return err(next.error as Failure | ClientError);
+        if (retries.mayHaveHappened && request.isUnsafeToRetry === true)
+          return err(outcomeUnknown(`the request is not safe to retry; last error: ${detail}`));
         await pause(clock, next.pauseMs, ending.signal);
       }
     } finally {
-      for (const unlink of unlinks) unlink?.();
+      unlink();
     }
   };
   const pauseBefore = (repeat: number) => backoffMs({ options: settings.retry, random, repeat, floorMs: 0 });
   const nameRequest = ({ requestId }: WriteOptions = {}): RequestName =>
     requestId === undefined ? { id: settings.environment.newRequestId(), since: undefined } : { id: requestId, since: null };
-  return { rest, settings, closed, endpoints, call: withHooks(call, settings), nameRequest, backoffMs: pauseBefore };
+  const unfinished = new Set<Promise<unknown>>();
+  return { rest, settings, closed, unfinished, endpoints, call: withHooks(call, settings), nameRequest, backoffMs: pauseBefore };
 }
+
+/** Makes `shutdown` wait for `operation`, and returns it. */
+export function tracked<Value>({ unfinished }: Transport, operation: Promise<Value>): Promise<Value> {
+  const forget = () => unfinished.delete(operation);
+  unfinished.add(operation);
+  operation.then(forget, forget);
+  return operation;
+}
+
+/** Ends a call when its signal aborts or the client is closed. Returns a function that undoes this. */
+function endOnAbort(
+  ending: Ending,
+  { signal, isCleanup }: Pick<Call<keyof operations>, "signal" | "isCleanup">,
+  { closed, clock }: { readonly closed: AbortSignal; readonly clock: Clock },
+): () => void {
+  let cancelTimer: (() => void) | undefined;
+  const unlinkClosed = onAbort(closed, () => {
+    if (isCleanup === true) cancelTimer = clock.setTimer(cleanupMsMax, () => ending.end(closed.reason));
+    else ending.end(closed.reason);
+  });
+  const unlinkSignal = signal && onAbort(signal, () => ending.end(signal.reason));
+  return () => {
+    unlinkClosed();
+    unlinkSignal?.();
+    cancelTimer?.();
+  };
+}
+
+/** Errors that occur before a node looks up the idempotency key, so they do not show that an earlier attempt failed. */
+const silentOnEarlierAttempts: ReadonlySet<string> = new Set([
+  "bad_response",
+  "misdirected_request",
+  "origin_not_allowed",
+  "permission_denied",
+  "unauthenticated",
+]);
 
 /** Said of nodes that do not look at `Keyhold-Store` yet, by what their answers say of their store. */
 const elsewhere = { kind: "refused", problem: storeChanged() } as const;
@@ -184,7 +239,8 @@ function createAttempt(
       // Not read as JSON: a proxy that passes on only `/v1` may answer with a page, which says nothing and is no failure.
       const send: Call<"getLiveness">["send"] = (target) => rest.GET("/livez", { ...target, parseAs: "text" });
       const probe = await attemptOnce(settings, { send }, { ...bounds, headers: {} });
-      if (probe.kind === "unanswered" && seen.text === undefined) return { ...probe, wasSent: false };
+      const isDown = probe.kind === "unanswered" && [502, 503, 504, undefined].includes(probe.gateway?.status);
+      if (isDown && seen.text === undefined) return { ...probe, wasSent: false };
     }
     // A node that is not in a cluster yet sends none, and carries nothing out.
     name.since = seen.text ?? null;
@@ -208,8 +264,14 @@ function createRest(
   known: { readonly seen: SeenPosition; readonly endpoints: Endpoints },
 ): Rest {
   const rest: Rest = createFetchClient({ ...http, headers });
-  if (authorization !== undefined)
-    rest.use({ onRequest: ({ request }) => request.headers.set("authorization", authorization()) });
+  if (authorization !== undefined) {
+    rest.use({
+      onRequest({ request }) {
+        const header = authorization(request.url);
+        if (header !== undefined) request.headers.set("authorization", header);
+      },
+    });
+  }
   rest.use({
     onResponse({ response }) {
       known.seen.note(response.headers.get("keyhold-position"));
@@ -301,8 +363,10 @@ async function attemptOnce(
     if (data !== undefined) return { kind: "answered", data };
     if (isProblem(error)) return { kind: "refused", problem: error };
     const detail = `${target.baseUrl} returned HTTP ${response.status} without a Keyhold error body`;
-    // The answer of a proxy whose node is down.
-    if ([502, 503, 504].includes(response.status)) return { kind: "unanswered", detail, wasSent: true };
+    if (isGatewayFailure(response.status, error)) {
+      const retryAfterMs = 1_000 * (Number(response.headers?.get("retry-after")) || 0);
+      return { kind: "unanswered", detail, wasSent: true, gateway: { status: response.status, retryAfterMs } };
+    }
     return { kind: "foreign", error: { code: "bad_response", detail, status: response.status } };
   } catch (error) {
     if (!hasLeft) return { kind: "unanswered", detail: "the request timed out before it was sent", wasSent: false };
@@ -350,12 +414,16 @@ function mayTravel(name: RequestName | undefined, timeoutMs: number, settings: S
   return timeoutMs >= usualMs / 2 && (name === undefined || /^[!-~]+$/.test(name.id));
 }
 
-function isProblem(error: unknown): error is Problem {
-  return typeof error === "object" && error !== null && "code" in error && typeof error.code === "string";
-}
-
 /** Failures before a byte of the request was sent. Browsers do not report them; there every request may have been sent. */
-const unsentCauses = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "EHOSTUNREACH", "ENETUNREACH", "UND_ERR_CONNECT_TIMEOUT"];
+const unsentCauses = [
+  "ECONNREFUSED",
+  "ENOTFOUND",
+  "EAI_AGAIN",
+  "EHOSTUNREACH",
+  "ENETUNREACH",
+  "UND_ERR_CONNECT_TIMEOUT",
+  "ERR_PROXY_TUNNEL",
+];
 /** The certificate of the node was refused, before anything was sent. */
 const refusedCertificate = /^(CERT_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|ERR_TLS_CERT_)/;
 

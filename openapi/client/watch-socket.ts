@@ -4,7 +4,7 @@
  */
 import type { Socket } from "socket.io-client";
 import type * as wire from "../generated/types.ts";
-import type { ClientTls } from "./host-fetch.ts";
+import { type ClientTls, proxyAgentFor } from "./host-fetch.ts";
 import type { JsonForm } from "./value.ts";
 
 /** What a node sends on the socket of a watch. */
@@ -85,7 +85,7 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
         it.on("connect_error", (error: Error & { readonly data?: Partial<wire.Problem> }) => {
           const { code, detail = "" } = error.data ?? {};
           if (code === "unauthenticated") handler(detail, code);
-          else handler(`cannot connect: ${error.message}`);
+          else handler(`cannot connect: ${error.message}${handshakeHint(error)}`);
         });
         it.on("disconnect", (reason: string) => handler(reason));
       });
@@ -98,6 +98,13 @@ export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
       else connection.terminate();
     },
   };
+}
+
+/** On Node.js, the library keeps the status of a rejected handshake in the error's `description`. */
+function handshakeHint(error: Error & { readonly description?: { readonly message?: unknown } }): string {
+  const status = /^Unexpected server response: (\d+)$/.exec(String(error.description?.message))?.[1];
+  if (status === undefined) return "";
+  return ` (HTTP ${status}${status === "400" ? "; a proxy must pass the Upgrade and Connection headers" : ""})`;
 }
 
 /** A WebSocket. `terminate` exists in Node.js only. */
@@ -123,7 +130,9 @@ function connect(io: typeof import("socket.io-client").io, options: WatchSocketO
     forceNew: true,
     extraHeaders: { ...headers },
     ...tls,
-    auth: { token: headers["authorization"]?.replace(/^Bearer /, "") },
+    auth: { token: /^Bearer (.*)/.exec(headers["authorization"] ?? "")?.[1] },
+    // The library's types allow only a string or a boolean, but it passes the agent on to `ws`.
+    agent: (proxyAgentFor(endpoint, tls) ?? false) as boolean,
   });
   if (json !== JSON) readBy(json, socket);
   return socket;

@@ -125,6 +125,7 @@ class WatchRun {
   #authorization: string | undefined;
   /** In a row, before their session had begun to work. */
   #tokensRefused = 0;
+  #endpoint = "";
 
   constructor(
     transport: Transport,
@@ -169,7 +170,8 @@ class WatchRun {
 
   async *#session(endpoint: string, signal: AbortSignal): AsyncGenerator<WatchItem, SessionEnd, undefined> {
     const { settings, endpoints } = this.#transport;
-    this.#authorization = settings.authorization?.();
+    this.#authorization = settings.authorization?.(endpoint);
+    this.#endpoint = endpoint;
     const session = new WatchSession({
       endpoint,
       headers: { ...settings.headers, ...(this.#authorization && { authorization: this.#authorization }) },
@@ -269,7 +271,7 @@ class WatchRun {
         return { next: "fail", error };
       }
       case "unauthenticated": {
-        const isReplaced = this.#transport.settings.authorization?.() !== this.#authorization;
+        const isReplaced = this.#transport.settings.authorization?.(this.#endpoint) !== this.#authorization;
         // A function that signs a new token each time must not be asked for ever.
         this.#tokensRefused = workedForAWhile ? 0 : this.#tokensRefused + 1;
         return isReplaced && this.#tokensRefused < 2
