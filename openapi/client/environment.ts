@@ -2,7 +2,6 @@
  * This file declares what the client uses of its surroundings, so that a test can replace it: a clock with timers,
  * randomness, fetch, the sockets of watches. It also holds the two ways of waiting that the package uses.
  */
-import { hostOwner, hostVariable, readHostFile } from "./host-process.ts";
 import type { WatchSocket, WatchSocketOptions } from "./watch-socket.ts";
 
 /** Two clocks in milliseconds, and timers. `setTimer` returns a function that cancels the timer. */
@@ -56,6 +55,28 @@ export const hostEnvironment: Environment = {
 function newRequestId(): string {
   if (typeof crypto.randomUUID === "function") return crypto.randomUUID();
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/** The value of an environment variable, or undefined if it is unset or empty. */
+function hostVariable(name: string): string | undefined {
+  return globalThis.process?.env?.[name] || undefined;
+}
+
+/** Built-in modules are looked up at run time, so that bundles for browsers do not include them. */
+function readHostFile(path: string): string {
+  const fs = globalThis.process?.getBuiltinModule?.("node:fs");
+  if (fs === undefined) throw new Error("files can be read only on Node.js");
+  return fs.readFileSync(path, "utf8");
+}
+
+let owner: string | undefined;
+
+/** The host name and process ID, or undefined in a browser. */
+function hostOwner(): string | undefined {
+  const os = globalThis.process?.getBuiltinModule?.("node:os");
+  // An owner has at most 256 bytes.
+  owner ??= os && `${os.hostname().slice(0, 64)} process ${globalThis.process.pid}`;
+  return owner;
 }
 
 /** One moment on both clocks of this process. */

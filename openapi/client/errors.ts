@@ -141,15 +141,13 @@ export function repeats(code: string): boolean {
   return Object.hasOwn(errorTable, code) && errorTable[code as KeyholdErrorCode].retryable;
 }
 
-/** Whether an error body comes from a node. Gateways send JSON with a `code` too. */
-export function isProblem(body: unknown): body is wire.Problem {
-  const { type, code } = (body ?? {}) as { readonly type?: unknown; readonly code?: unknown };
-  return typeof code === "string" && typeof type === "string" && type.startsWith("urn:keyhold:problem:");
-}
-
-/** Whether a response is a gateway's temporary failure. The request may have reached a node all the same. */
+/**
+ * Whether a response is a gateway's temporary failure. The request may have reached a node all the same. Gateways send JSON with
+ * a `code` too, so only the problem's `type` identifies a node.
+ */
 export function isGatewayFailure(status: number, body: unknown): boolean {
-  return (status === 408 || status === 429 || status >= 500) && !isProblem(body);
+  const { type } = (body ?? {}) as { readonly type?: unknown };
+  return (status === 408 || status === 429 || status >= 500) && !String(type).startsWith("urn:keyhold:problem:");
 }
 
 /** The problem `outcome_unknown`, made by the client when a request that may have been carried out got no answer. */

@@ -13,9 +13,9 @@ import {
   type Aborted,
   type BadResponse,
   type ClientError,
+  errorTable,
   invalidRequest,
   isGatewayFailure,
-  isProblem,
   outcomeUnknown,
   type ProblemOf,
   repeats,
@@ -151,7 +151,7 @@ export function createTransport(settings: Settings, closed: AbortSignal): Transp
           return ok({ data: outcome.data as Answer, firstSentAt, sentAt });
         }
         const rejection = outcome.kind === "foreign" ? outcome.error : outcome.kind === "refused" ? outcome.problem : undefined;
-        if (retries.mayHaveHappened && rejection !== undefined && silentOnEarlierAttempts.has(rejection.code))
+        if (retries.mayHaveHappened && rejection !== undefined && isSilentOnEarlierAttempts(rejection.code))
           return err(outcomeUnknown(`an earlier attempt may have taken effect, and its retry failed: ${rejection.detail}`));
         if (outcome.kind === "foreign") return err(outcome.error);
         if (
@@ -214,14 +214,11 @@ function endOnAbort(
   };
 }
 
-/** Errors that occur before a node looks up the idempotency key, so they do not show that an earlier attempt failed. */
-const silentOnEarlierAttempts: ReadonlySet<string> = new Set([
-  "bad_response",
-  "misdirected_request",
-  "origin_not_allowed",
-  "permission_denied",
-  "unauthenticated",
-]);
+/** Whether an error comes from a gateway, or before a node looks up the idempotency key. An earlier attempt may have succeeded. */
+function isSilentOnEarlierAttempts(code: string): boolean {
+  const early = ["bad_response", "misdirected_request", "origin_not_allowed", "permission_denied", "unauthenticated"];
+  return early.includes(code) || !Object.hasOwn(errorTable, code);
+}
 
 /** Said of nodes that do not look at `Keyhold-Store` yet, by what their answers say of their store. */
 const elsewhere = { kind: "refused", problem: storeChanged() } as const;
@@ -361,12 +358,12 @@ async function attemptOnce(
         ? await target.batches.join(baseUrl, { operation, lane, name, storeId, timeoutMs, ending, leaves, alone })
         : await alone();
     if (data !== undefined) return { kind: "answered", data };
-    if (isProblem(error)) return { kind: "refused", problem: error };
     const detail = `${target.baseUrl} returned HTTP ${response.status} without a Keyhold error body`;
     if (isGatewayFailure(response.status, error)) {
       const retryAfterMs = 1_000 * (Number(response.headers?.get("retry-after")) || 0);
       return { kind: "unanswered", detail, wasSent: true, gateway: { status: response.status, retryAfterMs } };
     }
+    if (isProblem(error)) return { kind: "refused", problem: error };
     return { kind: "foreign", error: { code: "bad_response", detail, status: response.status } };
   } catch (error) {
     if (!hasLeft) return { kind: "unanswered", detail: "the request timed out before it was sent", wasSent: false };
@@ -412,6 +409,10 @@ async function sendAlone(
 function mayTravel(name: RequestName | undefined, timeoutMs: number, settings: Settings): boolean {
   const usualMs = Math.min(settings.attemptTimeoutMs, settings.requestTimeoutMs);
   return timeoutMs >= usualMs / 2 && (name === undefined || /^[!-~]+$/.test(name.id));
+}
+
+function isProblem(error: unknown): error is Problem {
+  return typeof error === "object" && error !== null && "code" in error && typeof error.code === "string";
 }
 
 /** Failures before a byte of the request was sent. Browsers do not report them; there every request may have been sent. */

@@ -22,7 +22,7 @@ const written = (key: string): Answered => ({
 });
 const refused = (status: number, code: string, more: object = {}): Answered => ({
   status,
-  body: { type: code, title: code, status, code, detail: code, retryAfterMs: 0, ...more },
+  body: { type: `urn:keyhold:problem:${code}`, title: code, status, code, detail: code, retryAfterMs: 0, ...more },
 });
 const jsonOf = ({ status, body }: Answered) => new Response(JSON.stringify(body), { status });
 

@@ -124,7 +124,7 @@ test("an attempt to get a lock that is taken is no failure, and waits for nobody
   const taken = problem(409, "lock_held", { holder, remainingMs: 900, queueLength: 0, retryAfterMs: 900 });
   const { node, locks } = await connect({ acquire: taken });
   expect(await locks.tryAcquire("a", { ttlMs: 15_000 })).toEqual({ ok: true, value: null });
-  expect(node.asked[0]?.json()).toEqual({ ttlMs: 15_000, waitMs: 0 });
+  expect(node.asked[0]?.json()).toEqual({ ttlMs: 15_000, waitMs: 0, owner: expect.any(String) });
   const free = await connect({ acquire: granted });
   expect(await free.locks.tryAcquire("a", { ttlMs: 15_000 })).toMatchObject({ ok: true, value: { fence: 44 } });
   const broken = await connect({ acquire: problem(429, "limit_reached") });

@@ -1,9 +1,10 @@
+import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import { startApi, type TestApi } from "../api/harness.ts";
 import { hasNginx, startNginx } from "../nginx.ts";
 import { awkwardNames, expectExactName } from "./awkward-names.ts";
-import { must } from "./test-cluster-clients.ts";
+import { must, waitersOf } from "./test-cluster-clients.ts";
 
 describe.skipIf(!hasNginx)("behind nginx with a path prefix", () => {
   let api: TestApi;
@@ -45,4 +46,78 @@ describe.skipIf(!hasNginx)("behind nginx with a path prefix", () => {
     expect(etag).toBe(`W/"${modRevision}"`);
     expect((await fetch(url, { headers: { "if-none-match": etag } })).status).toBe(304);
   });
+});
+
+/** Reads a response until it contains `wanted`, which shows that no proxy waits for its end. */
+async function readUntil(response: Response, wanted: string): Promise<void> {
+  let text = "";
+  for await (const part of response.body ?? []) {
+    text += Buffer.from(part).toString();
+    if (text.includes(wanted)) return;
+  }
+  throw new Error(`the response ended without ${wanted}: ${text}`);
+}
+
+const manual = readFileSync(new URL("../../docs/operations/proxies.md", import.meta.url), "utf8");
+const documented = /```nginx\n(.*?)```/s.exec(manual)?.[1] ?? "";
+
+describe.skipIf(!hasNginx).each([
+  { name: "the block in the manual", block: documented },
+  { name: "a bare proxy_pass", block: "location / { proxy_pass http://127.0.0.1:7001; }" },
+])("behind nginx with $name", ({ block }) => {
+  let api: TestApi;
+  let nginx: Awaited<ReturnType<typeof startNginx>>;
+  let client: KeyholdClient;
+  const retries: string[] = [];
+  beforeAll(async () => {
+    api = await startApi({ etcdFace: true });
+    nginx = await startNginx(block.replace("http://127.0.0.1:7001", api.url));
+    client = createClient({ endpoints: [nginx.url], hooks: { retry: ({ detail }) => retries.push(detail) } });
+  });
+  afterAll(async () => {
+    client.close();
+    await nginx[Symbol.asyncDispose]();
+    await api.stop();
+  });
+
+  test("every HTTP stream delivers as it goes", async () => {
+    const events = await fetch(`${nginx.url}/v1/watch?prefix=streamed`);
+    const body = JSON.stringify({ create_request: { key: btoa("streamed"), start_revision: 1 } });
+    const etcd = await fetch(`${nginx.url}/v3/watch`, { method: "POST", body });
+    const poll = fetch(`${nginx.url}/v1/config/streamed?waitMs=30000`);
+    await must(client.config.put("streamed", 17));
+    await readUntil(events, '"value":17');
+    await readUntil(etcd, btoa("17"));
+    await readUntil(await poll, '"value":17');
+    await readUntil(await fetch(`${nginx.url}/v1/dump`), '"count":1');
+    await readUntil(await fetch(`${nginx.url}/v1/snapshot`), '"lines":');
+  });
+
+  test("a waiter gets a lock when its holder releases it", async () => {
+    const hold = await must(client.locks.acquire("handed", { ttlMs: 60_000 }));
+    const waiting = client.locks.acquire("handed", { ttlMs: 60_000, waitMs: 30_000 });
+    await expect.poll(() => waitersOf(client, "handed"), { timeout: 30_000 }).toBe(1);
+    await must(hold.release());
+    expect((await must(waiting)).fence).toBeGreaterThan(hold.fence);
+  });
+
+  if (block === documented) {
+    test("a live config follows changes over a WebSocket", async () => {
+      const live = client.config.live("live/");
+      await must(live.ready());
+      await must(client.config.put("live/a", 1));
+      await expect.poll(() => live.value, { timeout: 30_000 }).toEqual({ a: 1 });
+    });
+
+    test("a page on the default port of the proxy's host is rejected, although Host has no port", async () => {
+      expect((await fetch(`${nginx.url}/v1/config`, { headers: { origin: "http://127.0.0.1" } })).status).toBe(403);
+    });
+  } else {
+    test("a watch reports that the proxy does not pass WebSockets", async () => {
+      client.config.live("live/");
+      await expect
+        .poll(() => retries.join(), { timeout: 30_000 })
+        .toContain("a proxy must pass the Upgrade and Connection headers");
+    });
+  }
 });

@@ -251,6 +251,8 @@ describe("deadlines", () => {
     expect([told()?.[3], node?.asked[3]?.query.get("holdMs")]).toEqual(["3000", "25000"]);
     expect(clock.dueInMs()).toContain(28_000);
     client.close();
+    await until("the attempt to leave the queue", () => node?.asked.length === 5);
+    clock.advance(2_000);
     await Promise.all([read, acquired]);
   });
 

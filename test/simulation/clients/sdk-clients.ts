@@ -26,8 +26,9 @@ const threads = 2;
 const pauseMsMean = 400;
 /** Longer than it takes to find a node that serves, where most are silent. */
 const probeMs = 60_000;
-/** After a close everything that belongs to a client has ended. */
+/** After a close, a client's calls and watches end at once. Only giving up a lock or a queue position takes longer. */
 const closedMs = 5;
+const cleanupMs = 5_100;
 
 /** Codes by which a call says that it found nobody who serves. */
 const unserved: readonly string[] = ["unreachable", "no_leader", "outcome_unknown", "recovering", "overloaded", "shutting_down"];
@@ -322,7 +323,7 @@ export class SdkClients {
     this.network.scheduler.after(closedMs, () => this.#closed(each, rig));
   }
 
-  #closed(each: Machine, rig: SdkRig): void {
+  #closed(each: Machine, rig: SdkRig, mayCleanUp = true): void {
     if (each.rig !== rig) return;
     // Who could not run in the meantime has a little more time.
     if (each.machine.isStalled || each.machine.stalls.some(({ untilMs }) => untilMs > this.network.scheduler.nowMs - closedMs)) {
@@ -330,6 +331,11 @@ export class SdkClients {
       return;
     }
     const left = [...rig.process.left(), ...rig.openCalls.map(({ what }) => what)];
+    const isCleaningUp = rig.process.sockets.size === 0 && rig.openCalls.every(({ what }) => /acquire|release/.test(what));
+    if (left.length > 0 && isCleaningUp && mayCleanUp) {
+      this.network.scheduler.after(cleanupMs, () => this.#closed(each, rig, false));
+      return;
+    }
     if (left.length > 0) this.#world.report("nothing left of a closed client", `${rig.program.name} has ${left.join(", ")}`);
     this.#leave(each, rig);
     if (!this.#ended) this.#begin(each);

@@ -38,6 +38,8 @@ export class SdkProcess {
       clock: this.#clientTimers.clock,
       random: () => world.random.fraction(),
       newRequestId: () => `${world.name}-${++this.named}`,
+      // The real process ID would make a run depend on more than its seed.
+      owner: () => undefined,
       fetch: (request) => world.network.fetch(this, request),
       openSocket: (options) => new SdkSocket(world.network, this, options).near,
     };
