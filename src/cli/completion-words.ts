@@ -13,14 +13,14 @@ const answerMsMax = 700;
 const namesMax = 200;
 
 /** Verbs whose first argument is a key, and those for which it is a lock. */
-const takesKey = ["get", "put", "del", "ls", "edit", "watch", "export", "env"];
+const takesKey = ["get", "put", "del", "cp", "mv", "ls", "edit", "watch", "export", "env"];
 
 /** The words that fit in the place of the last of `words`. */
 export async function wordsFor(words: readonly string[], verbs: readonly Verb[]): Promise<readonly string[]> {
   const last = words.at(-1) ?? "";
   const [name = "", ...rest] = words.slice(0, -1);
   const fitting = (found: readonly string[]) => found.filter((word) => word.startsWith(last));
-  const verb = verbs.find((one) => one.name === name);
+  const verb = verbs.find((one) => one.name === name || one.aliases?.includes(name));
   if (verb === undefined) return name === "" ? fitting(verbs.map((one) => one.name)) : [];
   let command = new Command(name);
   (await verb.load()).define(command, verbs);
@@ -30,7 +30,7 @@ export async function wordsFor(words: readonly string[], verbs: readonly Verb[])
   const before = command.options.find((option) => isNamed(option, words.at(-2) ?? ""));
   if (before !== undefined && !before.isBoolean()) return fitting(before.argChoices ?? []);
   if (last.startsWith("-")) return fitting(command.options.flatMap((option) => option.long ?? []));
-  if (takesKey.includes(name)) return namesIn("config", last);
+  if (takesKey.includes(verb.name)) return namesIn("config", last);
   return name === "lock" ? namesIn("locks", last) : [];
 }
 

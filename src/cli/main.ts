@@ -31,12 +31,13 @@ async function program(args: readonly string[]): Promise<Command> {
     .addHelpText("after", "\nGetting started:\n  keyhold dev --one\n  keyhold put app/theme dark\n  keyhold get app/theme");
   addPlaceFlags(root.enablePositionalOptions());
   const wanted = verbIn(args);
-  for (const { name, summary, group, load } of verbs) {
-    const command = root.command(name).description(summary).helpGroup(group);
-    if (name === wanted) (await load()).define(command, verbs);
+  for (const { name, aliases = [], summary, group, load } of verbs) {
+    const command = root.command(name).aliases(aliases).description(summary).helpGroup(group);
+    if ([name, ...aliases].includes(wanted ?? "")) (await load()).define(command, verbs);
   }
   // A flag that does not exist is a wrong setting, as a variable is; commander would end with 1, after which a supervisor starts it again.
   for (const command of withSubcommands(root)) {
+    if (command !== root && command.commands.length > 0) command.showHelpAfterError(subcommandHint(command));
     command.exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? exitCodes.ok : exitCodes.usage));
   }
   return root;
@@ -45,6 +46,13 @@ async function program(args: readonly string[]): Promise<Command> {
 /** The first word that is no flag, and no value of one. `keyhold help get` asks for the flags of `get`, too. */
 function verbIn(args: readonly string[]): string | undefined {
   return args.find((arg, i) => !arg.startsWith("-") && arg !== "help" && !placeFlags.includes(args[i - 1] ?? ""));
+}
+
+/** Similar spelling does not lead from `lock acquire` to `lock run`, so an error lists the subcommands. */
+function subcommandHint(command: Command): string {
+  const names = command.commands.map((inner) => inner.name()).join(", ");
+  const keys = command.name() === "config" ? "; for keys, use `keyhold get` and `keyhold put`" : "";
+  return `(subcommands: ${names}${keys}; run with --help for usage)`;
 }
 
 function withSubcommands(command: Command): readonly Command[] {

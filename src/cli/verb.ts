@@ -6,6 +6,7 @@ import type { Command } from "commander";
 /** A word after `keyhold`. */
 export type Verb = {
   readonly name: string;
+  readonly aliases?: readonly string[];
   readonly summary: string;
   /** The heading that it stands under. */
   readonly group: string;

@@ -25,7 +25,12 @@ export type Context = {
 export type Contexts = { readonly current: string | null; readonly contexts: { readonly [name: string]: Context } };
 
 /** Where to find a cluster, and who said so. `tokenFile` is where its token was read from. */
-export type Place = Context & { readonly from: string; readonly tokenFile?: string };
+export type Place = Context & {
+  readonly from: string;
+  readonly tokenFile?: string;
+  /** The endpoints with their user names and passwords, if any has them. `endpoints` has none, so it can be printed. */
+  readonly privateEndpoints?: readonly string[];
+};
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -68,16 +73,32 @@ export function writeContexts(file: string, contexts: Contexts): void {
 export function placeOf(flags: PlaceFlags, env: Environment): Result<Place, string> {
   const named = namedPlace(flags, env);
   if (!named.ok) return named;
-  const { token: kept, ...place } = { ...named.value, ...(flags.ca === undefined ? {} : { ca: flags.ca }) };
+  const { token: kept, ...place } = { ...withoutCredentials(named.value), ...(flags.ca === undefined ? {} : { ca: flags.ca }) };
   const given = flags.token ?? kept ?? (env["KEYHOLD_TOKEN"] || undefined);
   if (given === undefined) return ok(place);
-  if (!given.startsWith("@")) return ok({ ...place, token: given });
+  if (!given.startsWith("@")) {
+    const source = flags.token !== undefined ? "--token" : kept !== undefined ? `the token of ${place.from}` : "KEYHOLD_TOKEN";
+    return checkedToken({ ...place, token: given }, source);
+  }
   const tokenFile = given.slice(1);
   try {
-    return ok({ ...place, tokenFile, token: readFileSync(tokenFile, "utf8").trim() });
+    return checkedToken({ ...place, tokenFile, token: readFileSync(tokenFile, "utf8").trim() }, `the token file ${tokenFile}`);
   } catch (error) {
-    return err(`cannot read the token file: ${error instanceof Error ? error.message : String(error)}`);
+    return err(`cannot read the token file ${tokenFile}: ${error instanceof Error ? error.message : String(error)}`);
   }
+}
+
+function checkedToken(place: Place & { readonly token: string }, source: string): Result<Place, string> {
+  const token = place.token.trim();
+  if (token === "") return err(`${source} is empty`);
+  return /^[!-~]+$/.test(token) ? ok(place) : err(`${source} must be a single token, in ASCII and without spaces or line breaks`);
+}
+
+function withoutCredentials(place: Place): Place {
+  const endpoints = place.endpoints.map((url) => url.replace(/^(\w+:\/\/)[^/]*@/, "$1"));
+  return endpoints.some((url, i) => url !== place.endpoints[i])
+    ? { ...place, endpoints, privateEndpoints: place.endpoints }
+    : place;
 }
 
 function namedPlace(flags: PlaceFlags, env: Environment): Result<Place, string> {

@@ -2,7 +2,8 @@
  * This file follows some keys: all of them, and then again all of them after every change.
  */
 import type { ConfigEntry, KeyholdClient, Result, WatchOptions } from "../../../openapi/client/index.ts";
-import type { Failure } from "../terminal/messages.ts";
+import { watchResolved } from "../../../openapi/client/resolved-watch.ts";
+import { type Failure, say } from "../terminal/messages.ts";
 
 /** What is followed, by key. */
 export type LiveKeys = ReadonlyMap<string, ConfigEntry>;
@@ -13,9 +14,15 @@ export type LiveKeys = ReadonlyMap<string, ConfigEntry>;
  */
 export async function* liveKeys(
   client: KeyholdClient,
-  options: Pick<WatchOptions, "prefix" | "targets"> & { readonly firstMsMax: number; readonly signal: AbortSignal },
+  options: Pick<WatchOptions, "prefix" | "targets"> & {
+    readonly firstMsMax: number;
+    readonly signal: AbortSignal;
+    readonly resolve?: boolean | undefined;
+  },
 ): AsyncGenerator<Result<LiveKeys, Failure>, undefined, undefined> {
-  const { firstMsMax, signal, ...what } = options;
+  const { firstMsMax, signal, resolve, ...what } = options;
+  if (resolve === true)
+    return yield* resolvedKeys(client, what.targets ?? [{ kind: "config", prefix: what.prefix ?? "" }], options);
   const watch = client.watch({ ...what, signal, resync: true });
   let present: Map<string, ConfigEntry> | undefined;
   const timer = setTimeout(() => watch.close(), firstMsMax);
@@ -41,4 +48,36 @@ export async function* liveKeys(
   if (present === undefined && !signal.aborted) {
     yield { ok: false, error: { code: "unreachable", detail: `no node responded within ${firstMsMax} ms` } };
   }
+}
+
+/** Like `liveKeys`, with references resolved. A broken reference is an error at first. Later, it postpones all changes. */
+async function* resolvedKeys(
+  client: KeyholdClient,
+  targets: NonNullable<WatchOptions["targets"]>,
+  { firstMsMax, signal: stopped }: { readonly firstMsMax: number; readonly signal: AbortSignal },
+): AsyncGenerator<Result<LiveKeys, Failure>, undefined, undefined> {
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), firstMsMax);
+  const signal = AbortSignal.any([stopped, late.signal]);
+  let isFirst = true;
+  try {
+    for await (const item of watchResolved({
+      targets,
+      open: (all) => client.watch({ targets: all, signal, resync: true }),
+      get: (key) => client.config.get(key, { signal }),
+    })) {
+      if (item.kind === "failed") return yield { ok: false, error: item.error };
+      if (item.kind !== "resolved") continue;
+      clearTimeout(timer);
+      const [detail] = item.broken.values();
+      if (detail === undefined) yield { ok: true, value: item.entries };
+      else if (isFirst) return yield { ok: false, error: { code: "reference_broken", detail } };
+      else say(`Ignoring changes until a reference is fixed: ${detail}.`);
+      isFirst = false;
+    }
+  } finally {
+    clearTimeout(timer);
+  }
+  if (late.signal.aborted)
+    yield { ok: false, error: { code: "unreachable", detail: `no node responded within ${firstMsMax} ms` } };
 }

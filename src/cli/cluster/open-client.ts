@@ -8,14 +8,22 @@ import { err, ok, type Result } from "../../base/result.ts";
 import type { Place } from "./contexts.ts";
 
 /** Whom the command trusts, and what it shows to nodes that ask clients for a certificate. */
-export type PlaceTls = Pick<ClientOptions, "ca" | "cert" | "key">;
+export type PlaceTls = { readonly ca?: string; readonly cert?: string; readonly key?: string };
 
 /** The client of `place`, whose values keep every digit of their numbers. The error is a sentence. */
 export function openClient(place: Place, options: Omit<ClientOptions, "endpoints">): Result<KeyholdClient, string> {
   const tls = tlsOf(place);
   if (!tls.ok) return tls;
   try {
-    return ok(createClient({ ...options, ...tls.value, json: jsonAsWritten, endpoints: place.endpoints, token: tokenOf(place) }));
+    return ok(
+      createClient({
+        ...options,
+        ...tls.value,
+        json: jsonAsWritten,
+        endpoints: place.privateEndpoints ?? place.endpoints,
+        token: tokenOf(place),
+      }),
+    );
   } catch (error) {
     if (error instanceof TypeError) return err(`${error.message} (from ${place.from})`);
     throw error;

@@ -39,7 +39,8 @@ async function edit(session: Session<Flags>, key: string): Promise<Exit> {
   if (base?.value instanceof Uint8Array)
     return fail("usage", `${key} has a binary value, which cannot be edited; use \`keyhold put --file\``);
   const folder = mkdtempSync(join(tmpdir(), "keyhold-edit-"));
-  const file = join(folder, `${key.replaceAll(/[^\w.-]+/g, "-")}${isText(base) ? ".txt" : ".json"}`);
+  // A key may be longer than a file name, and editors add suffixes for their own files.
+  const file = join(folder, `${key.replaceAll(/[^\w.-]+/g, "-").slice(-100)}${isText(base) ? ".txt" : ".json"}`);
   const before =
     base === undefined ? "" : isText(base) ? String(base.value) : `${exactJson.stringify(base.value, undefined, 2)}\n`;
   writeFileSync(file, before, { mode: 0o600 });

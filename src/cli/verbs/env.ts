@@ -17,7 +17,13 @@ import { examples, type Failure, fail, failWith, say } from "../terminal/message
 
 const signals = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
 type OnChange = "restart" | "none" | (typeof signals)[number];
-type Flags = { readonly onChange: OnChange; readonly settle: number; readonly grace: number; readonly timeout: number };
+type Flags = {
+  readonly onChange: OnChange;
+  readonly settle: number;
+  readonly grace: number;
+  readonly timeout: number;
+  readonly resolve?: true;
+};
 
 /** Keys that never stop changing postpone a restart by at most this many times `--settle`. */
 const settleRoundsMax = 10;
@@ -32,6 +38,7 @@ export function define(command: Command): void {
       timeOption("--settle <time>", "act once the keys have been unchanged this long, or after ten times as long", "500ms"),
     )
     .addOption(timeOption("--grace <time>", "time between SIGTERM and SIGKILL on a restart", "10s"))
+    .option("--resolve", 'replace references such as {"$ref":"keyhold:payments/host"} with their values, and follow them')
     .addHelpText("after", examples("keyhold env web/ -- node server.js", "keyhold env web/ --on-change none -- printenv PORT"))
     .action(onCluster<Flags, [string, readonly string[]]>(run));
 }
@@ -56,7 +63,7 @@ async function run({ client, flags }: Session<Flags>, prefix: string, command: r
   const relay = new SignalRelay();
   const done = new AbortController();
   const signal = AbortSignal.any([relay.stopped, done.signal]);
-  const updates = new Latest(liveKeys(client, { prefix, firstMsMax: flags.timeout, signal }));
+  const updates = new Latest(liveKeys(client, { prefix, firstMsMax: flags.timeout, signal, resolve: flags.resolve }));
   try {
     const keys = await updates.next();
     if (keys === undefined || signal.aborted) return fail("failed", `${relay.stopped.reason} before ${command[0]} was started`);

@@ -2,33 +2,48 @@
  * This file is `keyhold history`: the versions that a key had, and how to bring one back.
  */
 
-import type { Command } from "commander";
-import type { ConfigVersion, KeyholdClient } from "../../../openapi/client/index.ts";
+import { type Command, Option } from "commander";
+import type { ConfigVersion, KeyholdClient, WatchEvent } from "../../../openapi/client/index.ts";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster.ts";
+import { replayChanges } from "../cluster/past-changes.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { shownValue } from "../terminal/output.ts";
 import { inOneLine } from "../terminal/text.ts";
 
-type Flags = { readonly restore?: number; readonly diff?: number; readonly comment?: string };
+type Flags = {
+  readonly restore?: number;
+  readonly diff?: number;
+  readonly comment?: string;
+  readonly prefix?: true;
+  readonly timeout: number;
+};
 
 const shownLengthMax = 60;
+/** The most changes that the history of a prefix shows. */
+const changesMax = 10_000;
 
 /** Describes the verb. */
 export function define(command: Command): void {
   withClusterFlags(command, "table")
-    .argument("<key>", "key whose versions to show")
+    .argument("<key>", "key whose versions to show, or a prefix that ends with /")
+    .addOption(new Option("--prefix", "show the changes of all keys that start with <key>").conflicts(["restore", "diff"]))
     .option("--restore <revision>", "write the key's value at this revision as a new version", revision)
     .option("--diff <revision>", "show how the value has changed since this revision", revision)
     .option("-m, --comment <text>", "comment to record with --restore")
     .addHelpText(
       "after",
-      examples("keyhold history payments/pool", "keyhold history payments/pool --restore 41 -m 'the new size was too small'"),
+      examples(
+        "keyhold history payments/pool",
+        "keyhold history payments/",
+        "keyhold history payments/pool --restore 41 -m 'the new size was too small'",
+      ),
     )
     .action(
       onCluster<Flags, [string]>(async ({ client, flags, print }, key) => {
+        if (flags.prefix === true || key === "") return showPrefix({ client, flags, print }, key);
         if (flags.diff !== undefined) return showDiff({ client, print }, { key, from: flags.diff });
         const read = await allItems((next) => client.config.history(key, { limit: 1000, ...next }));
         if (!read.ok) return failWith(key, read.error);
@@ -47,6 +62,8 @@ export function define(command: Command): void {
           });
           return "ok";
         }
+        // A key may end with a slash too, and then it takes precedence.
+        if (items.length === 0 && key.endsWith("/")) return showPrefix({ client, flags, print }, key);
         if (items.length === 0) say("No history: the key never existed, or its versions were compacted.");
         await print({
           data: items,
@@ -69,7 +86,42 @@ export function define(command: Command): void {
     );
 }
 
-function valuesOf({ value, rollout }: ConfigVersion): string {
+type Change = Extract<WatchEvent, { readonly kind: "configPut" | "configDeleted" }> & {
+  readonly revision: number;
+  readonly at: string;
+};
+
+async function showPrefix(
+  { client, flags, print }: Pick<Session<Flags>, "client" | "flags" | "print">,
+  prefix: string,
+): Promise<Exit> {
+  const changes: Change[] = [];
+  let count = 0;
+  const replayed = await replayChanges(client, { prefix, timeoutMs: flags.timeout }, ({ revision: at, wallTimeMs, events }) => {
+    for (const event of events) {
+      if (event.kind !== "configPut" && event.kind !== "configDeleted") continue;
+      changes[count++ % changesMax] = { revision: at, at: new Date(wallTimeMs).toISOString(), ...event };
+    }
+    return true;
+  });
+  if (!replayed.ok) return failWith(prefix, replayed.error);
+  const items = changes.sort((a, b) => b.revision - a.revision);
+  const { first } = replayed.value;
+  if (count > changesMax)
+    say(`Showing the last ${changesMax} of ${count} changes. For all, use \`keyhold watch --from ${first}\`.`);
+  else if (first > 1) say(`Changes before revision ${first} were compacted. The history of a single key may reach further back.`);
+  else if (count === 0) say(`No key under ${prefix} has ever existed.`);
+  const rows = items.map((item) =>
+    item.kind === "configPut"
+      ? [item.revision, item.key, valuesOf(item), item.at, item.author, item.comment]
+      : [item.revision, item.key, item.reason === "leaseEnded" ? "(deleted with its lease)" : "(deleted)", item.at, null, null],
+  );
+  const people = { heads: ["REVISION", "KEY", "VALUE", "UPDATED", "AUTHOR", "COMMENT"], rows };
+  await print({ data: items, items, raw: items.map((item) => item.revision).join("\n"), people });
+  return "ok";
+}
+
+function valuesOf({ value, rollout }: Pick<ConfigVersion, "value" | "rollout">): string {
   const short = (one: unknown) => inOneLine(shownValue(one), shownLengthMax);
   return rollout === undefined ? short(value) : `${short(value)}, and ${short(rollout.value)} for ${rollout.percent}%`;
 }

@@ -62,7 +62,7 @@ export function define(command: Command): void {
 
 function defineLs(command: Command): void {
   withClusterFlags(command.command("ls"), "table")
-    .description("list locks that are held or have waiters")
+    .description("list locks that are held or have waiters, with one row for each holder")
     .argument("[prefix]", "list only locks with this prefix", "")
     .addHelpText("after", examples("keyhold lock ls", "keyhold lock ls reports/ -o json"))
     .action(
@@ -75,7 +75,7 @@ function defineLs(command: Command): void {
           data: items,
           items,
           raw: items.map(({ name }) => name).join("\n"),
-          people: { heads: ["LOCK", "HOLDER", "FENCE", "EXPIRES IN", "WAITING"], rows: items.map(rowOf) },
+          people: { heads: ["LOCK", "HOLDER", "FENCE", "EXPIRES IN", "WAITING"], rows: items.flatMap(rowsOf) },
         });
         return "ok";
       }),
@@ -166,9 +166,17 @@ function defineBreak(command: Command): void {
     );
 }
 
-function rowOf({ name, holders, queueLength, delayMs }: Lock): readonly Cell[] {
-  const [holder] = holders;
-  if (holder === undefined && delayMs !== undefined) return [name, "(lock-delay)", null, timeText(delayMs), queueLength];
-  if (holder === undefined) return [name, null, null, null, queueLength];
-  return [name, holder.owner ?? holder.leaseId, holder.fence, timeText(holder.remainingMs), queueLength];
+/** One row for each holder. */
+function rowsOf({ name, holders, queueLength, delayMs }: Lock): readonly (readonly Cell[])[] {
+  if (holders.length > 0)
+    return holders.map(({ owner, leaseId, fence, remainingMs }) => [
+      name,
+      owner ?? leaseId,
+      fence,
+      timeText(remainingMs),
+      queueLength,
+    ]);
+  return [
+    delayMs === undefined ? [name, null, null, null, queueLength] : [name, "(lock-delay)", null, timeText(delayMs), queueLength],
+  ];
 }

@@ -18,7 +18,13 @@ import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { writeData } from "../terminal/output.ts";
 import { timeText } from "../terminal/text.ts";
 
-type Flags = { readonly out?: string; readonly once?: true; readonly reloadTimeout: number; readonly timeout: number };
+type Flags = {
+  readonly out?: string;
+  readonly once?: true;
+  readonly reloadTimeout: number;
+  readonly timeout: number;
+  readonly resolve?: true;
+};
 
 /** The limit on the targets of one watch. */
 const keysMax = 100;
@@ -33,6 +39,7 @@ export function define(command: Command): void {
     .option("-o, --out <file>", "file to keep up to date (default: print once to standard output)")
     .option("--once", "write the file once and exit; exit code 1 if the reload command fails")
     .addOption(timeOption("--reload-timeout <time>", "stop a reload command that runs longer; 0s for no limit", "30s"))
+    .option("--resolve", 'replace references such as {"$ref":"keyhold:payments/host"} with their values, and follow them')
     .addHelpText("after", examples("keyhold render nginx.tmpl -o nginx.conf -- nginx -s reload", "keyhold render motd.tmpl"))
     .action(onCluster<Flags, [string, readonly string[]]>(keep));
 }
@@ -47,7 +54,7 @@ async function keep({ client, flags }: Session<Flags>, path: string, reload: rea
   for (const name of ["SIGINT", "SIGTERM"] as const) process.once(name, () => stop.abort());
   const { signal } = stop;
   const targets = keys.map((key) => ({ kind: "config" as const, key }));
-  const updates = new Latest(liveKeys(client, { targets, firstMsMax: flags.timeout, signal }));
+  const updates = new Latest(liveKeys(client, { targets, firstMsMax: flags.timeout, signal, resolve: flags.resolve }));
   let isWritten = false;
   for (let live = await updates.next(); live !== undefined && !signal.aborted; live = await updates.next()) {
     if (!live.ok) return failWith(path, live.error);

@@ -3,14 +3,14 @@
  */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { RolloutStep } from "../../../openapi/client/index.ts";
+import { pagesOf, type RolloutStep } from "../../../openapi/client/index.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
 import { typedArgument } from "../documents/values.ts";
 import { given, integer, lifetime, revision } from "../terminal/flag-values.ts";
-import { examples, fail, failWith } from "../terminal/messages.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { shownValue } from "../terminal/output.ts";
 import { commandLine } from "../terminal/shell.ts";
-import { timeText } from "../terminal/text.ts";
+import { inOneLine, timeText } from "../terminal/text.ts";
 
 type Labels = Readonly<Record<string, string>>;
 type Expecting = { readonly ifRevision?: { readonly revision: number } };
@@ -33,6 +33,7 @@ const ends = {
 /** Describes the verbs. */
 export function define(command: Command): void {
   defineStart(command);
+  defineLs(command);
   withClusterFlags(command.command("show"), "table")
     .description("show a rollout's steps and progress")
     .argument("<key>", "key with a rollout in progress")
@@ -76,6 +77,30 @@ export function define(command: Command): void {
         }),
       );
   }
+}
+
+function defineLs(command: Command): void {
+  withClusterFlags(command.command("ls"), "table")
+    .description("list the rollouts in progress")
+    .argument("[prefix]", "list only keys with this prefix", "")
+    .addHelpText("after", examples("keyhold rollout ls flags/"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, prefix) => {
+        const items = [];
+        for await (const page of pagesOf((next) => client.config.list({ prefix, limit: 1000, ...next }))) {
+          if (!page.ok) return failWith("listing rollouts", page.error);
+          for (const { key, rollout, updatedAt } of page.value.items) if (rollout) items.push({ key, ...rollout, updatedAt });
+        }
+        if (items.length === 0) say("No rollouts are in progress.");
+        const rows = items.map(({ key, value, percent, step, steps: all, updatedAt }) => [
+          ...[key, inOneLine(shownValue(value), 60), percent],
+          ...[`${step + 1} of ${all.length}`, updatedAt],
+        ]);
+        const people = { heads: ["KEY", "NEW VALUE", "PERCENT", "STEP", "RUNNING SINCE"], rows };
+        await print({ data: items, items, raw: items.map(({ key }) => key).join("\n"), people });
+        return "ok";
+      }),
+    );
 }
 
 function defineStart(command: Command): void {

@@ -1,0 +1,158 @@
+/**
+ * Runs subcommands inside the test process, against one node.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Command } from "commander";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
+import { verbs } from "../../src/cli/verb-list.ts";
+import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { must } from "../client/test-cluster-clients.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "keyhold-everyday-"));
+let cluster: TestCluster;
+let client: KeyholdClient;
+beforeAll(async () => {
+  cluster = await createTestCluster();
+  client = createClient({ endpoints: cluster.endpoints });
+});
+afterAll(async () => {
+  client.close();
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+async function keyhold(name: string, ...args: string[]) {
+  const ended = { status: 0 as unknown, stdout: "", stderr: "" };
+  const command = new Command(name).exitOverride().configureOutput({ writeErr: () => {} });
+  (await verbs.find((verb) => verb.name === name)?.load())?.define(command, verbs);
+  const spies = [
+    vi.spyOn(process.stdout, "write").mockImplementation((text) => Boolean((ended.stdout += text))),
+    vi.spyOn(console, "error").mockImplementation((text) => (ended.stderr += text)),
+  ];
+  vi.stubEnv("KEYHOLD_ENDPOINTS", cluster.endpoints.join());
+  try {
+    await command.parseAsync(args, { from: "user" });
+    return { ...ended, status: process.exitCode };
+  } finally {
+    process.exitCode = undefined;
+    for (const spy of spies) spy.mockRestore();
+    vi.unstubAllEnvs();
+  }
+}
+
+const valuesUnder = async (prefix: string) =>
+  Object.fromEntries((await must(client.config.list({ prefix }))).items.map(({ key, value }) => [key, value]));
+
+/** Returns a time after every earlier write and before every later one. */
+async function instant(): Promise<string> {
+  const nowMs = Date.now();
+  await vi.waitUntil(() => Date.now() > nowMs, { interval: 1 });
+  return new Date(nowMs).toISOString();
+}
+
+test("cp keeps types and digits, and overwrites only with --force", async () => {
+  await must(client.config.put("cp/a/bytes", new Uint8Array([0, 255])));
+  await must(client.config.put("cp/a/text", "1.10", { contentType: "text/plain" }));
+  await must(
+    client.config.put("cp/a/long", new TextEncoder().encode("12345678901234567890"), { contentType: "application/json" }),
+  );
+  await must(client.config.put("cp/b/text", "old"));
+  expect(await keyhold("cp", "cp/a/", "cp/b/")).toMatchObject({ status: 4, stderr: expect.stringContaining("cp/b/text exists") });
+  expect(await keyhold("cp", "cp/a/", "cp/b/", "-f", "--dry-run")).toMatchObject({ status: 0 });
+  expect(await valuesUnder("cp/b/")).toEqual({ "cp/b/text": "old" });
+  expect(await keyhold("cp", "cp/a/", "cp/b/", "-f")).toMatchObject({ status: 0 });
+  expect(await must(client.config.get("cp/b/text"))).toMatchObject({ value: "1.10", contentType: "text/plain" });
+  expect((await must(client.config.get("cp/b/bytes"))).value).toEqual(new Uint8Array([0, 255]));
+  expect((await keyhold("get", "cp/b/long")).stdout.trim()).toBe("12345678901234567890");
+  expect(Object.keys(await valuesUnder("cp/a/"))).toHaveLength(3);
+});
+
+test("mv keeps the lease, and moves more keys than one transaction holds", async () => {
+  const { leaseId } = await must(client.leases.grant({ ttlMs: 600_000 }));
+  await Promise.all(Array.from({ length: 70 }, (_, i) => must(client.config.put(`mv/a/${i}`, i, { leaseId }))));
+  expect(await keyhold("mv", "mv/a/", "mv/a/deeper/")).toMatchObject({ status: 2 });
+  expect(await keyhold("mv", "mv/a/0", "mv/a/")).toMatchObject({ status: 2 });
+  expect(await keyhold("mv", "mv/none", "mv/other")).toMatchObject({ status: 3 });
+  expect(await keyhold("mv", "mv/a/0", "mv/b/")).toMatchObject({ status: 0 });
+  expect(await keyhold("mv", "mv/a/", "mv/b/")).toMatchObject({ status: 0 });
+  expect(await valuesUnder("mv/")).toEqual(Object.fromEntries(Array.from({ length: 70 }, (_, i) => [`mv/b/${i}`, i])));
+  expect(await must(client.config.get("mv/b/69"))).toMatchObject({ leaseId });
+});
+
+test("rollout ls lists only rollouts, and mv does not drop one", async () => {
+  for (const key of ["flags/a", "flags/b"]) await must(client.config.put(key, "old"));
+  await must(client.config.rollouts.start("flags/b", "new", { steps: [{ percent: 5 }] }));
+  expect(JSON.parse((await keyhold("rollout", "ls", "-o", "json")).stdout)).toMatchObject([{ key: "flags/b", percent: 5 }]);
+  expect(await keyhold("mv", "flags/b", "flags/c")).toMatchObject({ status: 4 });
+});
+
+test("lock ls shows every holder", async () => {
+  for (const owner of ["ann", "bob"]) await must(client.locks.acquire("shared", { ttlMs: 600_000, limit: 2, owner }));
+  expect((await keyhold("lock", "ls")).stdout).toMatch(/shared +ann .*\nshared +bob /);
+});
+
+test("edit accepts a key that is longer than a file name", async () => {
+  const key = "k".repeat(400);
+  vi.stubEnv("VISUAL", "echo 2 >");
+  expect(await keyhold("edit", key)).toMatchObject({ status: 0 });
+  expect((await must(client.config.get(key))).value).toBe(2);
+});
+
+test("an unusable token file is named as the cause", async () => {
+  const file = join(directory, "token");
+  for (const [text, why] of [
+    ["\n", "is empty"],
+    ["one\ntwo", "must be a single token"],
+  ]) {
+    writeFileSync(file, text);
+    const stderr = expect.stringContaining(`the token file ${file} ${why}`);
+    expect(await keyhold("whoami", "--token", `@${file}`)).toMatchObject({ status: 2, stderr });
+  }
+});
+
+test("render resolves references only on request, and rejects a broken one", async () => {
+  const file = join(directory, "template");
+  writeFileSync(file, "{{ web/db }}");
+  await must(client.config.put("web/db", { $ref: "keyhold:hosts/db" }));
+  expect(await keyhold("render", file, "--resolve")).toMatchObject({ status: 4, stderr: expect.stringContaining("hosts/db") });
+  await must(client.config.put("hosts/db", "db1"));
+  expect(await keyhold("render", file, "--resolve")).toMatchObject({ status: 0, stdout: "db1" });
+  expect((await keyhold("render", file)).stdout).toContain("$ref");
+});
+
+test("the history of a prefix includes deletions, and a rollback to a time undoes them", async () => {
+  await must(client.config.put("past/a", 1));
+  await must(client.config.put("past/b", 1));
+  const good = await instant();
+  await must(client.config.delete("past/a"));
+  await must(client.config.put("past/c", 1));
+  await must(client.config.put("elsewhere", 1));
+  const changes = JSON.parse((await keyhold("history", "past/", "-o", "json")).stdout);
+  expect(changes.map(({ kind, key }) => `${kind} ${key}`)).toEqual([
+    ...["configPut past/c", "configDeleted past/a", "configPut past/b", "configPut past/a"],
+  ]);
+  expect(await keyhold("rollback", "past/", "--to", good)).toMatchObject({ status: 0 });
+  expect(await valuesUnder("past/")).toEqual({ "past/a": 1, "past/b": 1 });
+});
+
+test.each(["2026-02-30", "yesterday", "9999-01-01", "2020-01-01T25:00"])("rollback rejects the time %s", async (time) => {
+  await expect(keyhold("rollback", "past/", "--to", time)).rejects.toMatchObject({ code: "commander.invalidArgument" });
+});
+
+test("after a compaction, rollback accepts only times that the history still covers", async () => {
+  await must(client.config.put("old/a", 1));
+  const lost = await instant();
+  const { modRevision } = await must(client.config.put("old/a", 2));
+  await must(client.config.put("elsewhere", 2));
+  const covered = await instant();
+  await must(client.config.put("old/a", 3));
+  await must(client.cluster.compact(modRevision));
+  await vi.waitUntil(async () => (await must(client.cluster.status())).compactRevision === modRevision, { timeout: 30_000 });
+  expect(await keyhold("rollback", "old/", "--to", lost)).toMatchObject({ status: 3 });
+  expect((await keyhold("history", "old/")).stderr).toContain("were compacted");
+  expect(await keyhold("rollback", "old/", "--to", covered)).toMatchObject({ status: 0 });
+  expect(await valuesUnder("old/")).toEqual({ "old/a": 2 });
+});
