@@ -23,7 +23,6 @@ export async function generate(): Promise<ReadonlyMap<string, string>> {
     rootTypes: true,
     rootTypesNoSchemaPrefix: true,
     immutable: true,
-    defaultNonNullable: false,
     silent: true,
   });
   return new Map([

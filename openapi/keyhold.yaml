@@ -164,7 +164,7 @@ paths:
               schema: { $ref: "#/components/schemas/ConfigEntry" }
               example: { key: payments/db/pool, value: { size: 20 }, contentType: application/json, version: 3, createRevision: 7, modRevision: 41, leaseId: null, author: null, comment: more load, updatedAt: "2026-11-21T08:00:00.000Z" }
             "*/*":
-              schema: { description: "The value's bytes, with `raw`." }
+              schema: { type: string, format: binary, description: "The value's bytes, with `raw`." }
         "304":
           description: The key matches `If-None-Match`.
           headers:
@@ -2797,7 +2797,7 @@ paths:
         - name: after
           in: query
           description: Only records with a higher number.
-          schema: { type: integer, minimum: 0, maximum: 9007199254740991 }
+          schema: { type: integer, format: int64, minimum: 0, maximum: 9007199254740991 }
         - $ref: "#/components/parameters/Limit"
         - $ref: "#/components/parameters/Cursor"
         - $ref: "#/components/parameters/Timeout"
@@ -3050,7 +3050,7 @@ components:
     Keyhold-Term:
       description: The responding node's Raft term.
       required: true
-      schema: { type: integer, minimum: 0, maximum: 9007199254740991 }
+      schema: { type: integer, format: int64, minimum: 0, maximum: 9007199254740991 }
     Keyhold-Served-By:
       description: The responding node's id.
       required: true
@@ -3078,7 +3078,7 @@ components:
         For stale reads, the time since the node last heard from a leader (0 on the leader). The data may be that old, or older
         while the node catches up. Absent if the node has had no contact with a leader since it started.
       required: false
-      schema: { type: integer, minimum: 0 }
+      schema: { type: integer, format: int64, minimum: 0 }
     ETag:
       description: The key's modRevision, in quotes.
       required: true
@@ -3086,7 +3086,7 @@ components:
     Retry-After:
       description: The delay in seconds, at least 1.
       required: true
-      schema: { type: integer, minimum: 1 }
+      schema: { type: integer, format: int64, minimum: 1 }
 
   responses:
     Unauthenticated:
@@ -3174,7 +3174,7 @@ components:
       description: "`lock_held`, `already_held`, `wait_timeout`, `wait_cancelled`"
       headers:
         <<: *problemHeaders
-        Retry-After: { description: "With `lock_held`: the seconds until the hold expires, unless it is renewed or released.", schema: { type: integer, minimum: 1 } }
+        Retry-After: { description: "With `lock_held`: the seconds until the hold expires, unless it is renewed or released.", schema: { type: integer, format: int64, minimum: 1 } }
       content:
         application/problem+json:
           schema:
@@ -3395,7 +3395,7 @@ components:
       description: "`already_member`, `id_reused`, `too_many_members`, `membership_limit`, `change_in_progress`, `transfer_in_progress`"
       headers:
         <<: *problemHeaders
-        Retry-After: { description: "With `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
+        Retry-After: { description: "With `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, format: int64, minimum: 1 } }
       content:
         application/problem+json:
           schema:
@@ -3410,7 +3410,7 @@ components:
       description: "`no_live_majority`, `last_voter`, `change_in_progress`, `transfer_in_progress`"
       headers:
         <<: *problemHeaders
-        Retry-After: { description: "With `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
+        Retry-After: { description: "With `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, format: int64, minimum: 1 } }
       content:
         application/problem+json:
           schema:
@@ -3423,7 +3423,7 @@ components:
       description: "`no_live_majority`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`"
       headers:
         <<: *problemHeaders
-        Retry-After: { description: "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
+        Retry-After: { description: "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, format: int64, minimum: 1 } }
       content:
         application/problem+json:
           schema:
@@ -3437,7 +3437,7 @@ components:
       description: "`no_live_majority`, `already_member`, `not_learner`, `not_caught_up`, `instance_unknown`, `change_in_progress`, `transfer_in_progress`"
       headers:
         <<: *problemHeaders
-        Retry-After: { description: "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
+        Retry-After: { description: "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, format: int64, minimum: 1 } }
       content:
         application/problem+json:
           schema:
@@ -3453,7 +3453,7 @@ components:
       description: "`no_transfer_target`, `transfer_timed_out`, `transfer_in_progress`"
       headers:
         <<: *problemHeaders
-        Retry-After: { description: "With `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, minimum: 1 } }
+        Retry-After: { description: "With `change_in_progress` and `transfer_in_progress`.", schema: { type: integer, format: int64, minimum: 1 } }
       content:
         application/problem+json:
           schema:
@@ -3490,18 +3490,21 @@ components:
     # ---- scalar types
     Revision:
       type: integer
+      format: int64
       minimum: 0
       maximum: 9007199254740991
       description: The store's change counter. An empty store has revision 0.
       example: 42
     Fence:
       type: integer
+      format: int64
       minimum: 1
       maximum: 9007199254740991
       description: "A fencing token: the revision at which the hold was granted."
       example: 44
     Ticket:
       type: integer
+      format: int64
       minimum: 1
       maximum: 9007199254740991
       description: "Identifies a waiter: the revision at which it joined the queue."
@@ -3543,6 +3546,7 @@ components:
         the lock. It is less than `ttlMs` for an existing lease and in the response to a retry, where it is the only field that is
         recomputed. It is 0 if the lease or hold has since ended. Older nodes omit it.
       type: integer
+      format: int64
       minimum: 0
     TtlMs:
       type: integer
@@ -3565,6 +3569,7 @@ components:
       example: worker-1
     RemainingMs:
       type: integer
+      format: int64
       minimum: 0
       description: The remaining time when the response was created, in milliseconds of cluster time.
 
@@ -3583,7 +3588,7 @@ components:
           const: base64
           description: Present if `value` is base64.
         contentType: { type: string, example: application/json }
-        version: { type: integer, minimum: 1, description: "The number of writes since the key was created, starting at 1." }
+        version: { type: integer, format: int64, minimum: 1, description: "The number of writes since the key was created, starting at 1." }
         createRevision: { $ref: "#/components/schemas/Revision" }
         modRevision: { $ref: "#/components/schemas/Revision" }
         leaseId:
@@ -3629,16 +3634,16 @@ components:
       properties:
         key: { $ref: "#/components/schemas/Key" }
         created: { type: boolean }
-        version: { type: integer, minimum: 1 }
+        version: { type: integer, format: int64, minimum: 1 }
         createRevision: { $ref: "#/components/schemas/Revision" }
         modRevision: { $ref: "#/components/schemas/Revision" }
     AddRequest:
       type: object
       additionalProperties: false
       properties: &addFields
-        by: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The amount to add. Defaults to 1. }
-        min: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The minimum allowed sum. }
-        max: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The maximum allowed sum. }
+        by: { type: integer, format: int64, minimum: -9007199254740991, maximum: 9007199254740991, description: The amount to add. Defaults to 1. }
+        min: { type: integer, format: int64, minimum: -9007199254740991, maximum: 9007199254740991, description: The minimum allowed sum. }
+        max: { type: integer, format: int64, minimum: -9007199254740991, maximum: 9007199254740991, description: The maximum allowed sum. }
         expect:
           description: |
             The precondition: `absent` to create only, `exists` to update only, or the modRevision that the key must have.
@@ -3650,9 +3655,9 @@ components:
       required: [key, value, created, version, createRevision, modRevision]
       properties:
         key: { $ref: "#/components/schemas/Key" }
-        value: { type: integer, minimum: -9007199254740991, maximum: 9007199254740991, description: The value after the addition. }
+        value: { type: integer, format: int64, minimum: -9007199254740991, maximum: 9007199254740991, description: The value after the addition. }
         created: { type: boolean }
-        version: { type: integer, minimum: 1 }
+        version: { type: integer, format: int64, minimum: 1 }
         createRevision: { $ref: "#/components/schemas/Revision" }
         modRevision: { $ref: "#/components/schemas/Revision" }
     ConfigDeleted:
@@ -3672,15 +3677,16 @@ components:
           type: boolean
         commentRequired: { description: Every put must have a comment for the history., type: boolean }
         approvalRequired: { description: "One principal must stage each change, and another must approve it with `approveChange`.", type: boolean }
-        keysMax: { description: The maximum number of keys. Deletes are always allowed., type: integer, minimum: 0 }
-        bytesMax: { description: "The maximum total size of the values, in bytes. Deletes, and writes that do not grow a value, are always allowed.", type: integer, minimum: 0 }
+        keysMax: { description: The maximum number of keys. Deletes are always allowed., type: integer, format: int64, minimum: 0 }
+        bytesMax: { description: "The maximum total size of the values, in bytes. Deletes, and writes that do not grow a value, are always allowed.", type: integer, format: int64, minimum: 0 }
         keptVersionsMax:
           description: |
             How many versions of each key to retain after they leave the store-wide history window. If `keptMsMax` is also set, a
             version is retained only while both allow it.
           type: integer
+          format: int64
           minimum: 0
-        keptMsMax: { description: "How long to retain versions after they leave the history window, in milliseconds.", type: integer, minimum: 0 }
+        keptMsMax: { description: "How long to retain versions after they leave the history window, in milliseconds.", type: integer, format: int64, minimum: 0 }
       example: { preconditionRequired: true, keysMax: 1000 }
     Policies:
       type: object
@@ -3694,8 +3700,8 @@ components:
             properties:
               prefix: { description: The prefix that the policy applies to., type: string }
               policy: { $ref: "#/components/schemas/Policy" }
-              keys: { type: integer, minimum: 0 }
-              bytes: { description: The total size of the values under the prefix., type: integer, minimum: 0 }
+              keys: { type: integer, format: int64, minimum: 0 }
+              bytes: { description: The total size of the values under the prefix., type: integer, format: int64, minimum: 0 }
               counting: { description: True while the cluster is still counting the keys that existed before the policy., type: boolean }
     ConfigResolved:
       type: object
@@ -3850,8 +3856,8 @@ components:
           description: The principal's lease quota and current usage. Absent if there is no quota.
           required: [max, count]
           properties:
-            max: { type: integer, minimum: 0 }
-            count: { type: integer, minimum: 0 }
+            max: { type: integer, format: int64, minimum: 0 }
+            count: { type: integer, format: int64, minimum: 0 }
     PrincipalLimits:
       type: object
       additionalProperties: false
@@ -3886,7 +3892,7 @@ components:
       required: [principal]
       properties:
         principal: { $ref: "#/components/schemas/IdentityName" }
-        expiresInMs: { type: integer, minimum: 1000, maximum: 315360000000, description: "How long the token is valid, in milliseconds from now. By default it never expires." }
+        expiresInMs: { type: integer, format: int64, minimum: 1000, maximum: 315360000000, description: "How long the token is valid, in milliseconds from now. By default it never expires." }
         label: { type: string, maxLength: 256, description: "A description, such as where the token is used." }
     TokenCreated:
       type: object
@@ -3910,7 +3916,7 @@ components:
       type: object
       required: [number, at, action, target, about, principal, tokenId, address, requestId]
       properties:
-        number: { type: integer, minimum: 1 }
+        number: { type: integer, format: int64, minimum: 1 }
         at: { type: string, format: date-time }
         action: { $ref: "#/components/schemas/AuditAction" }
         target: { type: string, description: "The name of the role, principal or lock, or the id of the token, lease, member or store." }
@@ -4023,7 +4029,7 @@ components:
       properties:
         name: { $ref: "#/components/schemas/Key" }
         ticket: { $ref: "#/components/schemas/Ticket" }
-        position: { type: integer, minimum: 1, description: "The position in the queue, where 1 is next. It may include waiters that are about to expire." }
+        position: { type: integer, format: int64, minimum: 1, description: "The position in the queue, where 1 is next. It may include waiters that are about to expire." }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         ttlMs: { $ref: "#/components/schemas/TtlMs" }
         remainingMs: { $ref: "#/components/schemas/GrantRemainingMs" }
@@ -4094,7 +4100,7 @@ components:
       required: [ticket, position, owner, remainingMs, leaseId, ttlMs]
       properties:
         ticket: { $ref: "#/components/schemas/Ticket" }
-        position: { type: integer, minimum: 1 }
+        position: { type: integer, format: int64, minimum: 1 }
         owner: { type: [string, "null"] }
         remainingMs: { $ref: "#/components/schemas/RemainingMs" }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
@@ -4116,8 +4122,8 @@ components:
                   ttlMs: { $ref: "#/components/schemas/TtlMs" }
                   remainingMs: { $ref: "#/components/schemas/RemainingMs" }
                   releaseAsked: { $ref: "#/components/schemas/ReleaseAsked" }
-        delayMs: { type: integer, minimum: 0, description: "The remaining lock delay, during which the lock is not granted. Absent if there is none." }
-        queueLength: { type: integer, minimum: 0 }
+        delayMs: { type: integer, format: int64, minimum: 0, description: "The remaining lock delay, during which the lock is not granted. Absent if there is none." }
+        queueLength: { type: integer, format: int64, minimum: 0 }
         queue: { type: array, description: "The first waiters, in queue order.", items: { $ref: "#/components/schemas/LockWaiter" } }
     LockPage:
       type: object
@@ -4142,7 +4148,7 @@ components:
       description: |
         If this hold ends without being released, the lock is not granted again for this many milliseconds. This lets late writes
         drain when a resource cannot check fencing tokens.
-    HoldCount: { type: integer, minimum: 1, description: The number of acquisitions that are not yet released. Absent unless the hold was re-entered. }
+    HoldCount: { type: integer, format: int64, minimum: 1, description: The number of acquisitions that are not yet released. Absent unless the hold was re-entered. }
     Expired: { const: true, description: "Present if the lease expired, as opposed to being revoked." }
     LocksRequest:
       type: object
@@ -4200,7 +4206,7 @@ components:
       properties:
         name: { $ref: "#/components/schemas/Key" }
         leader: { oneOf: [{ $ref: "#/components/schemas/Participant" }, { type: "null" }] }
-        waiting: { type: integer, minimum: 0, description: The number of other candidates. }
+        waiting: { type: integer, format: int64, minimum: 0, description: The number of other candidates. }
     CampaignRequest:
       type: object
       additionalProperties: false
@@ -4275,8 +4281,8 @@ components:
       properties:
         key: { $ref: "#/components/schemas/Key" }
         passed: { type: boolean }
-        round: { type: integer, minimum: 1 }
-        position: { type: integer, minimum: 1, description: "The order of arrival, from 1 to `parties`." }
+        round: { type: integer, format: int64, minimum: 1 }
+        position: { type: integer, format: int64, minimum: 1, description: "The order of arrival, from 1 to `parties`." }
         ticket: { $ref: "#/components/schemas/BarrierTicket" }
     ValueChange:
       type: object
@@ -4326,7 +4332,7 @@ components:
       required: [percent]
       properties:
         percent: { type: integer, minimum: 0, maximum: 100 }
-        forMs: { type: integer, minimum: 1, maximum: 2592000000, description: "The step's duration in milliseconds. Only the last step may omit it, and then lasts until the rollout is promoted or aborted." }
+        forMs: { type: integer, format: int64, minimum: 1, maximum: 2592000000, description: "The step's duration in milliseconds. Only the last step may omit it, and then lasts until the rollout is promoted or aborted." }
     RolloutLabels:
       type: object
       description: If not empty, clients with all of these labels get the new value in every step.
@@ -4359,7 +4365,7 @@ components:
       properties:
         value: {}
         percent: { type: integer, minimum: 0, maximum: 100, description: The current step's percentage. }
-        step: { type: integer, minimum: 0, description: The current step's index. }
+        step: { type: integer, format: int64, minimum: 0, description: The current step's index. }
         steps: { type: array, items: { $ref: "#/components/schemas/RolloutStep" } }
         labels: { $ref: "#/components/schemas/RolloutLabels" }
         healthKey: { type: [string, "null"] }
@@ -4379,7 +4385,7 @@ components:
     DumpLine:
       oneOf:
         - { $ref: "#/components/schemas/ConfigEntry" }
-        - { type: object, required: [revision, count], properties: { revision: { $ref: "#/components/schemas/Revision" }, count: { type: integer, minimum: 0 } } }
+        - { type: object, required: [revision, count], properties: { revision: { $ref: "#/components/schemas/Revision" }, count: { type: integer, format: int64, minimum: 0 } } }
     Compaction:
       type: object
       additionalProperties: false
@@ -4395,8 +4401,7 @@ components:
         operations: { type: array, minItems: 1, maxItems: 512, items: { $ref: "#/components/schemas/BatchOperation" } }
         inOrder:
           type: boolean
-          default: true
-          description: Whether operations on the same key, lock or lease run in batch order.
+          description: Whether operations on the same key, lock or lease run in batch order. Defaults to true.
     BatchOperation:
       description: |
         An operation from this spec, named by its `operationId`, with its parameters. `idempotencyKey` and `requestSince`
@@ -4436,7 +4441,7 @@ components:
             For a JSON content type, the JSON itself. It is reserialized, not stored byte for byte, but numbers keep all their
             digits. For `text/*`, a string. With `encoding: base64`, the bytes, for any content type.
         encoding: { const: base64 }
-        contentType: { type: string, default: application/json }
+        contentType: { type: string, description: Defaults to `application/json`. }
         expect:
           description: |
             The precondition: `absent` to create only, `exists` to overwrite only, or the modRevision that the key must have.
@@ -4578,7 +4583,7 @@ components:
         expect:
           description: "The precondition: `absent`, `exists`, or the modRevision that the key must have."
           oneOf: [{ type: string, enum: [absent, exists] }, { $ref: "#/components/schemas/Revision" }]
-        version: { type: integer, minimum: 0, maximum: 9007199254740991, description: "The version that the key must have, or 0 if it must not exist." }
+        version: { type: integer, format: int64, minimum: 0, maximum: 9007199254740991, description: "The version that the key must have, or 0 if it must not exist." }
         value: { description: "The stored bytes must equal those that a transaction would write for this `value`, `encoding` and `contentType`. Transactions store JSON without whitespace." }
         encoding: { const: base64 }
         contentType: { type: string }
@@ -4595,7 +4600,7 @@ components:
         value: { description: "The value, encoded as in `PutConfigOperation`." }
         delete: { const: true }
         encoding: { const: base64 }
-        contentType: { type: string, default: application/json }
+        contentType: { type: string, description: Defaults to `application/json`. }
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         comment: { type: string, maxLength: 1024 }
     TransactionAnswer:
@@ -4603,7 +4608,7 @@ components:
       required: [succeeded, unmet, revision]
       properties:
         succeeded: { type: boolean, description: "Whether all conditions held." }
-        unmet: { type: [integer, "null"], minimum: 0, description: The zero-based index of the first condition that did not hold. }
+        unmet: { type: [integer, "null"], format: int64, minimum: 0, description: The zero-based index of the first condition that did not hold. }
         reads: { type: array, description: "The results of `reads`, if the request had any. As in a batch, they may total 1 MiB.", items: { $ref: "#/components/schemas/BatchAnswer" } }
         revision: { $ref: "#/components/schemas/Revision" }
 
@@ -4623,10 +4628,11 @@ components:
         format: { const: 1 }
         storeId: { type: string }
         clusterId: { type: string }
-        clusterVersion: { type: integer, minimum: 1 }
+        clusterVersion: { type: integer, format: int64, minimum: 1 }
         revision: { $ref: "#/components/schemas/Revision" }
         migratedRevision:
           type: integer
+          format: int64
           minimum: 0
           description: |
             The last revision written in storage format 2, if the store was migrated from it. A key under `_schemas/` or `_policies/`
@@ -4644,7 +4650,7 @@ components:
         value: { type: string }
         encoding: { const: base64 }
         contentType: { type: string }
-        version: { type: integer, minimum: 1 }
+        version: { type: integer, format: int64, minimum: 1 }
         createRevision: { $ref: "#/components/schemas/Revision" }
         modRevision: { $ref: "#/components/schemas/Revision" }
         leaseId: { type: [string, "null"] }
@@ -4671,7 +4677,7 @@ components:
       required: [kind, lines, sha256]
       properties:
         kind: { const: end }
-        lines: { type: integer, minimum: 1, description: "The number of preceding lines, including the header." }
+        lines: { type: integer, format: int64, minimum: 1, description: "The number of preceding lines, including the header." }
         sha256: { type: string, pattern: "^[0-9a-f]{64}$", description: The SHA-256 of all bytes before this line. }
       example: { kind: end, lines: 2, sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 }
 
@@ -4702,18 +4708,18 @@ components:
         storeId: { type: string, description: "A random id, generated when the cluster was created. Revisions and fencing tokens from different stores are not comparable." }
         nodeId: { type: string }
         role: { type: string, enum: [follower, preCandidate, candidate, leader] }
-        term: { type: integer, minimum: 0 }
+        term: { type: integer, format: int64, minimum: 0 }
         leaderId: { type: [string, "null"] }
-        commitIndex: { type: integer, minimum: 0 }
-        appliedIndex: { type: integer, minimum: 0 }
-        firstIndex: { type: integer, minimum: 0 }
-        lastIndex: { type: integer, minimum: 0 }
+        commitIndex: { type: integer, format: int64, minimum: 0 }
+        appliedIndex: { type: integer, format: int64, minimum: 0 }
+        firstIndex: { type: integer, format: int64, minimum: 0 }
+        lastIndex: { type: integer, format: int64, minimum: 0 }
         revision: { $ref: "#/components/schemas/Revision" }
         compactRevision: { $ref: "#/components/schemas/Revision" }
-        clusterTimeMs: { type: integer, minimum: 0 }
-        clusterVersion: { type: integer, minimum: 1, description: The highest command version that may be written. It increases once every member supports the next version. }
-        stateBytes: { type: integer, minimum: 0, description: "The state's size for quota purposes, including history. It is the same on every node." }
-        stateBytesMax: { type: integer, minimum: 1, description: "The storage quota: the smallest capacity among the members. Writes beyond it fail with `quota_exceeded`." }
+        clusterTimeMs: { type: integer, format: int64, minimum: 0 }
+        clusterVersion: { type: integer, format: int64, minimum: 1, description: The highest command version that may be written. It increases once every member supports the next version. }
+        stateBytes: { type: integer, format: int64, minimum: 0, description: "The state's size for quota purposes, including history. It is the same on every node." }
+        stateBytesMax: { type: integer, format: int64, minimum: 1, description: "The storage quota: the smallest capacity among the members. Writes beyond it fail with `quota_exceeded`." }
         quarantined: { type: boolean, description: "True if this node's disk lost part of the log. Until a leader has resent it, the node does not vote, and stale reads fail with `recovering`." }
         voteWithheld: { type: [string, "null"], description: "Why this node does not vote at the moment, as text for an operator; null when it votes. Nodes of release 0.1 omit it." }
         joint: { type: boolean, description: "True during joint consensus, when decisions need a quorum of both the old and the new voters." }
@@ -4723,10 +4729,10 @@ components:
           description: The snapshot that this node is receiving, or null.
           oneOf: [{ $ref: "#/components/schemas/SnapshotProgress" }, { type: "null" }]
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
-        pendingProposals: { type: integer, minimum: 0 }
-        pendingReads: { type: integer, minimum: 0 }
-        watches: { type: integer, minimum: 0 }
-        certificateDaysLeft: { type: [integer, "null"], description: "Whole days until one of this node's certificates expires. Negative if it has expired, and null if the node has no certificate." }
+        pendingProposals: { type: integer, format: int64, minimum: 0 }
+        pendingReads: { type: integer, format: int64, minimum: 0 }
+        watches: { type: integer, format: int64, minimum: 0 }
+        certificateDaysLeft: { type: [integer, "null"], format: int64, description: "Whole days until one of this node's certificates expires. Negative if it has expired, and null if the node has no certificate." }
       example: { clusterId: c1, storeId: s1, nodeId: n1, role: leader, term: 4, leaderId: n1, commitIndex: 90, appliedIndex: 90, firstIndex: 1, lastIndex: 90, revision: 42, compactRevision: 0, clusterTimeMs: 120000, clusterVersion: 1, stateBytes: 4096, stateBytesMax: 2147483648, quarantined: false, joint: false, removed: [], snapshotsSending: [], snapshotReceiving: null, members: [{ id: n1, kind: voter, apiUrl: "http://127.0.0.1:7001", peerUrl: "http://127.0.0.1:7101", matchIndex: 90, lagEntries: 0, version: 1 }], pendingProposals: 0, pendingReads: 0, watches: 0, certificateDaysLeft: null }
     Member:
       type: object
@@ -4736,17 +4742,17 @@ components:
         kind: { type: string, enum: [voter, learner, leaving] }
         apiUrl: { type: string }
         peerUrl: { type: string }
-        matchIndex: { type: [integer, "null"], minimum: 0, description: The highest index at which the member's log is known to match the leader's. Null unless the responding node is the leader. }
-        lagEntries: { type: [integer, "null"], minimum: 0, description: The number of the leader's entries that the member has not acknowledged. Null unless the responding node is the leader. }
-        version: { type: [integer, "null"], minimum: 1, description: The highest cluster version that the member supports. Null until it has published one. }
+        matchIndex: { type: [integer, "null"], format: int64, minimum: 0, description: The highest index at which the member's log is known to match the leader's. Null unless the responding node is the leader. }
+        lagEntries: { type: [integer, "null"], format: int64, minimum: 0, description: The number of the leader's entries that the member has not acknowledged. Null unless the responding node is the leader. }
+        version: { type: [integer, "null"], format: int64, minimum: 1, description: The highest cluster version that the member supports. Null until it has published one. }
     SnapshotProgress:
       type: object
       description: The progress of a snapshot transfer.
       required: [peer, chunks, bytes]
       properties:
         peer: { type: string, description: The sending or receiving peer. }
-        chunks: { type: integer, minimum: 0 }
-        bytes: { type: integer, minimum: 0 }
+        chunks: { type: integer, format: int64, minimum: 0 }
+        bytes: { type: integer, format: int64, minimum: 0 }
     NodeId: { type: string, pattern: "^[a-z0-9][a-z0-9._-]{0,63}$" }
     NodeUrl: { type: string, maxLength: 320, pattern: "^https?://([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$", description: "`http://host:port`, without a path. The host must be ASCII; write an internationalized name in its `xn--` form." }
     AddMemberRequest:
@@ -4780,7 +4786,7 @@ components:
       required: [leaderId, term]
       properties:
         leaderId: { type: string }
-        term: { type: integer, minimum: 0 }
+        term: { type: integer, format: int64, minimum: 0 }
       example: { leaderId: n2, term: 5 }
     Health:
       type: object
@@ -4918,9 +4924,9 @@ components:
             code: { const: out_of_range }
             status: { const: 409 }
             title: { const: Counter out of range }
-            value: { type: integer, description: The key's current value. }
-            min: { type: integer }
-            max: { type: integer }
+            value: { type: integer, format: int64, description: The key's current value. }
+            min: { type: integer, format: int64 }
+            max: { type: integer, format: int64 }
     LeaseNotFoundProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -4972,7 +4978,7 @@ components:
             delayed: { const: true, description: True if the hold has ended and `remainingMs` is its remaining lock delay. }
             holder: { $ref: "#/components/schemas/LockHolder" }
             remainingMs: { $ref: "#/components/schemas/RemainingMs" }
-            queueLength: { type: integer, minimum: 0 }
+            queueLength: { type: integer, format: int64, minimum: 0 }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     UnauthenticatedProblem:
       allOf:
@@ -5127,7 +5133,7 @@ components:
             code: { const: too_large }
             status: { const: 413 }
             title: { const: Request is too large }
-            bytesMax: { type: integer, minimum: 1 }
+            bytesMax: { type: integer, format: int64, minimum: 1 }
     UnsupportedMediaTypeProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5215,8 +5221,8 @@ components:
             title: { const: Prefix quota exceeded }
             prefix: { description: The prefix that the policy applies to., type: string }
             unit: { type: string, enum: [keys, bytes] }
-            used: { type: integer, minimum: 0 }
-            limit: { type: integer, minimum: 0 }
+            used: { type: integer, format: int64, minimum: 0 }
+            limit: { type: integer, format: int64, minimum: 0 }
     LimitReachedProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5227,7 +5233,7 @@ components:
             status: { const: 429 }
             title: { const: Limit reached }
             limit: { type: string, enum: [leases, leasesPerPrincipal, queueLength, holdingsPerLease, holdCount, rollouts, waitersPerNode, roles, principals, tokens, waitersPerPrincipal, watchesPerPrincipal, watchesPerNode] }
-            max: { type: integer, minimum: 0 }
+            max: { type: integer, format: int64, minimum: 0 }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     QuotaExceededProblem:
       allOf:
@@ -5238,8 +5244,8 @@ components:
             code: { const: quota_exceeded }
             status: { const: 507 }
             title: { const: Storage quota exceeded }
-            used: { description: "The state's current size, in bytes.", type: integer, minimum: 0 }
-            limit: { description: "The quota in bytes: the smallest capacity among the members.", type: integer, minimum: 0 }
+            used: { description: "The state's current size, in bytes.", type: integer, format: int64, minimum: 0 }
+            limit: { description: "The quota in bytes: the smallest capacity among the members.", type: integer, format: int64, minimum: 0 }
     InternalProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5268,7 +5274,7 @@ components:
             status: { const: 503 }
             title: { const: Node is overloaded }
             limit: { type: string, description: "The limit that was reached. `schemaRestMs` is not a queue: it means that a schema took too long to validate a value and is temporarily suspended." }
-            max: { type: integer, minimum: 0 }
+            max: { type: integer, format: int64, minimum: 0 }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     ShuttingDownProblem:
       allOf:
@@ -5308,7 +5314,7 @@ components:
             status: { const: 429 }
             title: { const: Rate limit exceeded }
             limit: { type: string, enum: [requestsPerSecond, bytesPerSecond] }
-            max: { type: integer, minimum: 1 }
+            max: { type: integer, format: int64, minimum: 1 }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     RequestTimeoutProblem:
       allOf:
@@ -5410,7 +5416,7 @@ components:
             code: { const: too_many_members }
             status: { const: 409 }
             title: { const: Too many members }
-            max: { type: integer, minimum: 1 }
+            max: { type: integer, format: int64, minimum: 1 }
     MembershipLimitProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5420,7 +5426,7 @@ components:
             code: { const: membership_limit }
             status: { const: 409 }
             title: { const: Too many member ids }
-            max: { type: integer, minimum: 1 }
+            max: { type: integer, format: int64, minimum: 1 }
     NotMemberProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5446,8 +5452,8 @@ components:
             code: { const: not_caught_up }
             status: { const: 409 }
             title: { const: Learner has not caught up }
-            lagEntries: { type: integer, minimum: 0 }
-            behindEntries: { type: integer, minimum: 0, deprecated: true, description: The same as `lagEntries`. }
+            lagEntries: { type: integer, format: int64, minimum: 0 }
+            behindEntries: { type: integer, format: int64, minimum: 0, deprecated: true, description: The same as `lagEntries`. }
     InstanceUnknownProblem:
       allOf:
         - $ref: "#/components/schemas/Problem"
@@ -5519,8 +5525,8 @@ components:
             code: { const: upgrade_in_progress }
             status: { const: 503 }
             title: { const: Cluster upgrade in progress }
-            needs: { type: integer, minimum: 1, description: The cluster version that this write requires. }
-            clusterVersion: { type: integer, minimum: 1 }
+            needs: { type: integer, format: int64, minimum: 1, description: The cluster version that this write requires. }
+            clusterVersion: { type: integer, format: int64, minimum: 1 }
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     ForwardLoopProblem:
       allOf:
@@ -5534,6 +5540,7 @@ components:
             retryAfterMs: { $ref: "#/components/schemas/RetryAfterMs" }
     RetryAfterMs:
       type: integer
+      format: int64
       minimum: 0
       description: The minimum delay before a retry, in milliseconds. `Retry-After` has the same delay, rounded up to seconds.
 
@@ -5594,18 +5601,18 @@ components:
       properties:
         storeId: { type: string }
         node: { type: string }
-        term: { type: integer, minimum: 0 }
+        term: { type: integer, format: int64, minimum: 0 }
         revision: { $ref: "#/components/schemas/Revision" }
         compactRevision: { $ref: "#/components/schemas/Revision" }
         limits:
           type: object
           required: [watchesMax, targetsMax, unackedMax, messageBytesMax, progressMs]
           properties:
-            watchesMax: { type: integer, minimum: 1, description: The maximum number of open watches per socket. }
-            targetsMax: { type: integer, minimum: 1, description: The maximum number of targets per watch. }
-            unackedMax: { type: integer, minimum: 1, description: The maximum number of unacknowledged messages per watch. }
-            messageBytesMax: { type: integer, minimum: 1, description: The target message size. A message ends after the revision that takes its values past this size. }
-            progressMs: { type: integer, minimum: 1, description: The interval between `watch:progress` messages on an idle watch. }
+            watchesMax: { type: integer, format: int64, minimum: 1, description: The maximum number of open watches per socket. }
+            targetsMax: { type: integer, format: int64, minimum: 1, description: The maximum number of targets per watch. }
+            unackedMax: { type: integer, format: int64, minimum: 1, description: The maximum number of unacknowledged messages per watch. }
+            messageBytesMax: { type: integer, format: int64, minimum: 1, description: The target message size. A message ends after the revision that takes its values past this size. }
+            progressMs: { type: integer, format: int64, minimum: 1, description: The interval between `watch:progress` messages on an idle watch. }
     WatchOpen:
       type: object
       additionalProperties: false
@@ -5654,6 +5661,7 @@ components:
         leases: { type: array, items: { $ref: "#/components/schemas/Lease" } }
     WatchSeq:
       type: integer
+      format: int64
       minimum: 1
       description: |
         Numbers the `watch:snapshot` and `watch:events` messages of one watch, from 1. Present only if the watch was opened without
@@ -5684,7 +5692,7 @@ components:
       required: [revision, wallTimeMs, events]
       properties:
         revision: { $ref: "#/components/schemas/Revision" }
-        wallTimeMs: { type: integer, minimum: 0, description: "The leader's wall clock, in Unix milliseconds. Informational only." }
+        wallTimeMs: { type: integer, format: int64, minimum: 0, description: "The leader's wall clock, in Unix milliseconds. Informational only." }
         more: { const: true, description: True if the watch's next message has more events from the same revision. }
         events: { type: array, minItems: 1, items: { $ref: "#/components/schemas/WatchEvent" } }
     WatchEvent:
@@ -5752,7 +5760,7 @@ components:
         leaseId: { $ref: "#/components/schemas/LeaseId" }
         fence: { $ref: "#/components/schemas/Fence" }
         owner: { type: [string, "null"] }
-        count: { type: integer, minimum: 1 }
+        count: { type: integer, format: int64, minimum: 1 }
     LockReleaseAskedEvent:
       description: A client asked the holder to release the lock. The hold continues.
       allOf:
@@ -5846,8 +5854,8 @@ components:
         revision: { description: "With `future_revision`: the latest revision.", $ref: "#/components/schemas/Revision" }
         storeId: { type: string, description: "With `store_changed`: this node's store id." }
         limit: { type: string, description: "With `limit_reached` or `rate_limited`: the limit that was reached." }
-        max: { type: integer, description: "With `limit_reached` or `rate_limited`: the limit that was reached." }
-        retryAfterMs: { type: integer, description: "With `rate_limited`: the minimum delay before a retry." }
+        max: { type: integer, format: int64, description: "With `limit_reached` or `rate_limited`: the limit that was reached." }
+        retryAfterMs: { type: integer, format: int64, description: "With `rate_limited`: the minimum delay before a retry." }
     WatchClose:
       type: object
       additionalProperties: false

@@ -318,6 +318,8 @@ export const document: Record<string, unknown> = {
               },
               "*/*": {
                 "schema": {
+                  "type": "string",
+                  "format": "binary",
                   "description": "The value's bytes, with `raw`."
                 }
               }
@@ -7943,6 +7945,7 @@ export const document: Record<string, unknown> = {
             "description": "Only records with a higher number.",
             "schema": {
               "type": "integer",
+              "format": "int64",
               "minimum": 0,
               "maximum": 9007199254740991
             }
@@ -8459,6 +8462,7 @@ export const document: Record<string, unknown> = {
         "required": true,
         "schema": {
           "type": "integer",
+          "format": "int64",
           "minimum": 0,
           "maximum": 9007199254740991
         }
@@ -8504,6 +8508,7 @@ export const document: Record<string, unknown> = {
         "required": false,
         "schema": {
           "type": "integer",
+          "format": "int64",
           "minimum": 0
         }
       },
@@ -8519,6 +8524,7 @@ export const document: Record<string, unknown> = {
         "required": true,
         "schema": {
           "type": "integer",
+          "format": "int64",
           "minimum": 1
         }
       }
@@ -9027,6 +9033,7 @@ export const document: Record<string, unknown> = {
             "description": "With `lock_held`: the seconds until the hold expires, unless it is renewed or released.",
             "schema": {
               "type": "integer",
+              "format": "int64",
               "minimum": 1
             }
           }
@@ -10199,6 +10206,7 @@ export const document: Record<string, unknown> = {
             "description": "With `change_in_progress` and `transfer_in_progress`.",
             "schema": {
               "type": "integer",
+              "format": "int64",
               "minimum": 1
             }
           }
@@ -10255,6 +10263,7 @@ export const document: Record<string, unknown> = {
             "description": "With `change_in_progress` and `transfer_in_progress`.",
             "schema": {
               "type": "integer",
+              "format": "int64",
               "minimum": 1
             }
           }
@@ -10305,6 +10314,7 @@ export const document: Record<string, unknown> = {
             "description": "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.",
             "schema": {
               "type": "integer",
+              "format": "int64",
               "minimum": 1
             }
           }
@@ -10358,6 +10368,7 @@ export const document: Record<string, unknown> = {
             "description": "With `instance_unknown`, `change_in_progress` and `transfer_in_progress`.",
             "schema": {
               "type": "integer",
+              "format": "int64",
               "minimum": 1
             }
           }
@@ -10417,6 +10428,7 @@ export const document: Record<string, unknown> = {
             "description": "With `change_in_progress` and `transfer_in_progress`.",
             "schema": {
               "type": "integer",
+              "format": "int64",
               "minimum": 1
             }
           }
@@ -10599,6 +10611,7 @@ export const document: Record<string, unknown> = {
     "schemas": {
       "Revision": {
         "type": "integer",
+        "format": "int64",
         "minimum": 0,
         "maximum": 9007199254740991,
         "description": "The store's change counter. An empty store has revision 0.",
@@ -10606,6 +10619,7 @@ export const document: Record<string, unknown> = {
       },
       "Fence": {
         "type": "integer",
+        "format": "int64",
         "minimum": 1,
         "maximum": 9007199254740991,
         "description": "A fencing token: the revision at which the hold was granted.",
@@ -10613,6 +10627,7 @@ export const document: Record<string, unknown> = {
       },
       "Ticket": {
         "type": "integer",
+        "format": "int64",
         "minimum": 1,
         "maximum": 9007199254740991,
         "description": "Identifies a waiter: the revision at which it joined the queue.",
@@ -10660,6 +10675,7 @@ export const document: Record<string, unknown> = {
       "GrantRemainingMs": {
         "description": "The lease's remaining time when the response was created. Count it from when you sent the request, never from when the\nresponse arrived, because the node may have paused. If that leaves no time after a long wait, renew the lease before using\nthe lock. It is less than `ttlMs` for an existing lease and in the response to a retry, where it is the only field that is\nrecomputed. It is 0 if the lease or hold has since ended. Older nodes omit it.\n",
         "type": "integer",
+        "format": "int64",
         "minimum": 0
       },
       "TtlMs": {
@@ -10685,6 +10701,7 @@ export const document: Record<string, unknown> = {
       },
       "RemainingMs": {
         "type": "integer",
+        "format": "int64",
         "minimum": 0,
         "description": "The remaining time when the response was created, in milliseconds of cluster time."
       },
@@ -10719,6 +10736,7 @@ export const document: Record<string, unknown> = {
           },
           "version": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1,
             "description": "The number of writes since the key was created, starting at 1."
           },
@@ -10875,6 +10893,7 @@ export const document: Record<string, unknown> = {
           },
           "version": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1
           },
           "createRevision": {
@@ -10891,18 +10910,21 @@ export const document: Record<string, unknown> = {
         "properties": {
           "by": {
             "type": "integer",
+            "format": "int64",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
             "description": "The amount to add. Defaults to 1."
           },
           "min": {
             "type": "integer",
+            "format": "int64",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
             "description": "The minimum allowed sum."
           },
           "max": {
             "type": "integer",
+            "format": "int64",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
             "description": "The maximum allowed sum."
@@ -10947,6 +10969,7 @@ export const document: Record<string, unknown> = {
           },
           "value": {
             "type": "integer",
+            "format": "int64",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
             "description": "The value after the addition."
@@ -10956,6 +10979,7 @@ export const document: Record<string, unknown> = {
           },
           "version": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1
           },
           "createRevision": {
@@ -11001,21 +11025,25 @@ export const document: Record<string, unknown> = {
           "keysMax": {
             "description": "The maximum number of keys. Deletes are always allowed.",
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "bytesMax": {
             "description": "The maximum total size of the values, in bytes. Deletes, and writes that do not grow a value, are always allowed.",
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "keptVersionsMax": {
             "description": "How many versions of each key to retain after they leave the store-wide history window. If `keptMsMax` is also set, a\nversion is retained only while both allow it.\n",
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "keptMsMax": {
             "description": "How long to retain versions after they leave the history window, in milliseconds.",
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           }
         },
@@ -11051,11 +11079,13 @@ export const document: Record<string, unknown> = {
                 },
                 "keys": {
                   "type": "integer",
+                  "format": "int64",
                   "minimum": 0
                 },
                 "bytes": {
                   "description": "The total size of the values under the prefix.",
                   "type": "integer",
+                  "format": "int64",
                   "minimum": 0
                 },
                 "counting": {
@@ -11529,10 +11559,12 @@ export const document: Record<string, unknown> = {
             "properties": {
               "max": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               },
               "count": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               }
             }
@@ -11649,6 +11681,7 @@ export const document: Record<string, unknown> = {
           },
           "expiresInMs": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1000,
             "maximum": 315360000000,
             "description": "How long the token is valid, in milliseconds from now. By default it never expires."
@@ -11753,6 +11786,7 @@ export const document: Record<string, unknown> = {
         "properties": {
           "number": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1
           },
           "at": {
@@ -12045,6 +12079,7 @@ export const document: Record<string, unknown> = {
           },
           "position": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1,
             "description": "The position in the queue, where 1 is next. It may include waiters that are about to expire."
           },
@@ -12254,6 +12289,7 @@ export const document: Record<string, unknown> = {
           },
           "position": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1
           },
           "owner": {
@@ -12316,11 +12352,13 @@ export const document: Record<string, unknown> = {
           },
           "delayMs": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0,
             "description": "The remaining lock delay, during which the lock is not granted. Absent if there is none."
           },
           "queueLength": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "queue": {
@@ -12372,6 +12410,7 @@ export const document: Record<string, unknown> = {
       },
       "HoldCount": {
         "type": "integer",
+        "format": "int64",
         "minimum": 1,
         "description": "The number of acquisitions that are not yet released. Absent unless the hold was re-entered."
       },
@@ -12562,6 +12601,7 @@ export const document: Record<string, unknown> = {
           },
           "waiting": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0,
             "description": "The number of other candidates."
           }
@@ -12797,10 +12837,12 @@ export const document: Record<string, unknown> = {
           },
           "round": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1
           },
           "position": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1,
             "description": "The order of arrival, from 1 to `parties`."
           },
@@ -12980,6 +13022,7 @@ export const document: Record<string, unknown> = {
           },
           "forMs": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1,
             "maximum": 2592000000,
             "description": "The step's duration in milliseconds. Only the last step may omit it, and then lasts until the rollout is promoted or aborted."
@@ -13069,6 +13112,7 @@ export const document: Record<string, unknown> = {
           },
           "step": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0,
             "description": "The current step's index."
           },
@@ -13140,6 +13184,7 @@ export const document: Record<string, unknown> = {
               },
               "count": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               }
             }
@@ -13175,8 +13220,7 @@ export const document: Record<string, unknown> = {
           },
           "inOrder": {
             "type": "boolean",
-            "default": true,
-            "description": "Whether operations on the same key, lock or lease run in batch order."
+            "description": "Whether operations on the same key, lock or lease run in batch order. Defaults to true."
           }
         }
       },
@@ -13265,7 +13309,7 @@ export const document: Record<string, unknown> = {
           },
           "contentType": {
             "type": "string",
-            "default": "application/json"
+            "description": "Defaults to `application/json`."
           },
           "expect": {
             "description": "The precondition: `absent` to create only, `exists` to overwrite only, or the modRevision that the key must have.\n",
@@ -13349,18 +13393,21 @@ export const document: Record<string, unknown> = {
           },
           "by": {
             "type": "integer",
+            "format": "int64",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
             "description": "The amount to add. Defaults to 1."
           },
           "min": {
             "type": "integer",
+            "format": "int64",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
             "description": "The minimum allowed sum."
           },
           "max": {
             "type": "integer",
+            "format": "int64",
             "minimum": -9007199254740991,
             "maximum": 9007199254740991,
             "description": "The maximum allowed sum."
@@ -13673,6 +13720,7 @@ export const document: Record<string, unknown> = {
           },
           "version": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0,
             "maximum": 9007199254740991,
             "description": "The version that the key must have, or 0 if it must not exist."
@@ -13728,7 +13776,7 @@ export const document: Record<string, unknown> = {
           },
           "contentType": {
             "type": "string",
-            "default": "application/json"
+            "description": "Defaults to `application/json`."
           },
           "leaseId": {
             "$ref": "#/components/schemas/LeaseId"
@@ -13756,6 +13804,7 @@ export const document: Record<string, unknown> = {
               "integer",
               "null"
             ],
+            "format": "int64",
             "minimum": 0,
             "description": "The zero-based index of the first condition that did not hold."
           },
@@ -13816,6 +13865,7 @@ export const document: Record<string, unknown> = {
           },
           "clusterVersion": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1
           },
           "revision": {
@@ -13823,6 +13873,7 @@ export const document: Record<string, unknown> = {
           },
           "migratedRevision": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0,
             "description": "The last revision written in storage format 2, if the store was migrated from it. A key under `_schemas/` or `_policies/`\nthat has not been modified since is a plain value, not a rule.\n"
           },
@@ -13875,6 +13926,7 @@ export const document: Record<string, unknown> = {
           },
           "version": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1
           },
           "createRevision": {
@@ -13969,6 +14021,7 @@ export const document: Record<string, unknown> = {
           },
           "lines": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1,
             "description": "The number of preceding lines, including the header."
           },
@@ -14091,6 +14144,7 @@ export const document: Record<string, unknown> = {
           },
           "term": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "leaderId": {
@@ -14101,18 +14155,22 @@ export const document: Record<string, unknown> = {
           },
           "commitIndex": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "appliedIndex": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "firstIndex": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "lastIndex": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "revision": {
@@ -14123,20 +14181,24 @@ export const document: Record<string, unknown> = {
           },
           "clusterTimeMs": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "clusterVersion": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1,
             "description": "The highest command version that may be written. It increases once every member supports the next version."
           },
           "stateBytes": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0,
             "description": "The state's size for quota purposes, including history. It is the same on every node."
           },
           "stateBytesMax": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1,
             "description": "The storage quota: the smallest capacity among the members. Writes beyond it fail with `quota_exceeded`."
           },
@@ -14188,14 +14250,17 @@ export const document: Record<string, unknown> = {
           },
           "pendingProposals": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "pendingReads": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "watches": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "certificateDaysLeft": {
@@ -14203,6 +14268,7 @@ export const document: Record<string, unknown> = {
               "integer",
               "null"
             ],
+            "format": "int64",
             "description": "Whole days until one of this node's certificates expires. Negative if it has expired, and null if the node has no certificate."
           }
         },
@@ -14279,6 +14345,7 @@ export const document: Record<string, unknown> = {
               "integer",
               "null"
             ],
+            "format": "int64",
             "minimum": 0,
             "description": "The highest index at which the member's log is known to match the leader's. Null unless the responding node is the leader."
           },
@@ -14287,6 +14354,7 @@ export const document: Record<string, unknown> = {
               "integer",
               "null"
             ],
+            "format": "int64",
             "minimum": 0,
             "description": "The number of the leader's entries that the member has not acknowledged. Null unless the responding node is the leader."
           },
@@ -14295,6 +14363,7 @@ export const document: Record<string, unknown> = {
               "integer",
               "null"
             ],
+            "format": "int64",
             "minimum": 1,
             "description": "The highest cluster version that the member supports. Null until it has published one."
           }
@@ -14315,10 +14384,12 @@ export const document: Record<string, unknown> = {
           },
           "chunks": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "bytes": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           }
         }
@@ -14424,6 +14495,7 @@ export const document: Record<string, unknown> = {
           },
           "term": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           }
         },
@@ -14687,13 +14759,16 @@ export const document: Record<string, unknown> = {
               },
               "value": {
                 "type": "integer",
+                "format": "int64",
                 "description": "The key's current value."
               },
               "min": {
-                "type": "integer"
+                "type": "integer",
+                "format": "int64"
               },
               "max": {
-                "type": "integer"
+                "type": "integer",
+                "format": "int64"
               }
             }
           }
@@ -14843,6 +14918,7 @@ export const document: Record<string, unknown> = {
               },
               "queueLength": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               },
               "retryAfterMs": {
@@ -15269,6 +15345,7 @@ export const document: Record<string, unknown> = {
               },
               "bytesMax": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1
               }
             }
@@ -15513,10 +15590,12 @@ export const document: Record<string, unknown> = {
               },
               "used": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               },
               "limit": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               }
             }
@@ -15565,6 +15644,7 @@ export const document: Record<string, unknown> = {
               },
               "max": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               },
               "retryAfterMs": {
@@ -15598,11 +15678,13 @@ export const document: Record<string, unknown> = {
               "used": {
                 "description": "The state's current size, in bytes.",
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               },
               "limit": {
                 "description": "The quota in bytes: the smallest capacity among the members.",
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               }
             }
@@ -15685,6 +15767,7 @@ export const document: Record<string, unknown> = {
               },
               "max": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               },
               "retryAfterMs": {
@@ -15800,6 +15883,7 @@ export const document: Record<string, unknown> = {
               },
               "max": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1
               },
               "retryAfterMs": {
@@ -16068,6 +16152,7 @@ export const document: Record<string, unknown> = {
               },
               "max": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1
               }
             }
@@ -16096,6 +16181,7 @@ export const document: Record<string, unknown> = {
               },
               "max": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1
               }
             }
@@ -16166,10 +16252,12 @@ export const document: Record<string, unknown> = {
               },
               "lagEntries": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0
               },
               "behindEntries": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 0,
                 "deprecated": true,
                 "description": "The same as `lagEntries`."
@@ -16371,11 +16459,13 @@ export const document: Record<string, unknown> = {
               },
               "needs": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1,
                 "description": "The cluster version that this write requires."
               },
               "clusterVersion": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1
               },
               "retryAfterMs": {
@@ -16414,6 +16504,7 @@ export const document: Record<string, unknown> = {
       },
       "RetryAfterMs": {
         "type": "integer",
+        "format": "int64",
         "minimum": 0,
         "description": "The minimum delay before a retry, in milliseconds. `Retry-After` has the same delay, rounded up to seconds."
       },
@@ -16582,6 +16673,7 @@ export const document: Record<string, unknown> = {
           },
           "term": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0
           },
           "revision": {
@@ -16602,26 +16694,31 @@ export const document: Record<string, unknown> = {
             "properties": {
               "watchesMax": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1,
                 "description": "The maximum number of open watches per socket."
               },
               "targetsMax": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1,
                 "description": "The maximum number of targets per watch."
               },
               "unackedMax": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1,
                 "description": "The maximum number of unacknowledged messages per watch."
               },
               "messageBytesMax": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1,
                 "description": "The target message size. A message ends after the revision that takes its values past this size."
               },
               "progressMs": {
                 "type": "integer",
+                "format": "int64",
                 "minimum": 1,
                 "description": "The interval between `watch:progress` messages on an idle watch."
               }
@@ -16770,6 +16867,7 @@ export const document: Record<string, unknown> = {
       },
       "WatchSeq": {
         "type": "integer",
+        "format": "int64",
         "minimum": 1,
         "description": "Numbers the `watch:snapshot` and `watch:events` messages of one watch, from 1. Present only if the watch was opened without\n`timeoutMs`. Messages without it are cheaper to send to many clients.\n"
       },
@@ -16832,6 +16930,7 @@ export const document: Record<string, unknown> = {
           },
           "wallTimeMs": {
             "type": "integer",
+            "format": "int64",
             "minimum": 0,
             "description": "The leader's wall clock, in Unix milliseconds. Informational only."
           },
@@ -17058,6 +17157,7 @@ export const document: Record<string, unknown> = {
           },
           "count": {
             "type": "integer",
+            "format": "int64",
             "minimum": 1
           }
         }
@@ -17332,10 +17432,12 @@ export const document: Record<string, unknown> = {
           },
           "max": {
             "type": "integer",
+            "format": "int64",
             "description": "With `limit_reached` or `rate_limited`: the limit that was reached."
           },
           "retryAfterMs": {
             "type": "integer",
+            "format": "int64",
             "description": "With `rate_limited`: the minimum delay before a retry."
           }
         }

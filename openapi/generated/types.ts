@@ -1672,16 +1672,19 @@ export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
         /**
+         * Format: int64
          * @description The store's change counter. An empty store has revision 0.
          * @example 42
          */
         readonly Revision: number;
         /**
+         * Format: int64
          * @description A fencing token: the revision at which the hold was granted.
          * @example 44
          */
         readonly Fence: number;
         /**
+         * Format: int64
          * @description Identifies a waiter: the revision at which it joined the queue.
          * @example 46
          */
@@ -1714,6 +1717,7 @@ export interface components {
          */
         readonly Consistency: "linearizable" | "stale";
         /**
+         * Format: int64
          * @description The lease's remaining time when the response was created. Count it from when you sent the request, never from when the
          *     response arrived, because the node may have paused. If that leaves no time after a long wait, renew the lease before using
          *     the lock. It is less than `ttlMs` for an existing lease and in the response to a retry, where it is the only field that is
@@ -1735,7 +1739,10 @@ export interface components {
          * @example worker-1
          */
         readonly Owner: string;
-        /** @description The remaining time when the response was created, in milliseconds of cluster time. */
+        /**
+         * Format: int64
+         * @description The remaining time when the response was created, in milliseconds of cluster time.
+         */
         readonly RemainingMs: number;
         readonly ConfigItem: {
             readonly key: components["schemas"]["Key"];
@@ -1751,7 +1758,10 @@ export interface components {
             readonly encoding?: "base64";
             /** @example application/json */
             readonly contentType: string;
-            /** @description The number of writes since the key was created, starting at 1. */
+            /**
+             * Format: int64
+             * @description The number of writes since the key was created, starting at 1.
+             */
             readonly version: number;
             readonly createRevision: components["schemas"]["Revision"];
             readonly modRevision: components["schemas"]["Revision"];
@@ -1788,16 +1798,26 @@ export interface components {
         readonly ConfigWritten: {
             readonly key: components["schemas"]["Key"];
             readonly created: boolean;
+            /** Format: int64 */
             readonly version: number;
             readonly createRevision: components["schemas"]["Revision"];
             readonly modRevision: components["schemas"]["Revision"];
         };
         readonly AddRequest: {
-            /** @description The amount to add. Defaults to 1. */
+            /**
+             * Format: int64
+             * @description The amount to add. Defaults to 1.
+             */
             readonly by?: number;
-            /** @description The minimum allowed sum. */
+            /**
+             * Format: int64
+             * @description The minimum allowed sum.
+             */
             readonly min?: number;
-            /** @description The maximum allowed sum. */
+            /**
+             * Format: int64
+             * @description The maximum allowed sum.
+             */
             readonly max?: number;
             /** @description The precondition: `absent` to create only, `exists` to update only, or the modRevision that the key must have. */
             readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
@@ -1806,9 +1826,13 @@ export interface components {
         };
         readonly ConfigAdded: {
             readonly key: components["schemas"]["Key"];
-            /** @description The value after the addition. */
+            /**
+             * Format: int64
+             * @description The value after the addition.
+             */
             readonly value: number;
             readonly created: boolean;
+            /** Format: int64 */
             readonly version: number;
             readonly createRevision: components["schemas"]["Revision"];
             readonly modRevision: components["schemas"]["Revision"];
@@ -1831,16 +1855,26 @@ export interface components {
             readonly commentRequired?: boolean;
             /** @description One principal must stage each change, and another must approve it with `approveChange`. */
             readonly approvalRequired?: boolean;
-            /** @description The maximum number of keys. Deletes are always allowed. */
+            /**
+             * Format: int64
+             * @description The maximum number of keys. Deletes are always allowed.
+             */
             readonly keysMax?: number;
-            /** @description The maximum total size of the values, in bytes. Deletes, and writes that do not grow a value, are always allowed. */
+            /**
+             * Format: int64
+             * @description The maximum total size of the values, in bytes. Deletes, and writes that do not grow a value, are always allowed.
+             */
             readonly bytesMax?: number;
             /**
+             * Format: int64
              * @description How many versions of each key to retain after they leave the store-wide history window. If `keptMsMax` is also set, a
              *     version is retained only while both allow it.
              */
             readonly keptVersionsMax?: number;
-            /** @description How long to retain versions after they leave the history window, in milliseconds. */
+            /**
+             * Format: int64
+             * @description How long to retain versions after they leave the history window, in milliseconds.
+             */
             readonly keptMsMax?: number;
         };
         readonly Policies: {
@@ -1848,8 +1882,12 @@ export interface components {
                 /** @description The prefix that the policy applies to. */
                 readonly prefix: string;
                 readonly policy: components["schemas"]["Policy"];
+                /** Format: int64 */
                 readonly keys: number;
-                /** @description The total size of the values under the prefix. */
+                /**
+                 * Format: int64
+                 * @description The total size of the values under the prefix.
+                 */
                 readonly bytes: number;
                 /** @description True while the cluster is still counting the keys that existed before the policy. */
                 readonly counting: boolean;
@@ -1994,7 +2032,9 @@ export interface components {
             readonly roles: readonly components["schemas"]["IdentityName"][];
             /** @description The principal's lease quota and current usage. Absent if there is no quota. */
             readonly leases?: {
+                /** Format: int64 */
                 readonly max: number;
+                /** Format: int64 */
                 readonly count: number;
             };
         };
@@ -2025,7 +2065,10 @@ export interface components {
         };
         readonly TokenRequest: {
             readonly principal: components["schemas"]["IdentityName"];
-            /** @description How long the token is valid, in milliseconds from now. By default it never expires. */
+            /**
+             * Format: int64
+             * @description How long the token is valid, in milliseconds from now. By default it never expires.
+             */
             readonly expiresInMs?: number;
             /** @description A description, such as where the token is used. */
             readonly label?: string;
@@ -2047,6 +2090,7 @@ export interface components {
         /** @enum {string} */
         readonly AuditAction: "rolePut" | "roleDeleted" | "principalPut" | "principalLimited" | "principalDeleted" | "tokenCreated" | "tokenRevoked" | "adminCreated" | "identityRecovered" | "lockBroken" | "holdReleased" | "waitCancelled" | "leaseRevoked" | "memberAdded" | "memberPromoted" | "memberRemoved" | "storeRestored";
         readonly AuditRecord: {
+            /** Format: int64 */
             readonly number: number;
             /** Format: date-time */
             readonly at: string;
@@ -2138,7 +2182,10 @@ export interface components {
         readonly LockQueued: {
             readonly name: components["schemas"]["Key"];
             readonly ticket: components["schemas"]["Ticket"];
-            /** @description The position in the queue, where 1 is next. It may include waiters that are about to expire. */
+            /**
+             * Format: int64
+             * @description The position in the queue, where 1 is next. It may include waiters that are about to expire.
+             */
             readonly position: number;
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly ttlMs: components["schemas"]["TtlMs"];
@@ -2195,6 +2242,7 @@ export interface components {
         };
         readonly LockWaiter: {
             readonly ticket: components["schemas"]["Ticket"];
+            /** Format: int64 */
             readonly position: number;
             readonly owner: string | null;
             readonly remainingMs: components["schemas"]["RemainingMs"];
@@ -2209,8 +2257,12 @@ export interface components {
                 readonly remainingMs: components["schemas"]["RemainingMs"];
                 readonly releaseAsked?: components["schemas"]["ReleaseAsked"];
             })[];
-            /** @description The remaining lock delay, during which the lock is not granted. Absent if there is none. */
+            /**
+             * Format: int64
+             * @description The remaining lock delay, during which the lock is not granted. Absent if there is none.
+             */
             readonly delayMs?: number;
+            /** Format: int64 */
             readonly queueLength: number;
             /** @description The first waiters, in queue order. */
             readonly queue: readonly components["schemas"]["LockWaiter"][];
@@ -2232,7 +2284,10 @@ export interface components {
          *     drain when a resource cannot check fencing tokens.
          */
         readonly LockDelayMs: number;
-        /** @description The number of acquisitions that are not yet released. Absent unless the hold was re-entered. */
+        /**
+         * Format: int64
+         * @description The number of acquisitions that are not yet released. Absent unless the hold was re-entered.
+         */
         readonly HoldCount: number;
         /**
          * @description Present if the lease expired, as opposed to being revoked.
@@ -2282,7 +2337,10 @@ export interface components {
         readonly Election: {
             readonly name: components["schemas"]["Key"];
             readonly leader: components["schemas"]["Participant"] | null;
-            /** @description The number of other candidates. */
+            /**
+             * Format: int64
+             * @description The number of other candidates.
+             */
             readonly waiting: number;
         };
         readonly CampaignRequest: {
@@ -2339,8 +2397,12 @@ export interface components {
         readonly BarrierArrival: {
             readonly key: components["schemas"]["Key"];
             readonly passed: boolean;
+            /** Format: int64 */
             readonly round: number;
-            /** @description The order of arrival, from 1 to `parties`. */
+            /**
+             * Format: int64
+             * @description The order of arrival, from 1 to `parties`.
+             */
             readonly position: number;
             readonly ticket: components["schemas"]["BarrierTicket"];
         };
@@ -2379,7 +2441,10 @@ export interface components {
         };
         readonly RolloutStep: {
             readonly percent: number;
-            /** @description The step's duration in milliseconds. Only the last step may omit it, and then lasts until the rollout is promoted or aborted. */
+            /**
+             * Format: int64
+             * @description The step's duration in milliseconds. Only the last step may omit it, and then lasts until the rollout is promoted or aborted.
+             */
             readonly forMs?: number;
         };
         /** @description If not empty, clients with all of these labels get the new value in every step. */
@@ -2410,7 +2475,10 @@ export interface components {
             readonly value: unknown;
             /** @description The current step's percentage. */
             readonly percent: number;
-            /** @description The current step's index. */
+            /**
+             * Format: int64
+             * @description The current step's index.
+             */
             readonly step: number;
             readonly steps: readonly components["schemas"]["RolloutStep"][];
             readonly labels: components["schemas"]["RolloutLabels"];
@@ -2426,6 +2494,7 @@ export interface components {
         };
         readonly DumpLine: components["schemas"]["ConfigEntry"] | {
             readonly revision: components["schemas"]["Revision"];
+            /** Format: int64 */
             readonly count: number;
         };
         readonly Compaction: {
@@ -2433,10 +2502,7 @@ export interface components {
         };
         readonly BatchRequest: {
             readonly operations: readonly components["schemas"]["BatchOperation"][];
-            /**
-             * @description Whether operations on the same key, lock or lease run in batch order.
-             * @default true
-             */
+            /** @description Whether operations on the same key, lock or lease run in batch order. Defaults to true. */
             readonly inOrder?: boolean;
         };
         /**
@@ -2465,7 +2531,7 @@ export interface components {
             readonly value: unknown;
             /** @constant */
             readonly encoding?: "base64";
-            /** @default application/json */
+            /** @description Defaults to `application/json`. */
             readonly contentType?: string;
             /** @description The precondition: `absent` to create only, `exists` to overwrite only, or the modRevision that the key must have. */
             readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
@@ -2489,11 +2555,20 @@ export interface components {
             /** @constant */
             readonly operation: "addConfig";
             readonly key: components["schemas"]["Key"];
-            /** @description The amount to add. Defaults to 1. */
+            /**
+             * Format: int64
+             * @description The amount to add. Defaults to 1.
+             */
             readonly by?: number;
-            /** @description The minimum allowed sum. */
+            /**
+             * Format: int64
+             * @description The minimum allowed sum.
+             */
             readonly min?: number;
-            /** @description The maximum allowed sum. */
+            /**
+             * Format: int64
+             * @description The maximum allowed sum.
+             */
             readonly max?: number;
             /** @description The precondition: `absent` to create only, `exists` to update only, or the modRevision that the key must have. */
             readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
@@ -2586,7 +2661,10 @@ export interface components {
             readonly key?: components["schemas"]["Key"];
             /** @description The precondition: `absent`, `exists`, or the modRevision that the key must have. */
             readonly expect?: ("absent" | "exists") | components["schemas"]["Revision"];
-            /** @description The version that the key must have, or 0 if it must not exist. */
+            /**
+             * Format: int64
+             * @description The version that the key must have, or 0 if it must not exist.
+             */
             readonly version?: number;
             /** @description The stored bytes must equal those that a transaction would write for this `value`, `encoding` and `contentType`. Transactions store JSON without whitespace. */
             readonly value?: unknown;
@@ -2605,7 +2683,7 @@ export interface components {
             readonly delete?: true;
             /** @constant */
             readonly encoding?: "base64";
-            /** @default application/json */
+            /** @description Defaults to `application/json`. */
             readonly contentType?: string;
             readonly leaseId?: components["schemas"]["LeaseId"];
             readonly comment?: string;
@@ -2613,7 +2691,10 @@ export interface components {
         readonly TransactionAnswer: {
             /** @description Whether all conditions held. */
             readonly succeeded: boolean;
-            /** @description The zero-based index of the first condition that did not hold. */
+            /**
+             * Format: int64
+             * @description The zero-based index of the first condition that did not hold.
+             */
             readonly unmet: number | null;
             /** @description The results of `reads`, if the request had any. As in a batch, they may total 1 MiB. */
             readonly reads?: readonly components["schemas"]["BatchAnswer"][];
@@ -2638,9 +2719,11 @@ export interface components {
             readonly format: 1;
             readonly storeId: string;
             readonly clusterId: string;
+            /** Format: int64 */
             readonly clusterVersion: number;
             readonly revision: components["schemas"]["Revision"];
             /**
+             * Format: int64
              * @description The last revision written in storage format 2, if the store was migrated from it. A key under `_schemas/` or `_policies/`
              *     that has not been modified since is a plain value, not a rule.
              */
@@ -2672,6 +2755,7 @@ export interface components {
             /** @constant */
             readonly encoding?: "base64";
             readonly contentType: string;
+            /** Format: int64 */
             readonly version: number;
             readonly createRevision: components["schemas"]["Revision"];
             readonly modRevision: components["schemas"]["Revision"];
@@ -2699,7 +2783,10 @@ export interface components {
         readonly SnapshotEnd: {
             /** @constant */
             readonly kind: "end";
-            /** @description The number of preceding lines, including the header. */
+            /**
+             * Format: int64
+             * @description The number of preceding lines, including the header.
+             */
             readonly lines: number;
             /** @description The SHA-256 of all bytes before this line. */
             readonly sha256: string;
@@ -2765,20 +2852,35 @@ export interface components {
             readonly nodeId: string;
             /** @enum {string} */
             readonly role: "follower" | "preCandidate" | "candidate" | "leader";
+            /** Format: int64 */
             readonly term: number;
             readonly leaderId: string | null;
+            /** Format: int64 */
             readonly commitIndex: number;
+            /** Format: int64 */
             readonly appliedIndex: number;
+            /** Format: int64 */
             readonly firstIndex: number;
+            /** Format: int64 */
             readonly lastIndex: number;
             readonly revision: components["schemas"]["Revision"];
             readonly compactRevision: components["schemas"]["Revision"];
+            /** Format: int64 */
             readonly clusterTimeMs: number;
-            /** @description The highest command version that may be written. It increases once every member supports the next version. */
+            /**
+             * Format: int64
+             * @description The highest command version that may be written. It increases once every member supports the next version.
+             */
             readonly clusterVersion: number;
-            /** @description The state's size for quota purposes, including history. It is the same on every node. */
+            /**
+             * Format: int64
+             * @description The state's size for quota purposes, including history. It is the same on every node.
+             */
             readonly stateBytes: number;
-            /** @description The storage quota: the smallest capacity among the members. Writes beyond it fail with `quota_exceeded`. */
+            /**
+             * Format: int64
+             * @description The storage quota: the smallest capacity among the members. Writes beyond it fail with `quota_exceeded`.
+             */
             readonly stateBytesMax: number;
             /** @description True if this node's disk lost part of the log. Until a leader has resent it, the node does not vote, and stale reads fail with `recovering`. */
             readonly quarantined: boolean;
@@ -2793,10 +2895,16 @@ export interface components {
             /** @description The snapshot that this node is receiving, or null. */
             readonly snapshotReceiving: components["schemas"]["SnapshotProgress"] | null;
             readonly members: readonly components["schemas"]["Member"][];
+            /** Format: int64 */
             readonly pendingProposals: number;
+            /** Format: int64 */
             readonly pendingReads: number;
+            /** Format: int64 */
             readonly watches: number;
-            /** @description Whole days until one of this node's certificates expires. Negative if it has expired, and null if the node has no certificate. */
+            /**
+             * Format: int64
+             * @description Whole days until one of this node's certificates expires. Negative if it has expired, and null if the node has no certificate.
+             */
             readonly certificateDaysLeft: number | null;
         };
         readonly Member: {
@@ -2805,18 +2913,29 @@ export interface components {
             readonly kind: "voter" | "learner" | "leaving";
             readonly apiUrl: string;
             readonly peerUrl: string;
-            /** @description The highest index at which the member's log is known to match the leader's. Null unless the responding node is the leader. */
+            /**
+             * Format: int64
+             * @description The highest index at which the member's log is known to match the leader's. Null unless the responding node is the leader.
+             */
             readonly matchIndex: number | null;
-            /** @description The number of the leader's entries that the member has not acknowledged. Null unless the responding node is the leader. */
+            /**
+             * Format: int64
+             * @description The number of the leader's entries that the member has not acknowledged. Null unless the responding node is the leader.
+             */
             readonly lagEntries: number | null;
-            /** @description The highest cluster version that the member supports. Null until it has published one. */
+            /**
+             * Format: int64
+             * @description The highest cluster version that the member supports. Null until it has published one.
+             */
             readonly version: number | null;
         };
         /** @description The progress of a snapshot transfer. */
         readonly SnapshotProgress: {
             /** @description The sending or receiving peer. */
             readonly peer: string;
+            /** Format: int64 */
             readonly chunks: number;
+            /** Format: int64 */
             readonly bytes: number;
         };
         readonly NodeId: string;
@@ -2867,6 +2986,7 @@ export interface components {
          */
         readonly LeadershipTransferred: {
             readonly leaderId: string;
+            /** Format: int64 */
             readonly term: number;
         };
         readonly Health: {
@@ -2930,9 +3050,14 @@ export interface components {
             readonly status?: 409;
             /** @constant */
             readonly title?: "Counter out of range";
-            /** @description The key's current value. */
+            /**
+             * Format: int64
+             * @description The key's current value.
+             */
             readonly value: number;
+            /** Format: int64 */
             readonly min: number;
+            /** Format: int64 */
             readonly max: number;
         };
         readonly LeaseNotFoundProblem: components["schemas"]["Problem"] & {
@@ -2986,6 +3111,7 @@ export interface components {
             readonly delayed?: true;
             readonly holder: components["schemas"]["LockHolder"];
             readonly remainingMs: components["schemas"]["RemainingMs"];
+            /** Format: int64 */
             readonly queueLength: number;
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
@@ -3131,6 +3257,7 @@ export interface components {
             readonly status?: 413;
             /** @constant */
             readonly title?: "Request is too large";
+            /** Format: int64 */
             readonly bytesMax: number;
         };
         readonly UnsupportedMediaTypeProblem: components["schemas"]["Problem"] & {
@@ -3216,7 +3343,9 @@ export interface components {
             readonly prefix: string;
             /** @enum {string} */
             readonly unit: "keys" | "bytes";
+            /** Format: int64 */
             readonly used: number;
+            /** Format: int64 */
             readonly limit: number;
         };
         readonly LimitReachedProblem: components["schemas"]["Problem"] & {
@@ -3228,6 +3357,7 @@ export interface components {
             readonly title?: "Limit reached";
             /** @enum {string} */
             readonly limit: "leases" | "leasesPerPrincipal" | "queueLength" | "holdingsPerLease" | "holdCount" | "rollouts" | "waitersPerNode" | "roles" | "principals" | "tokens" | "waitersPerPrincipal" | "watchesPerPrincipal" | "watchesPerNode";
+            /** Format: int64 */
             readonly max: number;
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
@@ -3238,9 +3368,15 @@ export interface components {
             readonly status?: 507;
             /** @constant */
             readonly title?: "Storage quota exceeded";
-            /** @description The state's current size, in bytes. */
+            /**
+             * Format: int64
+             * @description The state's current size, in bytes.
+             */
             readonly used: number;
-            /** @description The quota in bytes: the smallest capacity among the members. */
+            /**
+             * Format: int64
+             * @description The quota in bytes: the smallest capacity among the members.
+             */
             readonly limit: number;
         };
         readonly InternalProblem: components["schemas"]["Problem"] & {
@@ -3269,6 +3405,7 @@ export interface components {
             readonly title?: "Node is overloaded";
             /** @description The limit that was reached. `schemaRestMs` is not a queue: it means that a schema took too long to validate a value and is temporarily suspended. */
             readonly limit: string;
+            /** Format: int64 */
             readonly max: number;
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
@@ -3307,6 +3444,7 @@ export interface components {
             readonly title?: "Rate limit exceeded";
             /** @enum {string} */
             readonly limit: "requestsPerSecond" | "bytesPerSecond";
+            /** Format: int64 */
             readonly max: number;
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
@@ -3408,6 +3546,7 @@ export interface components {
             readonly status?: 409;
             /** @constant */
             readonly title?: "Too many members";
+            /** Format: int64 */
             readonly max: number;
         };
         readonly MembershipLimitProblem: components["schemas"]["Problem"] & {
@@ -3417,6 +3556,7 @@ export interface components {
             readonly status?: 409;
             /** @constant */
             readonly title?: "Too many member ids";
+            /** Format: int64 */
             readonly max: number;
         };
         readonly NotMemberProblem: components["schemas"]["Problem"] & {
@@ -3442,8 +3582,10 @@ export interface components {
             readonly status?: 409;
             /** @constant */
             readonly title?: "Learner has not caught up";
+            /** Format: int64 */
             readonly lagEntries: number;
             /**
+             * Format: int64
              * @deprecated
              * @description The same as `lagEntries`.
              */
@@ -3516,8 +3658,12 @@ export interface components {
             readonly status?: 503;
             /** @constant */
             readonly title?: "Cluster upgrade in progress";
-            /** @description The cluster version that this write requires. */
+            /**
+             * Format: int64
+             * @description The cluster version that this write requires.
+             */
             readonly needs: number;
+            /** Format: int64 */
             readonly clusterVersion: number;
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
@@ -3530,7 +3676,10 @@ export interface components {
             readonly title?: "Request was already forwarded";
             readonly retryAfterMs: components["schemas"]["RetryAfterMs"];
         };
-        /** @description The minimum delay before a retry, in milliseconds. `Retry-After` has the same delay, rounded up to seconds. */
+        /**
+         * Format: int64
+         * @description The minimum delay before a retry, in milliseconds. `Retry-After` has the same delay, rounded up to seconds.
+         */
         readonly RetryAfterMs: number;
         /** @description An id that the client chooses. It must be unique among the socket's watches. */
         readonly WatchId: string;
@@ -3569,19 +3718,35 @@ export interface components {
         readonly Hello: {
             readonly storeId: string;
             readonly node: string;
+            /** Format: int64 */
             readonly term: number;
             readonly revision: components["schemas"]["Revision"];
             readonly compactRevision: components["schemas"]["Revision"];
             readonly limits: {
-                /** @description The maximum number of open watches per socket. */
+                /**
+                 * Format: int64
+                 * @description The maximum number of open watches per socket.
+                 */
                 readonly watchesMax: number;
-                /** @description The maximum number of targets per watch. */
+                /**
+                 * Format: int64
+                 * @description The maximum number of targets per watch.
+                 */
                 readonly targetsMax: number;
-                /** @description The maximum number of unacknowledged messages per watch. */
+                /**
+                 * Format: int64
+                 * @description The maximum number of unacknowledged messages per watch.
+                 */
                 readonly unackedMax: number;
-                /** @description The target message size. A message ends after the revision that takes its values past this size. */
+                /**
+                 * Format: int64
+                 * @description The target message size. A message ends after the revision that takes its values past this size.
+                 */
                 readonly messageBytesMax: number;
-                /** @description The interval between `watch:progress` messages on an idle watch. */
+                /**
+                 * Format: int64
+                 * @description The interval between `watch:progress` messages on an idle watch.
+                 */
                 readonly progressMs: number;
             };
         };
@@ -3623,6 +3788,7 @@ export interface components {
             readonly leases: readonly components["schemas"]["Lease"][];
         };
         /**
+         * Format: int64
          * @description Numbers the `watch:snapshot` and `watch:events` messages of one watch, from 1. Present only if the watch was opened without
          *     `timeoutMs`. Messages without it are cheaper to send to many clients.
          */
@@ -3647,7 +3813,10 @@ export interface components {
         /** @description All matching changes in one revision, in order. A batch is split only if the watch set `fragments`. */
         readonly WatchBatch: {
             readonly revision: components["schemas"]["Revision"];
-            /** @description The leader's wall clock, in Unix milliseconds. Informational only. */
+            /**
+             * Format: int64
+             * @description The leader's wall clock, in Unix milliseconds. Informational only.
+             */
             readonly wallTimeMs: number;
             /**
              * @description True if the watch's next message has more events from the same revision.
@@ -3702,6 +3871,7 @@ export interface components {
             readonly leaseId: components["schemas"]["LeaseId"];
             readonly fence: components["schemas"]["Fence"];
             readonly owner: string | null;
+            /** Format: int64 */
             readonly count: number;
         };
         /** @description A client asked the holder to release the lock. The hold continues. */
@@ -3785,9 +3955,15 @@ export interface components {
             readonly storeId?: string;
             /** @description With `limit_reached` or `rate_limited`: the limit that was reached. */
             readonly limit?: string;
-            /** @description With `limit_reached` or `rate_limited`: the limit that was reached. */
+            /**
+             * Format: int64
+             * @description With `limit_reached` or `rate_limited`: the limit that was reached.
+             */
             readonly max?: number;
-            /** @description With `rate_limited`: the minimum delay before a retry. */
+            /**
+             * Format: int64
+             * @description With `rate_limited`: the minimum delay before a retry.
+             */
             readonly retryAfterMs?: number;
         };
         readonly WatchClose: {
@@ -5470,7 +5646,7 @@ export interface operations {
                      *     }
                      */
                     readonly "application/json": components["schemas"]["ConfigEntry"];
-                    readonly "*/*": unknown;
+                    readonly "*/*": string;
                 };
             };
             /** @description The key matches `If-None-Match`. */
