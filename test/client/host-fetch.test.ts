@@ -52,7 +52,7 @@ test("characters that fall between two pieces of an answer stay whole", async ()
 
 test("an answer that breaks off, a node that is gone, and a caller that gives up reject", async () => {
   await expect(send("/broken")).rejects.toMatchObject({ code: "ECONNRESET" });
-  await expect(send("/upgraded")).rejects.toThrow("upgraded instead");
+  await expect(send("/upgraded")).rejects.toThrow("upgraded the connection");
   const nobody = new http.Request("http://127.0.0.1:1/", { method: "GET", headers: new Headers() });
   await expect(http.fetch(nobody)).rejects.toMatchObject({ code: "ECONNREFUSED" });
   const controller = new AbortController();
