@@ -4703,6 +4703,7 @@ components:
       required: [clusterId, storeId, nodeId, role, term, leaderId, commitIndex, appliedIndex, firstIndex, lastIndex, revision, compactRevision, clusterTimeMs, clusterVersion, stateBytes, stateBytesMax, quarantined, joint, members, removed, snapshotsSending, snapshotReceiving, pendingProposals, pendingReads, watches, certificateDaysLeft]
       properties:
         version: { type: string, description: "The Keyhold release that this node runs. Releases before 0.2.0 omit it." }
+        requiresAuthentication: { type: boolean, description: "Whether this node requires clients to authenticate. Releases before 0.2.0 omit it." }
         hasPeerCertificate: { type: boolean, description: "Whether this node has a peer certificate. Traffic to a member is encrypted only if its `peerUrl` is https." }
         clusterId: { type: string }
         storeId: { type: string, description: "A random id, generated when the cluster was created. Revisions and fencing tokens from different stores are not comparable." }

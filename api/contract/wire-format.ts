@@ -184,6 +184,7 @@ export function leaseShape(view: LeaseView): Schemas["Lease"] {
 /** What a node's status reports about its process, as opposed to its replica. */
 export type NodeFacts = {
   readonly version: string;
+  readonly auth: "off" | "required";
   readonly hasPeerCertificate: boolean;
   readonly certificateDaysLeft: () => number | null;
 };
@@ -191,7 +192,7 @@ export type NodeFacts = {
 /** A node's status as `ClusterStatus`. */
 export function clusterShape(
   status: NodeStatus,
-  { version, hasPeerCertificate, certificateDaysLeft }: NodeFacts,
+  { version, auth, hasPeerCertificate, certificateDaysLeft }: NodeFacts,
 ): Schemas["ClusterStatus"] {
   return {
     clusterId: status.clusterId,
@@ -222,6 +223,7 @@ export function clusterShape(
     watches: status.watches,
     certificateDaysLeft: certificateDaysLeft(),
     hasPeerCertificate,
+    requiresAuthentication: auth === "required",
     version,
   };
 }

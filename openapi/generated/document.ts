@@ -14119,6 +14119,10 @@ export const document: Record<string, unknown> = {
             "type": "string",
             "description": "The Keyhold release that this node runs. Releases before 0.2.0 omit it."
           },
+          "requiresAuthentication": {
+            "type": "boolean",
+            "description": "Whether this node requires clients to authenticate. Releases before 0.2.0 omit it."
+          },
           "hasPeerCertificate": {
             "type": "boolean",
             "description": "Whether this node has a peer certificate. Traffic to a member is encrypted only if its `peerUrl` is https."

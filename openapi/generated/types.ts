@@ -2844,6 +2844,8 @@ export interface components {
         readonly ClusterStatus: {
             /** @description The Keyhold release that this node runs. Releases before 0.2.0 omit it. */
             readonly version?: string;
+            /** @description Whether this node requires clients to authenticate. Releases before 0.2.0 omit it. */
+            readonly requiresAuthentication?: boolean;
             /** @description Whether this node has a peer certificate. Traffic to a member is encrypted only if its `peerUrl` is https. */
             readonly hasPeerCertificate?: boolean;
             readonly clusterId: string;

@@ -192,7 +192,7 @@ function refusedBy(
   if (reason !== undefined) return `${id} rejected this node: ${reason}`;
   const first = own(answer.first, self);
   if (first === undefined) {
-    return `${id} reports that the cluster was formed without ${self}: add it with POST /v1/cluster/members, and start it with --join`;
+    return `${id} reports that the cluster was formed without ${self}: add it with keyhold member add, and start it with --join`;
   }
   if (standing.kind === "locked" && sameSet(standing.set, answer.first)) {
     const { addresses } = answer.membership;
@@ -251,7 +251,7 @@ export function waitingText({ plan, standing }: Pick<Formation, "plan" | "standi
   if (silent !== "" && standing.kind === "new") {
     texts.push(
       `waiting for ${silent}, because a new cluster needs all of its initial members to form. Start ${silent}, or remove ${silent} from ` +
-        "--initial-cluster on every node and add it later with POST /v1/cluster/members",
+        "--initial-cluster on every node and add it later with keyhold member add",
     );
   } else if (silent !== "") {
     texts.push(`waiting for ${silent} to finish forming the cluster. Start ${silent} with its original data directory`);

@@ -256,7 +256,7 @@ describe("what a person reads", () => {
     const formation = heardFrom(begin, n2, { kind: "new", instanceId: "b", clusterName: "c", members });
     expect(textOfOrder(formation)).toContain(
       "waiting for n3, because a new cluster needs all of its initial members to form. Start n3, or remove n3 from " +
-        "--initial-cluster on every node and add it later with POST /v1/cluster/members",
+        "--initial-cluster on every node and add it later with keyhold member add",
     );
     expect(textOfOrder(heardFrom(formation, n3, { ...locked, instanceId: "c", set: { n1: "a", n2: "b", n3: "c" } }))).toBe(
       "lock",

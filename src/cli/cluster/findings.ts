@@ -26,6 +26,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
   // A node of an earlier version says nothing of it.
   const expiring = members.filter(({ own }) => (own?.certificateDaysLeft ?? certificateDaysMin) < certificateDaysMin);
   const plaintext = members.filter(({ peerUrl }) => peerUrl.startsWith("http:"));
+  const open = members.filter(({ own }) => own?.requiresAuthentication === false);
   const names = (some: readonly { readonly id: string }[]) => some.map(({ id }) => id).join(", ");
   const urls = members.map(({ apiUrl }) => apiUrl);
   const strange = endpoints.filter((endpoint) => !urls.includes(endpoint));
@@ -73,6 +74,11 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       plaintext.length > 0 && members.some(({ own }) => own?.hasPeerCertificate === true),
       `peer traffic is NOT ENCRYPTED despite peer certificates; members with an http:// peer URL: ${names(plaintext)}`,
       "replace each with a new member that has an https:// peer URL (`keyhold member replace`)",
+    ),
+    ...warnIf(
+      open.length > 0 && members.some(({ own }) => own?.requiresAuthentication === true),
+      `authentication is OFF on ${names(open)} but required on other members, so clients can bypass it`,
+      "restart each with KEYHOLD_AUTH=required",
     ),
     ...expiring.map(({ id, own }) => ({
       level: "warning" as const,

@@ -49,7 +49,7 @@ async function repeat({ client, print, format, flags, place }: Session<Flags>): 
 
 function reportOf(view: ClusterView): Report {
   const { reported, members, leaderId } = view;
-  const heads = ["NODE", "ROLE", "TERM", "APPLIED", "LAG", "SIZE", "USED", "VERSION", "URL"];
+  const heads = ["NODE", "ROLE", "TERM", "APPLIED", "LAG", "SIZE", "USED", "VERSION", "URL", "RELEASE"];
   return {
     data: {
       clusterId: reported.clusterId,
@@ -69,7 +69,9 @@ function reportOf(view: ClusterView): Report {
 function rowOf({ id, kind, apiUrl, version, lagEntries, own }: MemberView): readonly Cell[] {
   const role = own === undefined ? "unreachable" : own.quarantined ? "recovering" : own.role;
   const shownRole = kind === "voter" ? role : `${role} (${kind})`;
-  if (own === undefined) return [id, shownRole, null, null, lagEntries, null, null, version, apiUrl];
+  if (own === undefined) return [id, shownRole, null, null, lagEntries, null, null, version, apiUrl, null];
   const full = `${Math.round((100 * own.stateBytes) / own.stateBytesMax)}%`;
-  return [id, shownRole, own.term, own.appliedIndex, lagEntries, bytesText(own.stateBytes), full, version, apiUrl];
+  // Releases before 0.2.0 do not report their version.
+  const release = own.version ?? "0.1.0";
+  return [id, shownRole, own.term, own.appliedIndex, lagEntries, bytesText(own.stateBytes), full, version, apiUrl, release];
 }

@@ -132,6 +132,19 @@ describe("the picture of a cluster", () => {
     expect([problems(true, []), problems(false, ["n1", "n2", "n3"])]).toEqual([[], []]);
   });
 
+  test("doctor warns when only some members require authentication", () => {
+    const healthy = view([true, true, true]);
+    const problems = (open: readonly string[]) => {
+      const members = healthy.members.map((one) => ({
+        ...one,
+        own: { ...status(one.id), requiresAuthentication: !open.includes(one.id) },
+      }));
+      return findingsOf({ ...healthy, members }, ["http://n1"]).filter(({ level }) => level !== "ok");
+    };
+    expect(problems(["n2"])).toMatchObject([{ what: expect.stringContaining("OFF on n2") }]);
+    expect([problems([]), problems(["n1", "n2", "n3"])]).toEqual([[], []]);
+  });
+
   test("the doctor finds nothing in a healthy cluster, and names what is wrong in another", () => {
     expect(findingsOf(view([true, true, true]), ["http://n1"]).map(({ level }) => level)).toEqual(["ok"]);
     const [majority, silent, ...others] = findingsOf(view([true, true, false]), ["http://n1"]);

@@ -25,6 +25,7 @@ describe("a piece of a source", () => {
     expect(found('x = "a b"', 'x = "a  b"')).toEqual([]);
   });
   test("is found after texts with expressions in them, and after regular expressions", () => {
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: the string is source code
     const source = "const t = `a ${f({ b: `${c}` })} /`; const r = /[`'\"]/.test(t) ? x / y : {}; end(t);";
     expect(found("end(t);", source)).toEqual(["end(t);"]);
     expect(found("x / y", source)).toEqual(["x / y"]);
