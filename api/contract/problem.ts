@@ -52,6 +52,7 @@ export const codeByServiceError = {
   rolloutNotFound: "rollout_not_found",
   rolloutUnhealthy: "rollout_unhealthy",
   limitReached: "limit_reached",
+  rangeTooLarge: "too_large",
   quotaExceeded: "quota_exceeded",
   compacted: "compacted",
   futureRevision: "future_revision",
@@ -208,6 +209,11 @@ function describe(error: ServiceError, newestRevision: number): Description {
       return {
         detail:
           "This Idempotency-Key was already used for a different request. Use a new key, or retry the original request unchanged.",
+      };
+    case "rangeTooLarge":
+      return {
+        detail: `Nothing was deleted. The range has more than ${error.keysMax} keys or ${error.bytesMax} bytes of values. Delete narrower prefixes one at a time.`,
+        extensions: { bytesMax: error.bytesMax },
       };
     case "limitReached":
       return {

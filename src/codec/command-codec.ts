@@ -64,11 +64,13 @@ import {
   putChecked,
   putPrecondition,
   putPut,
+  putRangeDelete,
   putTransaction,
   takeAdd,
   takeChecked,
   takePrecondition,
   takePut,
+  takeRangeDelete,
   takeTransaction,
   transactionRoom,
 } from "./config-fields.ts";
@@ -135,6 +137,7 @@ const bodyKinds = [
   "rolloutEnd",
   "historyCompact",
   "historyPin",
+  "configDeleteRange",
 ] as const satisfies readonly CommandBody["kind"][];
 const label = { min: 0, max: labelBytesMax };
 const fingerprint = { min: 1, max: requestIdBytesMax };
@@ -246,6 +249,9 @@ function putBody(writer: ByteWriter, body: CommandBody): void {
       putName(writer, body.key, "body.key", nameBytesMax);
       putPrecondition(writer, body.precondition);
       return;
+    case "configDeleteRange":
+      putRangeDelete(writer, body);
+      return;
     case "configAdd":
       putAdd(writer, body);
       return;
@@ -314,6 +320,8 @@ function takeBody(reader: ByteReader, kind: CommandBody["kind"]): CommandBody {
       return takePut(reader);
     case "configDelete":
       return { kind, key: takeName(reader, "body.key", nameBytesMax), precondition: takePrecondition(reader) };
+    case "configDeleteRange":
+      return takeRangeDelete(reader);
     case "configAdd":
       return takeAdd(reader);
     case "transaction":

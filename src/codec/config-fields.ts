@@ -1,7 +1,7 @@
 /**
  * This file writes and reads what commands hold of config: puts, preconditions, and transactions.
  */
-import type { Checked, CommandBody, Condition, Guard, Precondition, Write } from "../machine/command.ts";
+import type { Checked, CommandBody, Condition, Guard, Precondition, RangeDelete, Write } from "../machine/command.ts";
 import {
   commentBytesMax,
   conditionsMax,
@@ -11,7 +11,7 @@ import {
   valueBytesMax,
 } from "../machine/limits.ts";
 import { toFence, toRevision } from "../machine/types.ts";
-import { type ByteReader, type ByteWriter, textRoom } from "./byte-cursor.ts";
+import { type ByteReader, type ByteWriter, putFlag, takeFlag, textRoom } from "./byte-cursor.ts";
 import {
   anyCount,
   MalformedCommand,
@@ -98,6 +98,32 @@ export function takeAdd(reader: ByteReader): BodyOf<"configAdd"> {
     precondition,
     leaseId,
     comment: takeTextOrNull(reader, "body.comment", comment),
+  };
+}
+
+/** The bounds of a range need not be valid keys: they may be empty, have control characters, and be one character longer. */
+const rangeBound = { min: 0, max: nameBytesMax + 8 };
+
+/** Writes the fields of a range delete. */
+export function putRangeDelete(writer: ByteWriter, { prefix, from, below, unchangedSince, guard }: RangeDelete): void {
+  putBoundedText(writer, prefix, "body.prefix", rangeBound);
+  putBoundedText(writer, from, "body.from", rangeBound);
+  putTextOrNull(writer, below, "body.below", rangeBound);
+  putFlag(writer, unchangedSince !== null);
+  if (unchangedSince !== null) putBounded(writer, unchangedSince, "body.unchangedSince", anyCount);
+  putFlag(writer, guard !== null);
+  if (guard !== null) putGuard(writer, guard, "body.guard");
+}
+
+/** The inverse of `putRangeDelete`. */
+export function takeRangeDelete(reader: ByteReader): RangeDelete {
+  return {
+    kind: "configDeleteRange",
+    prefix: takeBoundedText(reader, "body.prefix", rangeBound),
+    from: takeBoundedText(reader, "body.from", rangeBound),
+    below: takeTextOrNull(reader, "body.below", rangeBound),
+    unchangedSince: takeFlag(reader) ? toRevision(takeBounded(reader, "body.unchangedSince", anyCount)) : null,
+    guard: takeFlag(reader) ? takeGuard(reader, "body.guard") : null,
   };
 }
 

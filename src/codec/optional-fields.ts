@@ -23,7 +23,7 @@ const lockDelay = { min: 1, max: lockDelayMsMax };
 
 /** Writes the optional fields of a body that has some. */
 export function putOptionalFields(writer: ByteWriter, body: CommandBody): void {
-  if ("guard" in body) putGuard(writer, body.guard, "body.guard");
+  if (body.kind !== "configDeleteRange" && "guard" in body) putGuard(writer, body.guard, "body.guard");
   if (body.kind === "lockBreak") putBoundedText(writer, body.reason ?? "", "body.reason", reason);
   if (body.kind !== "lockAcquire") return;
   putTextOrNull(writer, body.reentryKey ?? null, "body.reentryKey", reentryKey);

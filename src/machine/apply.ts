@@ -36,6 +36,7 @@ import {
 } from "./commands/lock-commands.ts";
 import { askForChange, changeMembership, memberHello } from "./commands/members.ts";
 import { applyMigrated } from "./commands/migrated.ts";
+import { configDeleteRange } from "./commands/range-delete.ts";
 import { identityRecover } from "./commands/recovery.ts";
 import { advanceRollouts, rolloutEnd, rolloutStart } from "./commands/rollout-commands.ts";
 import { transact } from "./commands/transaction.ts";
@@ -180,6 +181,8 @@ function run(draft: Draft, body: CommandBody, requestId: string | null): Outcome
       return configPut(draft, body);
     case "configDelete":
       return configDelete(draft, body);
+    case "configDeleteRange":
+      return configDeleteRange(draft, body);
     case "configAdd":
       return configAdd(draft, body);
     case "transaction":

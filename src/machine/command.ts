@@ -39,6 +39,20 @@ export type Write =
   | { readonly kind: "delete"; readonly key: string };
 
 /**
+ * Deletes the keys that start with `prefix`, are at or after `from`, and are before `below`. The caller needs permission to delete the
+ * whole prefix, whichever keys exist.
+ */
+export type RangeDelete = {
+  readonly kind: "configDeleteRange";
+  readonly prefix: string;
+  readonly from: string;
+  readonly below: string | null;
+  /** Fail if a key in the range was created or changed after this revision. */
+  readonly unchangedSince: Revision | null;
+  readonly guard: Guard | null;
+};
+
+/**
  * What a command asks for. Durations are milliseconds of cluster time. Apply believes these values: they were
  * checked when they were read (`codec/command-codec.ts`).
  */
@@ -55,6 +69,7 @@ export type CommandBody =
       readonly guard?: Guard;
     }
   | { readonly kind: "configDelete"; readonly key: string; readonly precondition: Precondition; readonly guard?: Guard }
+  | RangeDelete
   /** Writes a version with the value that the key has, and a rollout beside it, in place of one that is under way. */
   | {
       readonly kind: "rolloutStart";
@@ -267,6 +282,8 @@ export type IdentityRecovered = { readonly approvedBy: readonly NodeId[]; readon
 export type Answers = {
   readonly configPut: ConfigWritten;
   readonly configDelete: { readonly revision: Revision };
+  /** If `deleted` is 0, `revision` is the newest one. */
+  readonly configDeleteRange: { readonly deleted: number; readonly revision: Revision };
   readonly configAdd: ConfigAdded;
   readonly transaction: Transacted;
   readonly rolloutStart: ConfigWritten;
@@ -304,6 +321,8 @@ export type Refusal =
   /** `actual` is the key's modRevision, null when it does not exist. */
   | { readonly kind: "revisionMismatch"; readonly actual: Revision | null }
   | { readonly kind: "keyNotFound" }
+  /** The range has more keys, or more bytes of values, than one entry may delete. */
+  | { readonly kind: "rangeTooLarge"; readonly keysMax: number; readonly bytesMax: number }
   /** Nothing can be added to the value of the key. */
   | { readonly kind: "notANumber" }
   /** `value` is there, and the sum would not be from `min` to `max`. */

@@ -51,6 +51,10 @@ export const valueBytesMax = 1024 * 1024;
 export const conditionsMax = 64;
 /** Keys that one transaction writes: one batch for a watcher. */
 export const transactionWritesMax = 64;
+/** Keys that one range delete removes. They share a revision, so they are one entry's work and one batch for a watcher. */
+export const rangeDeleteKeysMax = 1_000;
+/** Bytes of values that one range delete moves to history, if it removes more keys than a transaction can. */
+export const rangeDeleteBytesMax = 8 * 1024 * 1024;
 /** Schemas: each put looks through them. The node that takes a write checks this limit, not apply. */
 export const schemasMax = 256;
 /** Bytes of a schema: one takes some hundred ms to compile. */

@@ -2,8 +2,11 @@
  * This file lists the questions that can be asked of a state, and the shape of each answer.
  */
 
+import type { Result } from "../base/result.ts";
 import type { AuditAction, AuditRecord } from "./audit.ts";
 import type { AccessRefusal, Grant, RoleRecord, TokenRecord, Touch } from "./caller.ts";
+import type { ChangeBatch } from "./change.ts";
+import type { RangeDelete, Refusal } from "./command.ts";
 import type { PastVersion } from "./config/history.ts";
 import type { PolicyRecord } from "./policies.ts";
 import type { ConfigRecord, Fence, LeaseId, LeaseRecord, LockHold, ReleaseAsked, Revision, Ticket } from "./types.ts";
@@ -33,6 +36,10 @@ export type Query =
     }
   /** The version that a key had at a revision, also below the window if that version is the present one or a policy keeps it. */
   | { readonly kind: "configVersion"; readonly key: string; readonly revision: Revision }
+  /** A dry run: the keys that the command would delete now, or the error that it would fail with. */
+  | { readonly kind: "rangeDeletePlan"; readonly command: RangeDelete }
+  /** The changes to readable keys in the revision that compaction stopped at. */
+  | { readonly kind: "oldestChanges" }
   /** The policies for prefixes that the caller may read, with what they have counted. */
   | { readonly kind: "policies" }
   | { readonly kind: "lease"; readonly leaseId: LeaseId }
@@ -129,6 +136,8 @@ export type QueryAnswers = {
   readonly configVersion: ConfigEntry | null;
   readonly configList: Page<ConfigEntry>;
   readonly configHistory: Page<PastVersion>;
+  readonly rangeDeletePlan: Result<{ readonly keys: readonly string[]; readonly revision: Revision }, Refusal>;
+  readonly oldestChanges: ChangeBatch | null;
   readonly policies: readonly PolicyRecord[];
   readonly lease: LeaseView | null;
   readonly leaseList: Page<LeaseView>;

@@ -8,7 +8,7 @@ import { newPolicy } from "./policies.ts";
 import { changesRules, type KeyWrite, policyScope, writesOf } from "./rule-keys.ts";
 
 /** The newest cluster version that this software can apply. Raise it with every new command or rule of apply. */
-export const clusterVersionSupported = 5;
+export const clusterVersionSupported = 6;
 
 /** From which cluster version on hand-overs count in the bounds of an entry. */
 export const handOverBoundsSinceVersion = 5;
@@ -46,6 +46,7 @@ export const commandSinceVersion = {
   rolloutEnd: 5,
   historyCompact: 5,
   historyPin: 5,
+  configDeleteRange: 6,
 } as const satisfies Record<CommandBody["kind"], number>;
 
 /** From which cluster version on commands may carry their caller. */
@@ -68,6 +69,8 @@ export const expirySinceVersion = 5;
 export const ownRequestsSinceVersion = 5;
 /** From which cluster version on it takes the right to delete a key to put it on a lease. */
 export const tiesTakeDeleteSinceVersion = 5;
+/** From this cluster version on, a requested compaction keeps the changes of its own revision. */
+export const oldestChangesSinceVersion = 6;
 /** From which cluster version on commands have optional fields, and transactions compare versions and values. */
 const optionalFieldsSinceVersion = 5;
 

@@ -96,6 +96,7 @@ export function weightOf(body: CommandBody): number {
     case "historyPin":
     case "lockProclaim":
     case "configDelete":
+    case "configDeleteRange":
     case "configAdd":
     case "leaseGrant":
     case "leaseRevoke":

@@ -28,6 +28,7 @@ export type {
   HolderCommand,
   LockAcquired,
   Precondition,
+  RangeDelete,
   Refusal,
   SchemaViolation,
   StorePosition,

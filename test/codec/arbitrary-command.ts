@@ -97,6 +97,13 @@ const rows: Rows = {
     { noNullPrototype: true },
   ),
   configDelete: fc.record({ key: name, precondition, guard }, { requiredKeys: ["key", "precondition"] }),
+  configDeleteRange: fc.record({
+    prefix: text,
+    from: text,
+    below: textOrNull,
+    unchangedSince: fc.option(count.map(toRevision)),
+    guard: fc.option(guard),
+  }),
   rolloutStart: fc.record({
     key: name,
     precondition,

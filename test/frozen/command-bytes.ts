@@ -9,6 +9,8 @@ export const frozenCommands: Readonly<Record<string, string>> = {
   "configPut 3": "0200066170702fc3bc0a746578742f706c61696e02000000030001ff00",
   "configPut 4": "0200066170702fc3bc0a746578742f706c61696e03808080808020000000030001ff00",
   "configDelete 1": "0201016b0000",
+  "configDeleteRange 1": "021d02612f0000000000",
+  "configDeleteRange 2": "021d0161026162036163010701016e0900",
   "leaseGrant 1": "0202b0ea01036d6500",
   "leaseRevoke 1": "02030900",
   "leaseRenew 1": "020402011600",

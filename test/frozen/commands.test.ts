@@ -30,6 +30,10 @@ const commands: { readonly [Kind in CommandBody["kind"]]: readonly Extract<Comma
     { ...put, precondition: make.modRevision(2 ** 40) },
   ],
   configDelete: [make.remove("k")],
+  configDeleteRange: [
+    make.removeRange("a/"),
+    make.removeRange("a", { from: "ab", below: "ac", unchangedSince: toRevision(7), guard: { name: "n", fence: toFence(9) } }),
+  ],
   rolloutStart: [
     make.rollout("k", "1"),
     make.rollout("k", "1", { steps: [{ percent: 5, forMs: 300 }], labels: [["a", "b"]], healthKey: "h" }),

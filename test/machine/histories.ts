@@ -59,7 +59,7 @@ const grant: fc.Arbitrary<Grant> = fc
 /** Any step. */
 export const plan: fc.Arbitrary<Plan> = fc.record({
   verb: fc.constantFrom(
-    ...["put", "put", "add", "add", "delete", "transact", "transact", "grant", "grant", "revoke", "renew"],
+    ...["put", "put", "add", "add", "delete", "deleteRange", "transact", "transact", "grant", "grant", "revoke", "renew"],
     ...Array.from({ length: 12 }, () => "acquire"),
     ...["release", "release", "release", "cancel", "break", "ask", "tick"],
     ...[
@@ -116,7 +116,20 @@ export function steps(length: number): fc.Arbitrary<readonly Plan[]> {
 /** Up to `length` steps on keys, their policies and their history, most of them by one of two admins. */
 export function ruledSteps(length: number): fc.Arbitrary<readonly Plan[]> {
   const verb = fc.constantFrom(
-    ...["put", "put", "add", "delete", "transact", "grant", "acquire", "health", "rollout", "rollout", "endRollout"],
+    ...[
+      "put",
+      "put",
+      "add",
+      "delete",
+      "deleteRange",
+      "transact",
+      "grant",
+      "acquire",
+      "health",
+      "rollout",
+      "rollout",
+      "endRollout",
+    ],
     ...["policy", "policy", "stage", "stage", "approve", "approve", "approve", "pin", "compact"],
   );
   const step = fc
@@ -185,6 +198,13 @@ function bodyOf(plan: Plan, model: NaiveModel): CommandBody | undefined {
     }
     case "delete":
       return { kind: "configDelete", key, precondition: preconditionOf(plan, model), ...guard };
+    case "deleteRange":
+      return make.removeRange(at(["k", "k/", "", "k/1"], pick % 4), {
+        from: stale ? key : "",
+        below: waitMs === 0 ? key : null,
+        unchangedSince: plan.existing ? toRevision(Math.max(0, model.revision + 1 - (ttlMs % 7))) : null,
+        ...guard,
+      });
     case "transact": {
       const { version = 0, value = bytes("") } = picked(model.keys, ttlMs)?.record ?? {};
       const put = { kind: "put", value: bytes(`${ttlMs}`), contentType: "text/plain", comment: "together" } as const;

@@ -5,7 +5,7 @@ import { at } from "../../src/base/at.ts";
 import { type Applied, type AppliedEntry, applyEntries } from "../../src/machine/apply.ts";
 import type { PrincipalCaller } from "../../src/machine/caller.ts";
 import type { Change, ChangeBatch } from "../../src/machine/change.ts";
-import type { Answers, CommandBody, Condition, OutcomeOf, Precondition } from "../../src/machine/command.ts";
+import type { Answers, CommandBody, Condition, OutcomeOf, Precondition, RangeDelete } from "../../src/machine/command.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import type { TableWriter } from "../../src/machine/state/tables.ts";
 import { type LeaseId, parseLeaseId, type RolloutPlan, toFence, toRevision, toTicket } from "../../src/machine/types.ts";
@@ -47,6 +47,9 @@ export const make = {
   },
   remove(key: string, precondition: Precondition = noPrecondition) {
     return { kind: "configDelete", key, precondition } as const;
+  },
+  removeRange(prefix: string, more: Partial<RangeDelete> = {}): RangeDelete {
+    return { kind: "configDeleteRange", prefix, from: "", below: null, unchangedSince: null, guard: null, ...more };
   },
   /** Puts text when all conditions hold. */
   transaction(conditions: readonly Condition[], writes: Readonly<Record<string, string | null>>) {

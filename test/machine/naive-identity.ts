@@ -19,6 +19,8 @@ function deedsOf(body: CommandBody): readonly Deed[] {
       return [...putsOf(body.key), ...reading("lock", body.guard?.name)];
     case "configDelete":
       return [{ verb: "delete", kind: "config", name: body.key }, ...reading("lock", body.guard?.name)];
+    case "configDeleteRange":
+      return [{ verb: "delete", kind: "config", name: body.prefix, toAll: true }, ...reading("lock", body.guard?.name)];
     case "rolloutStart":
       return [{ verb: "write", kind: "config", name: body.key }, ...reading("config", body.plan.healthKey)];
     case "rolloutEnd":

@@ -61,6 +61,8 @@ export class NaiveModel extends NaiveLocks {
         return this.put(body);
       case "configDelete":
         return this.delete(body);
+      case "configDeleteRange":
+        return this.deleteRange(body);
       case "configAdd":
         return this.add(body);
       case "transaction":

@@ -189,6 +189,23 @@ export abstract class NaiveStore {
     return ok({ revision: this.commit() });
   }
 
+  protected deleteRange({ prefix, from, below, unchangedSince, guard }: Body<"configDeleteRange">): Outcome {
+    const unguarded = this.#unguarded(guard === null ? {} : { guard });
+    if (unguarded !== undefined) return err(unguarded);
+    if ((unchangedSince ?? 0) > this.revision) return err({ kind: "futureRevision", revision: toRevision(this.revision) });
+    const inRange = this.keys
+      .filter(({ key }) => key.startsWith(prefix) && byText(key, from) >= 0 && (below === null || byText(key, below) < 0))
+      .sort((a, b) => byText(a.key, b.key));
+    const live = inRange.filter(({ record }) => record.leaseId === null || this.lease(record.leaseId) !== undefined);
+    const newer = live.find(({ record }) => record.modRevision > (unchangedSince ?? this.revision));
+    if (newer !== undefined) return err({ kind: "revisionMismatch", actual: newer.record.modRevision });
+    const breach = this.#breach(...live.map(({ key }) => ({ key, isConditional: unchangedSince !== null || guard !== null })));
+    if (breach !== undefined) return breach;
+    for (const { key } of inRange) this.settledKey(key);
+    for (const { key } of live) this.removeKey(key, "deleted");
+    return ok({ deleted: live.length, revision: live.length === 0 ? toRevision(this.revision) : this.commit() });
+  }
+
   protected transact({ conditions, writes, otherwise }: Body<"transaction">): Outcome {
     const first = conditions.findIndex((condition) => !isMet(this, condition));
     const chosen = (first < 0 ? writes : otherwise).map((write) => ({ write, old: this.settledKey(write.key) }));

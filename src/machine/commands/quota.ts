@@ -13,7 +13,10 @@ import type { TableReader } from "../state/tables.ts";
 export function checkQuota(draft: Draft, bytes: number): Refusal | undefined {
   const { meta } = draft;
   if (meta.usedBytes + bytes <= meta.quotaBytes) return undefined;
-  for (let work = 0; work < compactedPerRefusalMax && dropOldest(draft) !== undefined; work++) {
+  for (let steps = 0; steps < compactedPerRefusalMax; ) {
+    const dropped = dropOldest(draft);
+    if (dropped === undefined) break;
+    steps += dropped.steps;
     if (meta.usedBytes + bytes <= meta.quotaBytes) return undefined;
   }
   return { kind: "quotaExceeded", used: meta.usedBytes, limit: meta.quotaBytes };

@@ -2,14 +2,18 @@
  * This file holds changes to the rule of two principals. Where a policy asks for it, a key changes only in a transaction that also deletes the
  * very same change under `_staged/`, written there by somebody else.
  */
+import type { Rights } from "../caller.ts";
 import type { Refusal } from "../command.ts";
 import { deletionType, isReserved, stagedRoot } from "../rule-keys.ts";
-import type { Draft } from "../state/draft.ts";
+import type { MetaRecord } from "../state/records.ts";
 import { approvalsSinceVersion } from "../versions.ts";
 import { isSameBytes, type KeyChange } from "./key-change.ts";
 
+/** What a policy check needs to know: the policies, and who writes. */
+export type Writer = { readonly meta: MetaRecord; readonly rights: Rights };
+
 /** Why changes that are made together lack an approval, or undefined. */
-export function approvalRefusal(draft: Draft, changes: readonly KeyChange[]): Refusal | undefined {
+export function approvalRefusal(draft: Writer, changes: readonly KeyChange[]): Refusal | undefined {
   const { policies, clusterVersion } = draft.meta;
   if (policies === undefined || clusterVersion < approvalsSinceVersion) return undefined;
   for (const change of changes) {
@@ -20,7 +24,7 @@ export function approvalRefusal(draft: Draft, changes: readonly KeyChange[]): Re
   return undefined;
 }
 
-function isApproved({ rights }: Draft, { key, version }: KeyChange, together: readonly KeyChange[]): boolean {
+function isApproved({ rights }: Writer, { key, version }: KeyChange, together: readonly KeyChange[]): boolean {
   const staged = together.find((other) => other.key === stagedRoot + key && other.version === undefined)?.previous;
   if (staged === undefined || staged.author === null || rights.principal === null) return false;
   if (staged.author === rights.principal) return false;

@@ -40,6 +40,13 @@ export function readChanges(tables: TableReader, bounds: ChangeBounds): Result<r
   return ok(batches);
 }
 
+/** The changes of the oldest readable revision, or null if they are gone. Only a requested compaction keeps them. */
+export function readOldestChanges(tables: TableReader, wants: (change: StoredChange) => boolean): ChangeBatch | null {
+  const { oldestChanges: record } = readMeta(tables);
+  if (record === undefined) return null;
+  return { ...record, changes: record.changes.filter(wants).map((change) => restore(tables, change, record.revision)) };
+}
+
 /** Revisions that `keysChangedSince` looks at; beyond it, it costs less to look at all keys again. */
 const lookedAtMax = 1_024;
 

@@ -10,24 +10,27 @@ import {
   historyBytesMax,
   revisionsKeptMax,
   revisionsPinnedMax,
+  transactionWritesMax,
 } from "../limits.ts";
 import type { Draft, MetaDraft } from "../state/draft.ts";
 import { changesKey, historyKey } from "../state/keys.ts";
 import type { StoredChange } from "../state/records.ts";
 import { changeRecordBytes } from "../state/usage.ts";
 import { type Revision, toRevision } from "../types.ts";
+import { oldestChangesSinceVersion } from "../versions.ts";
 import { dropKept, keepVersion, reviewKept } from "./kept-versions.ts";
 
 /** Compacts until the window is within its bounds or the share of this entry is done. */
 export function compact(draft: Draft): void {
   const { meta } = draft;
   let [rows, bytes] = [0, 0];
-  for (; rows < compactedPerEntryMax && bytes < compactedBytesPerEntryMax; rows++) {
+  while (rows < compactedPerEntryMax && bytes < compactedBytesPerEntryMax) {
     const isWithinBounds = keepsOldest(meta) && meta.historyBytes <= historyBytesMax;
     if (isWithinBounds && !isShort(meta)) break;
     const freed = isWithinBounds ? dropOldest(draft) : passNextChange(draft);
     if (freed === undefined) break;
-    bytes += freed;
+    rows += freed.steps;
+    bytes += freed.bytes;
   }
   reviewKept(draft, { rows, bytes });
 }
@@ -41,9 +44,13 @@ function keepsOldest({ revision, compactRevision, compactTo, pins, clusterTimeMs
   return isPinned && kept <= revisionsPinnedMax;
 }
 
-/** Drops some of the past to make room, and returns the bytes of values in it; undefined when there is no past. */
-export function dropOldest(draft: Draft): number | undefined {
-  return dropKept(draft) ?? passNextChange(draft);
+/** The bytes of values that were dropped, and how many steps that counts for in the limits of one entry. */
+type Dropped = { readonly bytes: number; readonly steps: number };
+
+/** Drops some of the past to make room. Returns undefined when there is no past. */
+export function dropOldest(draft: Draft): Dropped | undefined {
+  const bytes = dropKept(draft);
+  return bytes === undefined ? passNextChange(draft) : { bytes, steps: 1 };
 }
 
 /**
@@ -53,8 +60,8 @@ function isShort({ quotaBytes, usedBytes, pastBytes }: MetaDraft): boolean {
   return pastBytes > Math.max(0, quotaBytes - (usedBytes - pastBytes)) / 2;
 }
 
-/** Makes the next revision the oldest state that can be read, if there is one; returns the bytes of values that it superseded. */
-export function passNextChange(draft: Draft): number | undefined {
+/** Makes the next revision the oldest state that can be read, if there is one. */
+export function passNextChange(draft: Draft): Dropped | undefined {
   const { tables, meta } = draft;
   if (meta.compactRevision === meta.revision) return undefined;
   const before = meta.historyBytes;
@@ -66,7 +73,14 @@ export function passNextChange(draft: Draft): number | undefined {
   for (const change of record.changes) dropSuperseded(draft, { change, revision });
   tables.replace("changes", key, { record: later.length === 0 ? undefined : later, growth: -changeRecordBytes(record) });
   meta.compactRevision = revision;
-  return before - meta.historyBytes;
+  // Only a range delete has this many changes. Every other revision must stay one step, as it is in earlier cluster versions.
+  const { length } = record.changes;
+  const steps = length > 2 * transactionWritesMax ? Math.ceil(length / transactionWritesMax) : 1;
+  // The counters are written with every checkpoint, so they do not take a large record.
+  const isKept = revision === meta.compactTo && steps === 1 && meta.clusterVersion >= oldestChangesSinceVersion;
+  if (isKept) meta.oldestChanges = record;
+  else if (meta.oldestChanges !== undefined) delete meta.oldestChanges;
+  return { bytes: before - meta.historyBytes, steps };
 }
 
 function dropSuperseded(draft: Draft, passed: { readonly change: StoredChange; readonly revision: Revision }): void {

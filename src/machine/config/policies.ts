@@ -12,12 +12,12 @@ import { scanSelected } from "../state/scan.ts";
 import { compareKeys } from "../state/tables.ts";
 import { valueBytesOf } from "../types.ts";
 import { schemasSinceVersion } from "../versions.ts";
-import { approvalRefusal } from "./approvals.ts";
+import { approvalRefusal, type Writer } from "./approvals.ts";
 import type { KeyChange } from "./key-change.ts";
 
 /** Why a policy refuses changes that are made together. `isConditional` says whether their author named what must hold for a key. */
 export function policyRefusal(
-  draft: Draft,
+  draft: Writer,
   changes: readonly KeyChange[],
   isConditional: (key: string) => boolean,
 ): Refusal | undefined {

@@ -23,6 +23,8 @@ export function commandTouches(body: CommandBody): readonly Touch[] {
       return guarded(putTouches(body.key), body.guard);
     case "configDelete":
       return guarded(one("config", "delete", body.key), body.guard);
+    case "configDeleteRange":
+      return guarded([{ kind: "config", verb: "delete", prefix: body.prefix }], body.guard ?? undefined);
     // The fate of a rollout tells what its health key says.
     case "rolloutStart": {
       const { healthKey } = body.plan;
@@ -78,10 +80,14 @@ export function queryTouches(query: Query): readonly Touch[] {
     case "configVersion":
     case "configHistory":
       return one("config", "read", query.key);
+    // A dry run also lists the keys.
+    case "rangeDeletePlan":
+      return [...commandTouches(query.command), { kind: "config", verb: "read", prefix: query.command.prefix }];
     case "lock":
     case "fence":
       return one("lock", "read", query.name);
     case "configList":
+    case "oldestChanges":
     case "policies":
     case "lockList":
     case "lease":

@@ -7,6 +7,8 @@ import { extended } from "../../base/extended.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import type { Caller, Rights } from "../caller.ts";
+import { planRangeDelete } from "../commands/range-delete.ts";
+import { readOldestChanges } from "../config/change-log.ts";
 import { endedVersions, type PastVersion, survivingVersion } from "../config/history.ts";
 import { configAt, configKeysAt } from "../config/reads.ts";
 import { authorize, covers, maySeeLease, readable } from "../identity/authorize.ts";
@@ -72,6 +74,17 @@ function answerAny(
       return answerConfigList(tables, query, { rights, meta: applied });
     case "configHistory":
       return ok(pageOf(pastVersions(tables, query, applied), { ...query, cost: tables, revision: applied.revision }));
+    case "rangeDeletePlan": {
+      const plan = planRangeDelete({ tables, meta: applied, rights }, query.command);
+      return ok(plan.ok ? ok({ keys: plan.value.deletions.map(({ key }) => key), revision: applied.revision }) : plan);
+    }
+    case "oldestChanges":
+      return ok(
+        readOldestChanges(
+          tables,
+          (change) => "key" in change && covers(rights, { kind: "config", verb: "read", exact: change.key }),
+        ),
+      );
     case "policies": {
       const scopes = readable(rights, { kind: "config", prefix: "" });
       if (!scopes.ok) return scopes;

@@ -56,6 +56,11 @@ export type MetaRecord = {
   readonly pins?: readonly HistoryPin[];
   /** Up to where somebody asked for compaction; absent while nobody has. */
   readonly compactTo?: Revision;
+  /**
+   * The changes of the last revision that a requested compaction stopped at, without the versions that they replaced. etcd's clients can
+   * watch from that revision. Absent once `compactRevision` has moved on.
+   */
+  readonly oldestChanges?: ChangeRecord;
   /** The last revision written in storage format 2, which reserved no prefix: no value up to it is a schema. */
   readonly migratedRevision?: Revision;
 };

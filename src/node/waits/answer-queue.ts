@@ -223,6 +223,8 @@ export function readKindOf({ kind }: Query): ReadyRead["kind"] {
     case "permission":
       return "lookup";
     case "configList":
+    case "rangeDeletePlan":
+    case "oldestChanges":
     case "configHistory":
     case "leaseList":
     case "lockList":

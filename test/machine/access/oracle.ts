@@ -81,7 +81,9 @@ function world(): { readonly fixture: MachineFixture; readonly held: Held } {
   fixture.apply({ kind: "clusterVersion", version: clusterVersionSupported });
   // They ask for nothing, and have no keys of their own that lists would show.
   const policies = prefixes.map((prefix) => ({ prefix, policy: {}, keys: 1, bytes: 1, countedTo: null }));
-  fixture.tables.put("meta", metaKey, { ...readMeta(fixture.tables), policies });
+  const changes = names.slice(-1).map((key) => ({ kind: "configPut", key, superseded: null }) as const);
+  const oldestChanges = { revision: oldRevision, wallTimeMs: 0, changes };
+  fixture.tables.put("meta", metaKey, { ...readMeta(fixture.tables), policies, oldestChanges });
   return { fixture, held: { ...held, oldRevision } };
 }
 
@@ -190,6 +192,11 @@ class Judge {
         (name) => name.startsWith(prefix) && (after === null || codePointOrder(name, after) > 0) && this.#may("read", kind, name),
       );
     const isDenied = !result.ok && result.error.kind === "permissionDenied";
+    if (query.kind === "rangeDeletePlan") {
+      const mayAll = (verb: Verb) => this.#identity.may(me, { verb, kind: "config", name: query.command.prefix, toAll: true });
+      check(isDenied !== (mayAll("delete") && mayAll("read")), `a dry run is denied: ${isDenied}`);
+      return !isDenied;
+    }
     if (isDenied) {
       const hidden =
         "key" in query

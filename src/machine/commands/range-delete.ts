@@ -1,0 +1,69 @@
+import { err, ok, type Result } from "../../base/result.ts";
+import type { Rights } from "../caller.ts";
+import type { OutcomeOf, RangeDelete, Refusal } from "../command.ts";
+import { policyRefusal } from "../config/policies.ts";
+import { liveLease } from "../leases/due.ts";
+import { rangeDeleteBytesMax, rangeDeleteKeysMax, transactionWritesMax } from "../limits.ts";
+import { readLock } from "../locks/locks.ts";
+import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
+import type { MetaRecord } from "../state/records.ts";
+import { scan } from "../state/scan.ts";
+import { compareKeys, type TableReader } from "../state/tables.ts";
+import { type ConfigRecord, type LeaseId, valueBytesOf } from "../types.ts";
+import { presentKey, writeDelete } from "./config-commands.ts";
+
+type Deletion = { readonly key: string; readonly previous: ConfigRecord };
+
+/** The keys to delete, in order. `due` are the other keys in the range: their lease has ended, so they already count as deleted. */
+type Plan = { readonly deletions: readonly Deletion[]; readonly due: readonly string[] };
+
+type State = { readonly tables: TableReader; readonly meta: MetaRecord; readonly rights: Rights };
+
+/** Deletes all keys in a range in one revision, or none. An empty range succeeds without a new revision. */
+export function configDeleteRange(draft: Draft, command: RangeDelete): OutcomeOf<"configDeleteRange"> {
+  const plan = planRangeDelete(draft, command, (bytes) => {
+    draft.work += bytes / valueBytesPerRow;
+  });
+  if (!plan.ok) return plan;
+  const { deletions, due } = plan.value;
+  // These go first, so that the range is empty at the returned revision.
+  for (const key of due) presentKey(draft, key);
+  if (deletions.length > 0) {
+    const transaction = begin(draft);
+    for (const deletion of deletions) writeDelete(draft, transaction, deletion);
+    commit(draft, transaction);
+  }
+  return ok({ deleted: deletions.length, revision: draft.meta.revision });
+}
+
+/**
+ * Finds what a range delete would do, or why it fails, without changing anything. A dry run calls this too, so it predicts the same
+ * errors. The scan stops at the first key past a limit, and reports the size of each value that it reads to `onRead`.
+ */
+export function planRangeDelete(state: State, command: RangeDelete, onRead?: (bytes: number) => void): Result<Plan, Refusal> {
+  const { tables, meta } = state;
+  const { prefix, from, below, unchangedSince, guard } = command;
+  const isLive = (leaseId: LeaseId | null) => leaseId === null || liveLease(tables, leaseId, meta.clusterTimeMs) !== undefined;
+  if (guard !== null) {
+    const holders = readLock(tables, guard.name).holders.filter(({ leaseId }) => isLive(leaseId));
+    if (!holders.some(({ fence }) => fence === guard.fence)) return err({ kind: "notHolder", fence: holders[0]?.fence ?? null });
+  }
+  if (unchangedSince !== null && unchangedSince > meta.revision) return err({ kind: "futureRevision", revision: meta.revision });
+  const deletions: Deletion[] = [];
+  const due: string[] = [];
+  let bytes = 0;
+  for (const [key, previous] of scan(tables, "config", compareKeys(from, prefix) > 0 ? from : prefix)) {
+    if (!key.startsWith(prefix) || (below !== null && compareKeys(key, below) >= 0)) break;
+    if (isLive(previous.leaseId)) deletions.push({ key, previous });
+    else due.push(key);
+    bytes += valueBytesOf(previous);
+    onRead?.(valueBytesOf(previous));
+    const keys = deletions.length + due.length;
+    if (keys > rangeDeleteKeysMax || (keys > transactionWritesMax && bytes > rangeDeleteBytesMax))
+      return err({ kind: "rangeTooLarge", keysMax: rangeDeleteKeysMax, bytesMax: rangeDeleteBytesMax });
+  }
+  const changed = deletions.find(({ previous }) => unchangedSince !== null && previous.modRevision > unchangedSince);
+  if (changed !== undefined) return err({ kind: "revisionMismatch", actual: changed.previous.modRevision });
+  const refusal = policyRefusal(state, deletions, () => unchangedSince !== null || guard !== null);
+  return refusal === undefined ? ok({ deletions, due }) : err(refusal);
+}

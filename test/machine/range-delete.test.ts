@@ -1,0 +1,87 @@
+import { beforeEach, expect, test } from "vitest";
+import { deletionType } from "../../src/machine/rule-keys.ts";
+import { readMeta } from "../../src/machine/state/meta.ts";
+import { toRevision } from "../../src/machine/types.ts";
+import { newestTables } from "./histories.ts";
+import { MachineFixture, make } from "./machine-fixture.ts";
+import { answer } from "./questions.ts";
+
+let machine: MachineFixture;
+beforeEach(() => {
+  machine = new MachineFixture(newestTables());
+});
+
+const keys = () => [...machine.tables.range("config", {})].map(([key]) => key);
+
+function fill(prefix: string, count: number, value = "") {
+  for (let from = 0; from < count; from += 50) {
+    const names = Array.from({ length: Math.min(50, count - from) }, (_, i) => `${prefix}${from + i}`);
+    machine.do(make.transaction([], Object.fromEntries(names.map((name) => [name, value]))));
+  }
+}
+
+test("1,000 keys are deleted in one revision, and 1,001 are all kept", () => {
+  fill("a/", 1_001);
+  expect(machine.run(make.removeRange("a/"))).toEqual({
+    ok: false,
+    error: { kind: "rangeTooLarge", keysMax: 1_000, bytesMax: 8_388_608 },
+  });
+  expect(keys()).toHaveLength(1_001);
+  expect(machine.do(make.removeRange("a/", { from: "a/1" }))).toEqual({ deleted: 1_000, revision: 22 });
+  expect(machine.told(22)).toEqual(Array(1_000).fill("22 configDeleted"));
+  expect(keys()).toEqual(["a/0"]);
+});
+
+test("the byte limit applies only to more keys than a transaction can delete", () => {
+  fill("a/", 65, "x".repeat(140_000));
+  expect(machine.run(make.removeRange("a/"))).toMatchObject({ error: { kind: "rangeTooLarge" } });
+  expect(machine.do(make.removeRange("a/", { from: "a/1" })).deleted).toBe(64);
+});
+
+test("a retry returns the first result and spares keys that were written since", () => {
+  machine.do(make.put("a/1", ""));
+  const first = machine.request("r", make.removeRange("a/"));
+  machine.do(make.put("a/2", ""));
+  expect([first, machine.request("r", make.removeRange("a/"))]).toEqual(
+    Array(2).fill({ ok: true, value: { deleted: 1, revision: 2 } }),
+  );
+  expect(keys()).toEqual(["a/2"]);
+});
+
+test("a range that contains a policy cannot use its own deletion to escape that policy", () => {
+  machine.do(make.put("p/k", ""));
+  machine.do(make.put("_policies/p/", '{"approvalRequired":true}'));
+  machine.do({ ...make.put("_staged/p/k", "null"), contentType: deletionType });
+  const error = { kind: "approvalRequired", prefix: "p/" };
+  expect(machine.run(make.removeRange(""))).toEqual({ ok: false, error });
+  expect(answer(machine.tables, { kind: "rangeDeletePlan", command: make.removeRange("") })).toEqual({
+    ok: true,
+    value: { ok: false, error },
+  });
+  expect(keys()).toHaveLength(3);
+});
+
+test("deleting the schemas invalidates checks that were made against them", () => {
+  const checked = { revision: toRevision(0), finding: "forced" } as const;
+  machine.apply({ kind: "command", command: { request: null, caller: null, checked, body: make.put("_schemas/a/", "{}") } });
+  machine.do(make.removeRange("_schemas/"));
+  expect(readMeta(machine.tables).schemasRevision).toBe(2);
+});
+
+test("a range delete passes a full quota", () => {
+  fill("a/", 100);
+  machine.tables.put("meta", "state", { ...readMeta(machine.tables), quotaBytes: 1 });
+  expect(machine.run(make.put("b", ""))).toMatchObject({ error: { kind: "quotaExceeded" } });
+  expect(machine.do(make.removeRange("a/")).deleted).toBe(100);
+});
+
+test("one entry compacts at most eight of the largest range deletes", () => {
+  const prefixes = Array.from({ length: 10 }, (_, i) => `${i}/`);
+  for (const prefix of prefixes) fill(prefix, 1_000);
+  machine.do({ kind: "historyCompact", revision: toRevision(200) });
+  for (const prefix of prefixes) machine.do(make.removeRange(prefix));
+  machine.do({ kind: "historyCompact", revision: toRevision(210) });
+  expect(readMeta(machine.tables).compactRevision).toBe(208);
+  machine.tick();
+  expect([readMeta(machine.tables).compactRevision, ...machine.tables.range("history", {})]).toEqual([210]);
+});
