@@ -10,6 +10,7 @@ import {
   type ReadOptions,
   type Revision,
   type ServiceError,
+  thisNode,
   toRevision,
   type WriteOptions,
 } from "../../src/node/service.ts";
@@ -18,7 +19,7 @@ import { serviceProblem } from "../contract/problem.ts";
 import type { RateLimited } from "../contract/refused-request.ts";
 import type { AppResponse } from "../native-classes.ts";
 import { type Fault, refuse, refuseWith } from "./faults.ts";
-import { entryBytes, type KeyRange } from "./keys.ts";
+import type { KeyRange } from "./keys.ts";
 
 /** One call: its caller, its connection, and the milliseconds that are left of its time. */
 export type Call = {
@@ -42,7 +43,7 @@ export function hasRoom({ answered }: Call): boolean {
 export function tooLarge(): Err<Fault> {
   return refuse(
     "resourceExhausted",
-    `The response would exceed ${answerBytesMax} bytes of keys and values, counting ${entryBytes} extra bytes per key. Set a limit on the range.`,
+    `The response would exceed ${answerBytesMax} bytes of keys and values. Set a limit on the range, and read it in pages.`,
   );
 }
 
@@ -64,7 +65,7 @@ export function refused(error: ServiceError | RateLimited, { context }: Pick<Cal
 /** What each answer says of the node, and of the state that it shows. Revisions of another `cluster_id` mean nothing here. */
 export function headerOf({ context }: Pick<Call, "context">, revision?: Revision): object {
   const { storeId, nodeId, revision: present, term } = context.service.position();
-  // As text, so that the revision of an empty store is there as well: etcd's is never 0, and clients count on it.
+  // As text, so that the field is present even if `leaveRevisionZero` has failed.
   return { cluster_id: idOf(storeId), member_id: idOf(nodeId), revision: String(revision ?? present), raft_term: term };
 }
 
@@ -86,6 +87,22 @@ export async function presentRevision(call: Call, consistency: ReadOptions["cons
   const asked = { kind: "permission", touch: { kind: "config", verb: "read", prefix: "" } } as const;
   const confirmed = await service.read(asked, readOptions(call, consistency));
   return confirmed.ok ? ok(service.position().revision) : refused(confirmed.error, call);
+}
+
+/**
+ * Gives a new store its first revisions by granting and revoking a lease. etcd's revisions start at 1, and clients read 0 as "the
+ * latest", so they cannot watch or read from it. Reporting 1 instead would hide the first write, which gets that revision.
+ */
+export async function leaveRevisionZero(call: Call): Promise<void> {
+  const { service } = call.context;
+  if (service.position().revision > 0 || service.status().leaderId === null) return;
+  const own = { ...call, caller: thisNode };
+  const present = await presentRevision(own, "linearizable");
+  if (!present.ok || present.value > 0) return;
+  // A failure is left for the call itself to report. The lease expires if it is not revoked.
+  const granted = await service.execute<"leaseGrant">({ kind: "leaseGrant", ttlMs: 1_000, owner: null }, writeOptions(own));
+  if (granted.ok)
+    await service.execute<"leaseRevoke">({ kind: "leaseRevoke", leaseId: granted.value.leaseId }, writeOptions(own));
 }
 
 /** The entry of a key as it was at a revision; null when there was none. */

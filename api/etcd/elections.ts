@@ -1,18 +1,18 @@
 /**
  * This file answers etcd's election service: an election is a lock, its leader the holder, and the leader's value the owner of the hold.
  */
-import { ok, type Result } from "../../src/base/result.ts";
+import { type Err, ok, type Result } from "../../src/base/result.ts";
 import { type LockHold, labelBytesMax, labelFault, type Watch } from "../../src/node/service.ts";
 import { type Call, headerOf, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
-import { acquire, type Hold, holderOf, holdOfKey, keyOfHold } from "./holds.ts";
-import { base64, nameOf, numberOf } from "./keys.ts";
+import { acquire, type Hold, holderOf, holdOfKey, keyOfHold, recordOfHold } from "./holds.ts";
+import { base64, keyValue, nameOf, numberOf } from "./keys.ts";
 import { unlock } from "./locks.ts";
 import { Bell, type MessageSource, type Messages } from "./message-stream.ts";
-import { bytes, integer, message, optional, type Read } from "./proto-json.ts";
+import { bytes, id, message, optional, type Read } from "./proto-json.ts";
 
 /** What `/election/campaign` takes. */
-export const campaignRequest = message({ name: bytes, lease: integer, value: bytes });
+export const campaignRequest = message({ name: bytes, lease: id, value: bytes });
 
 /** Answers `/election/campaign` once the client leads. */
 export async function campaign(request: Read<typeof campaignRequest>, call: Call): Promise<Result<object, Fault>> {
@@ -32,7 +32,11 @@ export const resignRequest = message({ leader: optional(message({ key: bytes }))
 
 /** Answers `/election/resign`. */
 export async function resign({ leader }: Read<typeof resignRequest>, call: Call): Promise<Result<object, Fault>> {
-  return unlock({ key: leader?.key ?? Buffer.alloc(0) }, call);
+  return leader === undefined ? leaderMissing() : unlock(leader, call);
+}
+
+function leaderMissing(): Err<Fault> {
+  return refuse("unknown", "Send the `leader` that the campaign returned.", '"leader" field must be provided');
 }
 
 /** What names one election. */
@@ -43,7 +47,8 @@ export const proclaimRequest = message({ leader: optional(message({ key: bytes }
 
 /** Answers `/election/proclaim`. */
 export async function proclaim({ leader, value }: Read<typeof proclaimRequest>, call: Call): Promise<Result<object, Fault>> {
-  const hold = holdOfKey(leader?.key ?? Buffer.alloc(0));
+  if (leader === undefined) return leaderMissing();
+  const hold = holdOfKey(leader.key);
   if (!hold.ok) return hold;
   const owner = ownerIn(value);
   if (!owner.ok) return owner;
@@ -110,16 +115,6 @@ async function* follow(name: string, { watch, bell, signal, call }: Followed): M
   }
 }
 
-/** The key that a leader has in etcd, of which there is no other trace here. */
 function leaderAnswer(hold: Hold & LockHold, call: Call): object {
-  const { fence, leaseId, owner } = hold;
-  const kv = {
-    key: keyOfHold(hold),
-    create_revision: fence,
-    mod_revision: fence,
-    version: 1,
-    value: base64(owner ?? ""),
-    lease: numberOf(leaseId),
-  };
-  return { header: headerOf(call), kv };
+  return { header: headerOf(call), kv: { ...keyValue({ key: hold.name, record: recordOfHold(hold) }), key: keyOfHold(hold) } };
 }

@@ -4,6 +4,7 @@
  */
 import type { Express, Request, Response } from "express";
 import { ok, type Result } from "../../src/base/result.ts";
+import { readinessOf } from "../../src/node/service.ts";
 import { callerOf } from "../callers.ts";
 import type { ApiContext } from "../context.ts";
 import { parseJson } from "../contract/json-text.ts";
@@ -18,7 +19,7 @@ import { takeBytes } from "../rest/request-body.ts";
 import { timeLimitOf } from "../time-limit.ts";
 import { versions } from "./cluster.ts";
 import { type Fault, faultReply, refuseWith } from "./faults.ts";
-import { type GatewayCall, gatewayCalls, jsonHeaders, signIn } from "./gateway.ts";
+import { type GatewayCall, gatewayCalls, jsonHeaders, signIn, unsupportedCall } from "./gateway.ts";
 
 /** Bytes of a request besides its values. */
 const fieldBytesMax = 16 * 1024;
@@ -35,6 +36,13 @@ export function bindEtcdFace(app: Express, context: ApiContext): void {
   };
   for (const [path, asked] of Object.entries(gatewayCalls)) bind(path, asked, callerOfToken);
   bind("/auth/authenticate", signIn, () => ok({ kind: "nobody" }));
+  bind("/*call", unsupportedCall, callerOfToken);
+  app.get("/health", (_request, response) => {
+    const { service, closing, noLeaderAdvice } = context;
+    const isReady = readinessOf(service.status(), { closing: closing(), noLeaderAdvice }).every((check) => check.ok);
+    const reply = { status: isReady ? 200 : 503, headers: jsonHeaders, body: JSON.stringify({ health: String(isReady) }) };
+    context.responder.send(response as unknown as AppResponse, reply);
+  });
   app.get("/version", (_request, response) => {
     const reply = { status: 200, headers: jsonHeaders, body: JSON.stringify(versions) };
     context.responder.send(response as unknown as AppResponse, reply);

@@ -63,9 +63,9 @@ export function refuse(kind: Fault["kind"], detail: string, error = detail): Err
   return err({ kind, error, detail });
 }
 
-/** The JSON of a fault. */
-export function faultShape({ kind, error, detail }: Fault): object {
-  return { error, code: codes[kind].code, message: detail };
+/** Clients match `error` or `message` against etcd's texts, so Keyhold's own explanation has a field of its own. */
+function faultShape({ kind, error, detail }: Fault): object {
+  return { error, code: codes[kind].code, message: error, ...(detail === error ? {} : { detail }) };
 }
 
 /** The fault as the last message of a stream, whose status was sent long ago. */

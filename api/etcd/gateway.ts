@@ -5,8 +5,9 @@ import { err, ok, type Result } from "../../src/base/result.ts";
 import { tooManyOpen } from "../contract/refused-request.ts";
 import type { Reply } from "../contract/reply.ts";
 import { openInPlace } from "../places.ts";
-import type { Call } from "./call.ts";
+import { type Call, leaveRevisionZero } from "./call.ts";
 import { authenticate, authenticateRequest, memberList, status } from "./cluster.ts";
+import { deleteRange } from "./delete-range.ts";
 import {
   campaign,
   campaignRequest,
@@ -18,8 +19,8 @@ import {
   resign,
   resignRequest,
 } from "./elections.ts";
-import { type Fault, refuseWith } from "./faults.ts";
-import { compaction, compactionRequest, deleteRange, put, transaction, transactionRequest } from "./kv.ts";
+import { type Fault, refuse, refuseWith } from "./faults.ts";
+import { compaction, compactionRequest, put, transaction, transactionRequest } from "./kv.ts";
 import { grant, grantRequest, keepAlive, leaseRequest, leases, revoke, timeToLive, timeToLiveRequest } from "./leases.ts";
 import { lock, lockRequest, unlock, unlockRequest } from "./locks.ts";
 import { type MessageSource, MessageStream } from "./message-stream.ts";
@@ -43,11 +44,11 @@ export type GatewayCall = {
 /** By path below `/v3`. */
 export const gatewayCalls: { readonly [path: string]: GatewayCall } = {
   "/kv/range": unary(rangeRequest, range, { isLarge: true }),
-  "/kv/put": unary(putRequest, put, { takesValues: true }),
+  "/kv/put": unary(putRequest, put, { takesValues: true, mayBeFirst: true }),
   "/kv/deleterange": unary(deleteRequest, deleteRange),
   "/kv/txn": unary(transactionRequest, transaction, { isLarge: true, takesValues: true }),
   "/kv/compaction": unary(compactionRequest, compaction),
-  "/lease/grant": unary(grantRequest, grant),
+  "/lease/grant": unary(grantRequest, grant, { mayBeFirst: true }),
   "/lease/keepalive": unary(leaseRequest, keepAlive, { isAlwaysServed: true }),
   ...atBothPaths("/lease/revoke", unary(leaseRequest, revoke, { isAlwaysServed: true })),
   ...atBothPaths("/lease/timetolive", unary(timeToLiveRequest, timeToLive)),
@@ -64,14 +65,22 @@ export const gatewayCalls: { readonly [path: string]: GatewayCall } = {
   "/cluster/member/list": unary(message({}), memberList),
 };
 
-/** The only call that takes no token. */
-export const signIn = unary(authenticateRequest, authenticate);
+/** Stands in for every other path under `/v3`. */
+export const unsupportedCall = unary(
+  message({}),
+  async () =>
+    refuse("unimplemented", "Keyhold does not serve this etcd call. Manage users, members and snapshots with the keyhold CLI."),
+  { mayBeFirst: true },
+);
 
-/** A call with one request and one answer. */
+/** The only call that takes no token. */
+export const signIn = unary(authenticateRequest, authenticate, { mayBeFirst: true });
+
+/** A call with one request and one response. `mayBeFirst`: it can run at revision 0, because it creates a revision or has no caller. */
 function unary<Request>(
   reader: Reader<Request>,
   answer: (request: Request, call: Call) => Promise<Result<object, Fault>>,
-  { isLarge = false, takesValues = false, isAlwaysServed = false, waitsForOthers = false } = {},
+  { isLarge = false, takesValues = false, isAlwaysServed = false, waitsForOthers = false, mayBeFirst = false } = {},
 ): GatewayCall {
   return {
     isLarge,
@@ -81,6 +90,7 @@ function unary<Request>(
     async answer(json, call) {
       const request = readMessage(reader, json);
       if (!request.ok) return request;
+      if (!mayBeFirst) await leaveRevisionZero(call);
       const answered = await answer(request.value, call);
       return answered.ok ? ok({ status: 200, headers: jsonHeaders, body: messageText(answered.value) }) : answered;
     },
@@ -100,6 +110,7 @@ function streamed<Request>(
     async answer(json, call) {
       const request = readMessage(reader, json);
       if (!request.ok) return request;
+      await leaveRevisionZero(call);
       const { context, caller } = call;
       const stream = await openInPlace({ places: context.watches, caller }, async () => {
         const source = await open(request.value, call);

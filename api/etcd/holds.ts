@@ -4,7 +4,17 @@
  */
 
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { type Fence, type LeaseId, type LockHold, type ServiceError, toFence, waitMsMax } from "../../src/node/service.ts";
+import {
+  type ConfigRecord,
+  type Fence,
+  type LeaseId,
+  type LockHold,
+  type ServiceError,
+  thisNode,
+  toFence,
+  toRevision,
+  waitMsMax,
+} from "../../src/node/service.ts";
 import { keyFault } from "../contract/key-path.ts";
 import { tooManyOpen } from "../contract/refused-request.ts";
 import { executeForHolder } from "../holder-writes.ts";
@@ -23,10 +33,10 @@ const holdMs = 30_000;
 
 /** Waits for a lock, for as long as the client does. `lease` 0 begins one; a lease that has the lock already has it still. */
 export async function acquire(
-  { name, lease, owner }: { readonly name: string; readonly lease: number; readonly owner: string | null },
+  { name, lease, owner }: { readonly name: string; readonly lease: string; readonly owner: string | null },
   call: Call,
 ): Promise<Result<Hold, Fault>> {
-  const leaseId = lease === 0 ? ok(null) : leaseOf(lease);
+  const leaseId = lease === "0" ? ok(null) : leaseOf(lease);
   if (!leaseId.ok) return leaseId;
   const place = call.context.waiters.enter(call.caller);
   if (!place.ok) return refuseWith(tooManyOpen(place.error));
@@ -108,11 +118,35 @@ export function keyOfHold({ name, leaseId, fence }: Hold): string {
   return base64(`${name}/${numberOf(leaseId)}/${fence}`);
 }
 
+/** The version that etcd would store under the key of a hold. Its creation revision is the fence. */
+export function recordOfHold({ fence, leaseId, owner }: LockHold): ConfigRecord {
+  const revision = toRevision(fence);
+  const metadata = { contentType: "text/plain", author: null, comment: null, wallTimeMs: 0 };
+  return { value: Buffer.from(owner ?? ""), version: 1, createRevision: revision, modRevision: revision, leaseId, ...metadata };
+}
+
+/**
+ * The current hold that has this key, or null. etcd's clients compare and read that key to find out whether they still own the lock. To
+ * be called for a key that is not in config. It requires permission to read the lock only if there is such a hold, because an ordinary
+ * key such as `orders/7/12` has the same form.
+ */
+export async function holdAt(key: string, call: Call): Promise<Result<(Hold & LockHold) | null, Fault>> {
+  const named = holdOfKey(Buffer.from(key));
+  if (!named.ok) return ok(null);
+  const { name, leaseId, fence } = named.value;
+  const { service } = call.context;
+  const found = await service.read({ kind: "fence", name, fence }, readOptions({ ...call, caller: thisNode }, "stale"));
+  if (!found.ok) return refused(found.error, call);
+  if (found.value.kind !== "held" || found.value.hold.leaseId !== leaseId) return ok(null);
+  const allowed = await service.read({ kind: "fence", name, fence }, readOptions(call, "stale"));
+  return allowed.ok ? ok({ ...found.value.hold, name }) : refused(allowed.error, call);
+}
+
 /** The hold that such a key names. */
 export function holdOfKey(key: Buffer): Result<Hold, Fault> {
   const parts = /^(.+)\/([0-9]+)\/([0-9]{1,15})$/s.exec(key.toString("utf8"));
   const [, name = "", lease = "", fence = ""] = parts ?? [];
-  const leaseId = leaseOf(Number(lease));
+  const leaseId = leaseOf(lease);
   if (parts === null || keyFault(name) !== null || !leaseId.ok)
     return refuse("invalidArgument", "This key was not returned by a lock or campaign request.");
   return ok({ name, leaseId: leaseId.value, fence: toFence(Number(fence)) });

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import { ok, type Result } from "../../src/base/result.ts";
-import { type ConfigEntry, type ConfigRecord, type LeaseId, nameBytesMax, parseLeaseId } from "../../src/node/service.ts";
+import { type ConfigEntry, type LeaseId, nameBytesMax, parseLeaseId } from "../../src/node/service.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { keyFault } from "../contract/key-path.ts";
 import { type Fault, refuse } from "./faults.ts";
@@ -68,6 +68,35 @@ function textOf(bytes: Buffer): string {
   return "";
 }
 
+/** The least text whose UTF-8 is at or after `bytes`, or null if there is none. A range bound may end within a character. */
+export function textFrom(bytes: Buffer): string | null {
+  let length = bytes.length;
+  while (!isUtf8(bytes.subarray(0, length))) length--;
+  const [text, rest] = [bytes.toString("utf8", 0, length), bytes.subarray(length)];
+  if (rest.length === 0) return text;
+  const character = characterAfter(rest);
+  if (character !== null) return text + character;
+  // Every text that starts with `text` is before the bytes, so an earlier character has to grow.
+  for (const characters = [...text]; characters.length > 0; ) {
+    const next = characterAfter(Buffer.from(characters.pop() ?? ""));
+    if (next !== null) return characters.join("") + next;
+  }
+  return null;
+}
+
+/** The first character whose UTF-8 is after `bytes`, by binary search over all code points except the surrogates. */
+function characterAfter(bytes: Buffer): string | null {
+  const count = 0x11_0000 - 0x800;
+  const characterAt = (index: number) => String.fromCodePoint(index < 0xd800 ? index : index + 0x800);
+  let [low, high] = [0, count];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (Buffer.from(characterAt(middle)).compare(bytes) > 0) high = middle;
+    else low = middle + 1;
+  }
+  return low === count ? null : characterAt(low);
+}
+
 /** The type of a value: objects and arrays are JSON, other text is text, and the rest is bytes. */
 export function contentTypeOf(value: Buffer): string {
   const isStructure = value[0] === openBrace || value[0] === openBracket;
@@ -77,10 +106,10 @@ export function contentTypeOf(value: Buffer): string {
 
 const [openBrace, openBracket] = [0x7b, 0x5b];
 
-/** The lease that a number names. */
-export function leaseOf(number: number): Result<LeaseId, Fault> {
-  const leaseId = parseLeaseId(`l${number}`);
-  const detail = `Lease ${number} does not exist.`;
+/** The lease that an id names. */
+export function leaseOf(id: string): Result<LeaseId, Fault> {
+  const leaseId = parseLeaseId(`l${id}`);
+  const detail = `Lease ${id} does not exist.`;
   return leaseId === undefined ? refuse("notFound", detail, "etcdserver: requested lease not found") : ok(leaseId);
 }
 
@@ -108,9 +137,12 @@ export function base64(text: string): string {
 }
 
 /** Bytes that an entry counts for besides its key and value: many small ones take time as well. */
-export const entryBytes = 256;
+const entryBytes = 256;
 
-/** Bytes that an entry counts for in an answer. */
-export function bytesOf({ key, record }: { readonly key: string; readonly record: ConfigRecord }): number {
-  return key.length + record.value.length + entryBytes;
+/** The same for an entry without its value, which is much cheaper to encode. */
+const keyOnlyBytes = 64;
+
+/** Bytes that an entry counts for in a response. */
+export function bytesOf({ key, record }: ConfigEntry, { keysOnly = false } = {}): number {
+  return key.length + (keysOnly ? keyOnlyBytes : record.value.length + entryBytes);
 }

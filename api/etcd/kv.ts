@@ -3,13 +3,13 @@
  */
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { conditionsMax, transactionWritesMax } from "../../src/node/service.ts";
-import { type Call, headerOf, presentRevision, refused, visitEntries } from "./call.ts";
+import { type Call, headerOf, presentRevision, refused } from "./call.ts";
 import { compareRequest, comparisonOf } from "./compare.ts";
-import { type Fault, refuse } from "./faults.ts";
-import { nameOf, rangeOf } from "./keys.ts";
-import { type deleteRequest, type Operation, operationOf, operationRequest, putOf, type putRequest } from "./operations.ts";
+import type { Fault } from "./faults.ts";
+import { operationOf, operationRequest, putOf, type putRequest } from "./operations.ts";
 import { integer, listOf, message, type Read } from "./proto-json.ts";
 import { transact } from "./transaction.ts";
+import { tooManyOperations } from "./transaction-checks.ts";
 
 /** Answers `/kv/put`. */
 export async function put(request: Read<typeof putRequest>, call: Call): Promise<Result<object, Fault>> {
@@ -20,41 +20,11 @@ export async function put(request: Read<typeof putRequest>, call: Call): Promise
   return ok({ header: headerOf(call, done.value.revision), prev_kv: done.value.previous[0] });
 }
 
-/** Answers `/kv/deleterange`: all keys go in one revision, or none. */
-export async function deleteRange(request: Read<typeof deleteRequest>, call: Call): Promise<Result<object, Fault>> {
-  const keys = await keysToDelete(request, call);
-  if (!keys.ok) return keys;
-  const success = keys.value.map((key): Operation => ({ kind: "delete", key, isPreviousShown: request.prev_kv }));
-  const done = await transact({ comparisons: [], success, failure: [] }, call);
-  if (!done.ok) return done;
-  const { revision, previous, deleted } = done.value;
-  return ok({ header: headerOf(call, revision), deleted, prev_kvs: previous });
-}
-
-async function keysToDelete(request: Read<typeof deleteRequest>, call: Call): Promise<Result<readonly string[], Fault>> {
-  const { key, range_end: end } = request;
-  if (end.length === 0 || key.length === 0) {
-    const name = nameOf(key);
-    return name.ok ? ok([name.value]) : name;
-  }
-  const revision = await presentRevision(call, "linearizable");
-  if (!revision.ok) return revision;
-  const keys: string[] = [];
-  const visit = (entry: { readonly key: string }) => void keys.push(entry.key);
-  const visited = await visitEntries(rangeOf(key, end), { revision: revision.value, call, visit });
-  if (!visited.ok) return visited;
-  if (keys.length <= transactionWritesMax) return ok(keys);
-  return refuse(
-    "invalidArgument",
-    `The range has ${keys.length} keys, but one request can delete at most ${transactionWritesMax}.`,
-  );
-}
-
 /** What `/kv/txn` takes. */
 export const transactionRequest = message({
-  compare: listOf(compareRequest, conditionsMax),
-  success: listOf(operationRequest, transactionWritesMax),
-  failure: listOf(operationRequest, transactionWritesMax),
+  compare: listOf(compareRequest, conditionsMax, tooManyOperations),
+  success: listOf(operationRequest, transactionWritesMax, tooManyOperations),
+  failure: listOf(operationRequest, transactionWritesMax, tooManyOperations),
 });
 
 /** Answers `/kv/txn`. */

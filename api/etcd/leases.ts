@@ -3,20 +3,21 @@
  */
 
 import { ok, type Result } from "../../src/base/result.ts";
-import { type LeaseId, leaseTtlMsMax, parseLeaseId } from "../../src/node/service.ts";
+import { type LeaseId, leaseTtlMsMax, parseLeaseId, type Revision, thisNode } from "../../src/node/service.ts";
 import { executeForHolder } from "../holder-writes.ts";
 import { originOf } from "../rest/origin.ts";
 import { type Call, headerOf, presentRevision, readOptions, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { base64, leaseOf, numberOf } from "./keys.ts";
-import { flag, integer, message, type Read } from "./proto-json.ts";
+import { Bell } from "./message-stream.ts";
+import { flag, id, integer, message, type Read } from "./proto-json.ts";
 
 /** What `/lease/grant` takes: seconds, and no `ID`, since the cluster gives it. */
-export const grantRequest = message({ TTL: integer, ID: integer });
+export const grantRequest = message({ TTL: integer, ID: id });
 
 /** Answers `/lease/grant`. A second at least, as etcd raises what is too short. */
 export async function grant({ TTL: seconds, ID: id }: Read<typeof grantRequest>, call: Call): Promise<Result<object, Fault>> {
-  if (id !== 0)
+  if (id !== "0")
     return refuse("invalidArgument", "Client-chosen lease ids are not supported. Omit ID, and the cluster assigns one.");
   const ttlMs = Math.max(1, seconds) * 1000;
   if (ttlMs > leaseTtlMsMax)
@@ -35,7 +36,7 @@ export async function grant({ TTL: seconds, ID: id }: Read<typeof grantRequest>,
 }
 
 /** What names one lease. */
-export const leaseRequest = message({ ID: integer });
+export const leaseRequest = message({ ID: id });
 type LeaseRequest = Read<typeof leaseRequest>;
 
 /** Answers `/lease/revoke`. */
@@ -47,7 +48,32 @@ export async function revoke({ ID: id }: LeaseRequest, call: Call): Promise<Resu
     { ...writeOptions(call), origin: originOf(call.response.req, call.context) },
     call.context,
   );
-  return revoked.ok ? ok({ header: headerOf(call, revoked.value.revision) }) : refused(revoked.error, call);
+  if (!revoked.ok) return refused(revoked.error, call);
+  const ended = await endOf(leaseId.value, revoked.value.revision, call);
+  return ended.ok ? ok({ header: headerOf(call, ended.value) }) : ended;
+}
+
+/** Waits for the revision that deletes the last key of a revoked lease. A lease with many keys ends over several entries. */
+async function endOf(leaseId: LeaseId, from: Revision, call: Call): Promise<Result<Revision, Fault>> {
+  const { service, ports } = call.context;
+  const bell = new Bell();
+  const targets = [{ kind: "lease", key: leaseId, events: ["leaseEnded"] }] as const;
+  const watch = service.openWatch({ caller: thisNode, targets, from, onReady: bell.ring });
+  const unfinished = refuse(
+    "deadlineExceeded",
+    `The lease was revoked at revision ${from}, but some of its keys may still exist.`,
+  );
+  if (!watch.ok) return unfinished;
+  try {
+    for (;;) {
+      const found = watch.value.next({ batchesMax: 1, bytesMax: 1 });
+      if (!found.ok) return unfinished;
+      if (found.value[0] !== undefined) return ok(found.value[0].revision);
+      if (!(await bell.wait(ports.timers, call.leftMs()))) return unfinished;
+    }
+  } finally {
+    watch.value.close();
+  }
 }
 
 /** Answers `/lease/keepalive`. A lease that has ended has no `TTL`. */
@@ -62,7 +88,7 @@ export async function keepAlive({ ID: id }: LeaseRequest, call: Call): Promise<R
 }
 
 /** What `/lease/timetolive` takes; `keys`: whether to list those that end with the lease. */
-export const timeToLiveRequest = message({ ID: integer, keys: flag });
+export const timeToLiveRequest = message({ ID: id, keys: flag });
 
 /** Answers `/lease/timetolive`. */
 export async function timeToLive(request: Read<typeof timeToLiveRequest>, call: Call): Promise<Result<object, Fault>> {

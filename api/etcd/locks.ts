@@ -6,10 +6,10 @@ import { type Call, headerOf } from "./call.ts";
 import type { Fault } from "./faults.ts";
 import { acquire, holdOfKey, keyOfHold, release } from "./holds.ts";
 import { nameOf } from "./keys.ts";
-import { bytes, integer, message, type Read } from "./proto-json.ts";
+import { bytes, id, message, type Read } from "./proto-json.ts";
 
 /** What `/lock/lock` takes. */
-export const lockRequest = message({ name: bytes, lease: integer });
+export const lockRequest = message({ name: bytes, lease: id });
 
 /** Answers `/lock/lock` once the lock is held. */
 export async function lock(request: Read<typeof lockRequest>, call: Call): Promise<Result<object, Fault>> {

@@ -2,17 +2,17 @@
  * This file holds what etcd's transactions are made of: puts, deletions and reads.
  */
 import { ok, type Result } from "../../src/base/result.ts";
-import type { ConfigRecord, LeaseId, Write } from "../../src/node/service.ts";
+import type { ConfigRecord, Write } from "../../src/node/service.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { contentTypeOf, keyBytes, leaseOf, nameOf } from "./keys.ts";
-import { bytes, flag, integer, message, optional, type Read } from "./proto-json.ts";
+import { bytes, flag, id, message, optional, type Read } from "./proto-json.ts";
 import { type RangeRequest, rangeRequest } from "./range.ts";
 
 /** What to write to a key. */
 export const putRequest = message({
   key: bytes,
   value: bytes,
-  lease: integer,
+  lease: id,
   prev_kv: flag,
   ignore_value: flag,
   ignore_lease: flag,
@@ -24,18 +24,20 @@ export const operationRequest = message({
   request_range: optional(rangeRequest),
   request_put: optional(putRequest),
   request_delete_range: optional(deleteRequest),
+  request_txn: optional(message({})),
 });
 
 /** An operation on a key, or a read. `isPreviousShown`: the answer has what was there. */
 export type Operation = WriteOperation | { readonly kind: "range"; readonly request: RangeRequest };
 /** An operation that changes a key. */
 export type WriteOperation = Put | { readonly kind: "delete"; readonly key: string; readonly isPreviousShown: boolean };
-/** `value` or `leaseId` undefined: as they are. */
+/** `value` or `lease` undefined: as they are. */
 type Put = {
   readonly kind: "put";
   readonly key: string;
   readonly value: Buffer | undefined;
-  readonly leaseId: LeaseId | null | undefined;
+  /** The client's id of the lease, "0" for none. It is looked up only if the put is executed. */
+  readonly lease: string | undefined;
   readonly isPreviousShown: boolean;
 };
 
@@ -43,12 +45,13 @@ type Put = {
 export function operationOf(request: Read<typeof operationRequest>): Result<Operation, Fault> {
   const { request_range: range, request_put: put, request_delete_range: deletion } = request;
   if (put !== undefined) return putOf(put);
-  if (range !== undefined) return ok({ kind: "range", request: range });
-  if (deletion === undefined)
-    return refuse(
-      "unimplemented",
-      "Each operation in a transaction must be a put, a range or a delete. Nested transactions are not supported.",
-    );
+  if (range !== undefined) {
+    const key = range.key.length > 0 && range.range_end.length > 0 ? ok("") : nameOf(range.key);
+    return key.ok ? ok({ kind: "range", request: range }) : key;
+  }
+  const kinds = "Each operation in a transaction must be a put, a range or a delete.";
+  if (request.request_txn !== undefined) return refuse("unimplemented", `${kinds} Nested transactions are not supported.`);
+  if (deletion === undefined) return refuse("invalidArgument", kinds, "etcdserver: key not found");
   if (deletion.range_end.length > 0)
     return refuse("unimplemented", "Range deletes are not supported in a transaction. Delete single keys.");
   const key = nameOf(deletion.key);
@@ -60,17 +63,15 @@ export function putOf(request: Read<typeof putRequest>): Result<Put, Fault> {
   const { value, ignore_value: keepsValue, ignore_lease: keepsLease } = request;
   const key = nameOf(request.key);
   if (!key.ok) return key;
-  const leaseId = request.lease === 0 ? ok(null) : leaseOf(request.lease);
-  if (!leaseId.ok) return leaseId;
   if (keepsValue && value.length > 0)
     return refuse("invalidArgument", "A put with ignore_value must not have a value.", "etcdserver: value is provided");
-  if (keepsLease && leaseId.value !== null)
+  if (keepsLease && request.lease !== "0")
     return refuse("invalidArgument", "A put with ignore_lease must not have a lease.", "etcdserver: lease is provided");
   return ok({
     kind: "put",
     key: key.value,
     value: keepsValue ? undefined : value,
-    leaseId: keepsLease ? undefined : leaseId.value,
+    lease: keepsLease ? undefined : request.lease,
     isPreviousShown: request.prev_kv,
   });
 }
@@ -83,7 +84,7 @@ export function isWrite(operation: Operation): operation is WriteOperation {
 /** The key on whose present version it depends what the operation does, or answers; undefined when there is none. */
 export function dependsOn(operation: Operation): string | undefined {
   if (operation.kind === "range") return undefined;
-  const isBlind = operation.kind === "put" && operation.value !== undefined && operation.leaseId !== undefined;
+  const isBlind = operation.kind === "put" && operation.value !== undefined && operation.lease !== undefined;
   return isBlind && !operation.isPreviousShown ? undefined : operation.key;
 }
 
@@ -91,13 +92,15 @@ export function dependsOn(operation: Operation): string | undefined {
 export function writeOf(operation: WriteOperation, present: ConfigRecord | null): Result<Write | null, Fault> {
   const { key } = operation;
   if (operation.kind === "delete") return ok(present === null ? null : { kind: "delete", key });
-  const { value = present?.value, leaseId = present?.leaseId } = operation;
-  if (value === undefined || leaseId === undefined)
+  const { value = present?.value, lease } = operation;
+  if (value === undefined || (lease === undefined && present === null))
     return refuse(
       "invalidArgument",
       `The key ${key} does not exist, so ignore_value and ignore_lease cannot be used.`,
       "etcdserver: key not found",
     );
+  const leaseId = lease === undefined ? ok(present?.leaseId ?? null) : lease === "0" ? ok(null) : leaseOf(lease);
+  if (!leaseId.ok) return leaseId;
   const contentType = operation.value === undefined ? (present?.contentType ?? "") : contentTypeOf(operation.value);
-  return ok({ kind: "put", key, value, contentType, leaseId, comment: null });
+  return ok({ kind: "put", key, value, contentType, leaseId: leaseId.value, comment: null });
 }

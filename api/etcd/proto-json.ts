@@ -3,20 +3,21 @@
  * name or a number, and a field that has its default is left out.
  */
 import { ExactNumber } from "../../src/base/exact-json.ts";
-import { ok, type Result } from "../../src/base/result.ts";
+import { type Err, ok, type Result } from "../../src/base/result.ts";
 import { type Fault, refuse } from "./faults.ts";
 
-/** Turns JSON into a value; undefined and null are the default. `refuse` is told what is wrong, and the value is of no use then. */
-export type Reader<Value> = (json: unknown, refuse: (what: string) => void) => Value;
+/** Turns JSON into a value; undefined and null are the default. `refuse` is told what is wrong, with etcd's text if clients know one, and the value is of no use then. */
+export type Reader<Value> = (json: unknown, refuse: (what: string, error?: string) => void) => Value;
 /** What a reader reads. */
 export type Read<Of> = Of extends Reader<infer Value> ? Value : never;
 
-/** Bytes in base64; default: none. */
+/** Bytes in base64, which may have line breaks; default: none. */
 export const bytes: Reader<Buffer> = (json, refuse) => {
   if (json === undefined || json === null) return nothing;
-  const isBase64 = typeof json === "string" && json.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(json);
+  const joined = typeof json === "string" ? json.replaceAll(/[\r\n]+/g, "") : undefined;
+  const isBase64 = joined !== undefined && joined.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(joined);
   if (!isBase64) refuse("must be base64");
-  return isBase64 ? Buffer.from(json, "base64") : nothing;
+  return isBase64 ? Buffer.from(joined, "base64") : nothing;
 };
 const nothing = Buffer.alloc(0);
 
@@ -33,14 +34,19 @@ export const flag: Reader<boolean> = (json, refuse) => {
   return json === true;
 };
 
-/** A 64-bit number, as text or as a number; default: 0. One beyond the safe integers becomes the largest (or smallest) of them, which no store reaches. */
-export const integer: Reader<number> = (json, refuse) => {
-  if (json === undefined || json === null) return 0;
+/** A 64-bit number, as text or as a number, read as exact decimal text; default: "0". */
+export const id: Reader<string> = (json, refuse) => {
+  if (json === undefined || json === null) return "0";
   const isText = typeof json === "string" || json instanceof ExactNumber;
   const isInteger = typeof json === "number" ? Number.isInteger(json) : isText && /^-?[0-9]{1,20}$/.test(String(json));
-  if (!isInteger) refuse("must be a 64-bit integer");
-  return isInteger ? Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number(json), Number.MAX_SAFE_INTEGER)) : 0;
+  const value = isInteger ? BigInt(typeof json === "number" ? json : String(json)) : undefined;
+  if (value === undefined || BigInt.asIntN(64, value) !== value) refuse("must be a 64-bit integer");
+  return String(value ?? 0);
 };
+
+/** The same as a number. One beyond the safe integers becomes the largest or smallest of them, which no store reaches. */
+export const integer: Reader<number> = (json, refuse) =>
+  Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number(id(json, refuse)), Number.MAX_SAFE_INTEGER));
 
 /** One of `names`, by name or place; default: the first. */
 export function oneOf<Name extends string>(...names: readonly [Name, ...Name[]]): Reader<Name> {
@@ -53,12 +59,12 @@ export function oneOf<Name extends string>(...names: readonly [Name, ...Name[]])
 }
 
 /** At most `itemsMax`; default: none. More are not looked at: a body may have hundreds of thousands. */
-export function listOf<Item>(read: Reader<Item>, itemsMax: number): Reader<readonly Item[]> {
+export function listOf<Item>(read: Reader<Item>, itemsMax: number, tooMany?: string): Reader<readonly Item[]> {
   return (json, refuse) => {
     if (json === undefined || json === null) return [];
     const isList = Array.isArray(json) && json.length <= itemsMax;
-    if (!isList) refuse(`must be a list of at most ${itemsMax} items`);
-    return isList ? json.map((item, place) => read(item, (what) => refuse(`[${place}] ${what}`))) : [];
+    if (!isList) refuse(`must be a list of at most ${itemsMax} items`, Array.isArray(json) ? tooMany : undefined);
+    return isList ? json.map((item, place) => read(item, (what, error) => refuse(`[${place}] ${what}`, error))) : [];
   };
 }
 
@@ -74,10 +80,10 @@ export function message<Fields extends { readonly [name: string]: Reader<unknown
   const named = Object.entries(fields).map(([name, read]) => ({ name, camel: camelCase(name), read }));
   return (json, refuse) => {
     const isObject = typeof json === "object" && json !== null && !Array.isArray(json);
-    if (!isObject && json !== undefined) refuse("must be an object");
+    if (!isObject && json !== undefined && json !== null) refuse("must be an object");
     const found = isObject ? new Map(Object.entries(json)) : new Map<string, unknown>();
     const values = named.map(({ name, camel, read }) => {
-      const value = read(found.get(name) ?? found.get(camel), (what) => refuse(`${name} ${what}`));
+      const value = read(found.get(name) ?? found.get(camel), (what, error) => refuse(`${name} ${what}`, error));
       return [name, value] as const;
     });
     // Each field was read by its own reader; tsc cannot carry that through the list.
@@ -91,11 +97,11 @@ function camelCase(name: string): string {
 
 /** `json` as `read` reads it, or what is wrong first. */
 export function readMessage<Value>(read: Reader<Value>, json: unknown): Result<Value, Fault> {
-  let wrong: string | undefined;
-  const value = read(json, (what) => {
-    wrong ??= what;
+  let wrong: Err<Fault> | undefined;
+  const value = read(json, (what, error) => {
+    wrong ??= refuse("invalidArgument", `${what}.`, error);
   });
-  return wrong === undefined ? ok(value) : refuse("invalidArgument", `${wrong}.`);
+  return wrong ?? ok(value);
 }
 
 /** A message as text. Its numbers are 64-bit ones. */

@@ -3,8 +3,9 @@
  */
 import { ok, type Result } from "../../src/base/result.ts";
 import { type ConfigEntry, type ConfigRecord, type Revision, toRevision } from "../../src/node/service.ts";
-import { type Call, entryAt, hasRoom, headerOf, presentRevision, tooLarge, visitEntries } from "./call.ts";
+import { type Call, entryAt, hasRoom, headerOf, presentRevision, readOptions, refused, tooLarge, visitEntries } from "./call.ts";
 import type { Fault } from "./faults.ts";
+import { holdAt, recordOfHold } from "./holds.ts";
 import { bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts";
 import { flag, integer, message, oneOf, type Read } from "./proto-json.ts";
 
@@ -31,40 +32,50 @@ export type RangeRequest = Read<typeof rangeRequest>;
 export async function range(request: RangeRequest, call: Call): Promise<Result<object, Fault>> {
   const present = await presentRevision(call, request.serializable ? "stale" : "linearizable");
   if (!present.ok) return present;
-  const found = await readRange(request, request.revision > 0 ? toRevision(request.revision) : present.value, call);
+  const found = await readRange(request, present.value, call);
   return found.ok ? ok({ header: headerOf(call, present.value), ...found.value }) : found;
 }
 
-/** What a range holds at a revision; the one in the request does not count. */
-export async function readRange(request: RangeRequest, revision: Revision, call: Call): Promise<Result<object, Fault>> {
-  const { limit, keys_only: keysOnly } = request;
-  const selected = await select(request, revision, call);
-  if (!selected.ok) return selected;
-  const { count, entries } = selected.value;
-  const shown = limit > 0 ? entries.slice(0, limit) : entries;
-  return ok({ kvs: shown.map((entry) => keyValue(entry, { keysOnly })), more: shown.length < entries.length, count });
-}
-
-type Selected = { readonly count: number; readonly entries: readonly ConfigEntry[] };
-
-/** How many there are, and those that pass, in the order that is asked for. Without an order no more than one beyond the limit. */
-async function select(request: RangeRequest, revision: Revision, call: Call): Promise<Result<Selected, Fault>> {
-  const { limit, count_only: countOnly, sort_order: order, sort_target: target } = request;
+/** Reads a range at the revision in the request, or at `present` if the request has none. */
+export async function readRange(request: RangeRequest, present: Revision, call: Call): Promise<Result<object, Fault>> {
+  const { limit: asked, count_only: countOnly, keys_only: keysOnly, sort_order: order, sort_target: target } = request;
+  const limit = asked > 0 ? asked : Number.POSITIVE_INFINITY;
   const isInOrder = order !== "DESCEND" && target === "KEY";
-  const keptMax = countOnly ? 0 : isInOrder && limit > 0 ? limit + 1 : Number.POSITIVE_INFINITY;
-  const entries: ConfigEntry[] = [];
-  let count = 0;
+  const dropsValues = keysOnly && target !== "VALUE";
+  const weigh = (entry: ConfigEntry) => bytesOf(entry, { keysOnly: dropsValues });
+  const kept: ConfigEntry[] = [];
+  const keepFirst = (): void => {
+    if (!isInOrder) kept.sort((a, b) => (order === "DESCEND" ? -1 : 1) * compare[target](a, b));
+    for (const entry of kept.splice(limit)) call.answered.bytes -= weigh(entry);
+  };
+  let [count, passed] = [0, 0];
   const visit = (entry: ConfigEntry): void => {
     count += 1;
-    if (!hasRoom(call) || entries.length >= keptMax || !passes(entry.record, request)) return;
-    call.answered.bytes += bytesOf(entry);
-    entries.push(entry);
+    if (countOnly || !hasRoom(call) || !passes(entry.record, request)) return;
+    passed += 1;
+    if (isInOrder && passed > limit) return;
+    call.answered.bytes += weigh(entry);
+    kept.push(dropsValues ? { key: entry.key, record: { ...entry.record, value: noValue } } : entry);
+    if (kept.length > 2 * limit || !hasRoom(call)) keepFirst();
   };
-  const visited = await visitAll(request, { revision, call, visit });
+  const visited = await visitAll(request, { present, call, visit });
   if (!visited.ok) return visited;
+  keepFirst();
   if (!hasRoom(call)) return tooLarge();
-  if (!isInOrder) entries.sort((a, b) => (order === "DESCEND" ? -1 : 1) * compare[target](a, b));
-  return ok({ count, entries });
+  return ok({ kvs: kept.map((entry) => keyValue(entry, { keysOnly })), more: passed > limit, count });
+}
+
+const noValue = new Uint8Array(0);
+
+/** Fails if the range cannot be read: because of its revision or the caller's permissions. A transaction checks this before it writes. */
+export async function checkRange(request: RangeRequest, present: Revision, call: Call): Promise<Result<unknown, Fault>> {
+  const { key, range_end: end } = request;
+  if (request.revision > present) return refused({ kind: "futureRevision", revision: present }, call);
+  const revision = request.revision > 0 ? toRevision(request.revision) : present;
+  if (end.length === 0) return entryAt(key.toString("utf8"), revision, call);
+  const query = { kind: "configList", prefix: rangeOf(key, end).prefix, after: null, revision, limit: 1, bytesMax: 1 } as const;
+  const page = await call.context.service.read(query, readOptions(call, "stale"));
+  return page.ok ? page : refused(page.error, call);
 }
 
 /** Whether a read of `request` shows the key. */
@@ -72,15 +83,20 @@ export function covers({ key, range_end: end }: Pick<RangeRequest, "key" | "rang
   return end.length > 0 ? rangeOf(key, end).includes(name) : key.equals(Buffer.from(name));
 }
 
-type Visit = { readonly revision: Revision; readonly call: Call; readonly visit: (entry: ConfigEntry) => void };
+type Visit = { readonly present: Revision; readonly call: Call; readonly visit: (entry: ConfigEntry) => void };
 
-async function visitAll({ key, range_end: end }: RangeRequest, { revision, call, visit }: Visit): Promise<Result<void, Fault>> {
+async function visitAll(request: RangeRequest, { present, call, visit }: Visit): Promise<Result<void, Fault>> {
+  const { key, range_end: end } = request;
+  const revision = request.revision > 0 ? toRevision(request.revision) : present;
   if (end.length > 0 && key.length > 0) return visitEntries(rangeOf(key, end), { revision, call, visit });
   const name = nameOf(key);
   if (!name.ok) return name;
   const found = await entryAt(name.value, revision, call);
   if (!found.ok) return found;
-  if (found.value !== null) visit(found.value);
+  if (found.value !== null) return ok(visit(found.value));
+  const hold = await holdAt(name.value, call);
+  if (!hold.ok) return hold;
+  if (hold.value !== null && hold.value.fence <= revision) visit({ key: name.value, record: recordOfHold(hold.value) });
   return ok(undefined);
 }
 

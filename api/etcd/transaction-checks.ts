@@ -16,6 +16,9 @@ export type Transaction = {
   readonly failure: readonly Operation[];
 };
 
+/** etcd's error for a transaction past a limit. */
+export const tooManyOperations = "etcdserver: too many operations in txn request";
+
 /** All keys on whose versions it depends what happens, whichever way it goes. */
 export function keysSeen({ comparisons, success, failure }: Transaction): ReadonlySet<string> {
   const ofOperations = [...success, ...failure].flatMap((operation) => dependsOn(operation) ?? []);
@@ -27,14 +30,15 @@ export function checkTransaction(transaction: Transaction): Err<Fault> | undefin
   const seen = keysSeen(transaction).size;
   if (seen > conditionsMax) {
     const detail = `The transaction depends on ${seen} keys, but the limit is ${conditionsMax}.`;
-    return refuse("invalidArgument", detail, "etcdserver: too many operations in txn request");
+    return refuse("invalidArgument", detail, tooManyOperations);
   }
   return checkList(transaction.success) ?? checkList(transaction.failure);
 }
 
 function checkList(operations: readonly Operation[]): Err<Fault> | undefined {
-  const keys = operations.filter(isWrite).map(({ key }) => key);
-  if (new Set(keys).size < keys.length)
+  const writes = operations.filter(isWrite);
+  // As in etcd, a key may be deleted twice.
+  if (writes.some((put) => put.kind === "put" && writes.some((other) => other !== put && other.key === put.key)))
     return refuse(
       "invalidArgument",
       "A transaction must not write the same key twice.",

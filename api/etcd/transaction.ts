@@ -4,15 +4,16 @@
  */
 
 import { type Err, ok, type Result } from "../../src/base/result.ts";
-import type { Condition, ConfigRecord, Revision, Write } from "../../src/node/service.ts";
+import type { Condition, ConfigRecord, Guard, Revision, Write } from "../../src/node/service.ts";
 import { checkBlindWrites } from "../rest/blind-writes.ts";
 import { narrowKeysMax } from "../rest/few-at-once.ts";
 import { before, type Call, entryAt, hasRoom, presentRevision, refused, tooLarge, writeOptions } from "./call.ts";
 import { holds } from "./compare.ts";
 import { type Fault, refuse, refuseWith } from "./faults.ts";
+import { holdAt, recordOfHold } from "./holds.ts";
 import { bytesOf, keyValue } from "./keys.ts";
 import { isWrite, type Operation, type WriteOperation, writeOf } from "./operations.ts";
-import { covers, type RangeRequest, readRange } from "./range.ts";
+import { checkRange, covers, readRange } from "./range.ts";
 import { checkRights, checkTransaction, keysSeen, type Transaction } from "./transaction-checks.ts";
 
 /** What a transaction did. */
@@ -52,9 +53,18 @@ async function tryOnce(transaction: Transaction, call: Call): Promise<Result<Tra
   const succeeded = transaction.comparisons.every((one) => holds(one, seen.value.records.get(one.key) ?? null));
   const operations = succeeded ? transaction.success : transaction.failure;
   const writes = operations.filter(isWrite);
+  const { records, guards } = seen.value;
+  if (writes.some(({ key }) => guards.has(key)))
+    return refuse("unimplemented", "The key of a lock or a leader cannot be changed or deleted. Use unlock, resign or proclaim.");
+  for (const operation of operations) {
+    const readable = isWrite(operation) ? ok(true) : await checkRange(operation.request, seen.value.revision, call);
+    if (!readable.ok) return readable;
+  }
   const compared = new Set(succeeded ? transaction.comparisons.map(({ key }) => key) : []);
-  // Of keys that were not looked at, the command expects nothing, and apply sees that.
-  const blind = writes.map(({ key }) => key).filter((key) => seen.value.records.has(key) && !compared.has(key));
+  const isGuarded = [...guards.keys()].some((key) => compared.has(key));
+  // Apply takes every condition of the command for one of the client. It still sees writes that have no condition at all.
+  const looksConditional = (key: string) => records.has(key) || guards.size > 0;
+  const blind = writes.map(({ key }) => key).filter((key) => looksConditional(key) && !compared.has(key) && !isGuarded);
   const mayBeBlind = await checkBlindWrites(blind, call.leftMs(), call.context);
   if (!mayBeBlind.ok) return refused(mayBeBlind.error, call);
   const revision = await write(operations, seen.value, call);
@@ -68,46 +78,54 @@ async function tryOnce(transaction: Transaction, call: Call): Promise<Result<Tra
     revision: revision.value,
     answers: answers.value,
     previous: writes.flatMap((write) => previousOf(write, done)),
-    deleted: writes.filter((write) => isDeleted(write, done)).length,
+    deleted: writes.filter((write) => write.kind === "delete" && recordBefore(write, done) !== null).length,
   });
 }
 
-/** What the keys had at a revision on which a transaction depends. */
-type Seen = { readonly revision: Revision; readonly records: ReadonlyMap<string, ConfigRecord | null> };
+/** The keys that a transaction depends on, at one revision. `guards` has those that stand for a hold of a lock. */
+type Seen = {
+  readonly revision: Revision;
+  readonly records: ReadonlyMap<string, ConfigRecord | null>;
+  readonly guards: ReadonlyMap<string, Guard>;
+};
 
 async function look(transaction: Transaction, call: Call): Promise<Result<Seen, Fault>> {
   const keys = keysSeen(transaction);
   const records = new Map<string, ConfigRecord | null>();
+  const guards = new Map<string, Guard>();
   const shown = new Set(
     [...transaction.success, ...transaction.failure].flatMap((one) => (isWrite(one) && one.isPreviousShown ? one.key : [])),
   );
   call.answered.bytes = 0;
   // Puts that depend on nothing need no look.
-  if (keys.size === 0 && transaction.success.some(isWrite))
-    return ok({ revision: call.context.service.position().revision, records });
+  if (keys.size === 0 && transaction.success.length > 0 && transaction.success.every(isWrite))
+    return ok({ revision: call.context.service.position().revision, records, guards });
   const revision = await presentRevision(call, "linearizable");
   if (!revision.ok) return revision;
   for (const key of keys) {
     const found = await entryAt(key, revision.value, call);
     if (!found.ok) return found;
-    records.set(key, found.value?.record ?? null);
+    const hold = found.value === null ? await holdAt(key, call) : ok(null);
+    if (!hold.ok) return hold;
+    if (hold.value !== null) guards.set(key, { name: hold.value.name, fence: hold.value.fence });
+    records.set(key, hold.value === null ? (found.value?.record ?? null) : recordOfHold(hold.value));
     if (found.value !== null && shown.has(key)) call.answered.bytes += bytesOf(found.value);
     if (!hasRoom(call)) return tooLarge();
   }
-  return ok({ revision: revision.value, records });
+  return ok({ revision: revision.value, records, guards });
 }
 
 /** The revision of the writes, or that of `seen` when there is nothing to write; null when what was seen has changed. */
 async function write(
   operations: readonly Operation[],
-  { revision, records }: Seen,
+  { revision, records, guards }: Seen,
   call: Call,
 ): Promise<Result<Revision | null, Fault>> {
   const writes: Write[] = [];
   for (const operation of operations.filter(isWrite)) {
     const write = writeOf(operation, records.get(operation.key) ?? null);
     if (!write.ok) return write;
-    if (write.value !== null) writes.push(write.value);
+    if (write.value !== null && !writes.some(({ key }) => key === operation.key)) writes.push(write.value);
   }
   if (writes.length === 0) return ok(revision);
   const { valueBytesMax } = call.context.limits;
@@ -116,6 +134,8 @@ async function write(
     return refuse("invalidArgument", detail, "etcdserver: request is too large");
   }
   const conditions = [...records].map(([key, record]): Condition => {
+    const guard = guards.get(key);
+    if (guard !== undefined) return { kind: "fence", ...guard };
     const precondition =
       record === null ? ({ kind: "absent" } as const) : ({ kind: "modRevision", revision: record.modRevision } as const);
     return { kind: "key", key, precondition };
@@ -130,43 +150,44 @@ async function write(
 type Done = { readonly operations: readonly Operation[]; readonly seen: Seen; readonly revision: Revision };
 
 async function answersOf(done: Done, call: Call): Promise<Result<readonly object[], Fault>> {
+  const changes = (operation: Operation) =>
+    operation.kind === "put" || (operation.kind === "delete" && recordBefore(operation, done) !== null);
+  const hasWritten = done.operations.some(changes);
+  // Nothing but the writes happens in their revision, so a read before them sees the previous revision.
+  const unchanged = hasWritten ? before(done.revision) : done.revision;
   const answers: object[] = [];
-  for (const [place, operation] of done.operations.entries()) {
-    if (operation.kind !== "range") {
-      answers.push(writeAnswer(operation, done));
+  for (const [index, operation] of done.operations.entries()) {
+    const changed = done.operations
+      .slice(0, index + 1)
+      .filter(isWrite)
+      .filter(changes);
+    const header = { revision: changed.length > 0 ? done.revision : unchanged };
+    if (isWrite(operation)) {
+      const previous = previousOf(operation, done);
+      if (operation.kind === "put") answers.push({ response_put: { header, prev_kv: previous[0] } });
+      else answers.push({ response_delete_range: { header, deleted: changes(operation) ? 1 : 0, prev_kvs: previous } });
       continue;
     }
-    const revision = revisionOfRead(operation.request, place, done);
-    const read = await readRange(operation.request, revision, call);
-    if (!read.ok) return done.revision === done.seen.revision ? read : unreadAfterWrite(done.revision, read.error);
-    answers.push({ response_range: { header: { revision }, ...read.value } });
+    const isAfterWrite = changed.some(({ key }) => covers(operation.request, key));
+    const read = await readRange(operation.request, isAfterWrite ? done.revision : unchanged, call);
+    if (!read.ok) return hasWritten ? unreadAfterWrite(done.revision, read.error) : read;
+    answers.push({ response_range: { header, ...read.value } });
   }
   return ok(answers);
 }
 
-function writeAnswer(operation: WriteOperation, done: Done): object {
-  const previous = previousOf(operation, done);
-  const header = { revision: done.revision };
-  if (operation.kind === "put") return { response_put: { header, prev_kv: previous[0] } };
-  return { response_delete_range: { header, deleted: isDeleted(operation, done) ? 1 : 0, prev_kvs: previous } };
+function previousOf(operation: WriteOperation, done: Done): readonly object[] {
+  const record = recordBefore(operation, done);
+  return operation.isPreviousShown && record !== null ? [keyValue({ key: operation.key, record })] : [];
 }
 
-function previousOf({ key, isPreviousShown }: WriteOperation, { seen }: Done): readonly object[] {
-  const record = seen.records.get(key) ?? null;
-  return isPreviousShown && record !== null ? [keyValue({ key, record })] : [];
-}
-
-function isDeleted({ kind, key }: WriteOperation, { seen }: Done): boolean {
-  return kind === "delete" && (seen.records.get(key) ?? null) !== null;
+/** What a write replaced. The second delete of a key finds nothing. */
+function recordBefore(operation: WriteOperation, { operations, seen }: Done): ConfigRecord | null {
+  const isFirst = operations.find((other) => isWrite(other) && other.key === operation.key) === operation;
+  return isFirst ? (seen.records.get(operation.key) ?? null) : null;
 }
 
 /** Reported as an unknown outcome, because a client that is told "refused" would write again. */
 function unreadAfterWrite(revision: Revision, { detail }: Fault): Err<Fault> {
   return refuse("deadlineExceeded", `The transaction was committed at revision ${revision}, but its reads failed. ${detail}`);
-}
-
-/** A read sees the writes before it, and not those after it. Nothing else happens in their revision. */
-function revisionOfRead(request: RangeRequest, place: number, { operations, seen, revision }: Done): Revision {
-  const isAfterWrite = operations.slice(0, place).some((other) => isWrite(other) && covers(request, other.key));
-  return isAfterWrite || revision === seen.revision ? revision : before(revision);
 }

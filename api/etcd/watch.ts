@@ -10,8 +10,7 @@ import {
   type Watch,
   type WatchTarget,
 } from "../../src/node/service.ts";
-import { openWhenReached } from "../opened-watch.ts";
-import { before, type Call, entryAt, hasRoom, headerOf, refused } from "./call.ts";
+import { before, type Call, entryAt, hasRoom, headerOf, readOptions, refused } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { base64, bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts";
 import { Bell, type MessageSource, type Messages } from "./message-stream.ts";
@@ -44,16 +43,29 @@ export async function watch(request: Read<typeof watchRequest>, call: Call): Pro
   const visible = await service.visibleTargets([selection.value.target], { caller, timeoutMs: call.leftMs() });
   if (!visible.ok) return refused(visible.error, call);
   const bell = new Bell();
-  const from = asked.start_revision > 0 ? toRevision(asked.start_revision) : null;
-  const opened = await openWhenReached({ service, from, timeoutMs: call.leftMs() }, () =>
-    service.openWatch({ caller, targets: visible.value, from, onReady: bell.ring }),
-  );
-  if (opened.ok) return ok((signal) => follow(opened.value, { asked, includes: selection.value.includes, bell, signal, call }));
+  // A watch from a future revision opens at the present, and skips events until it gets there.
+  const start = asked.start_revision;
+  const from = start > 0 && start <= service.position().revision ? toRevision(start) : null;
+  const open = (from: Revision | null) => service.openWatch({ caller, targets: visible.value, from, onReady: bell.ring });
+  let opened = open(from);
+  let oldest: ChangeBatch | null = null;
+  if (!opened.ok && opened.error.kind === "compacted") {
+    // In etcd, a watch can start at the compaction revision itself. The change log starts after it.
+    const read = await service.read({ kind: "oldestChanges" }, readOptions(call, "stale"));
+    if (!read.ok) return refused(read.error, call);
+    oldest = read.value;
+    if (oldest?.revision === start) opened = open(toRevision(start + 1));
+  }
+  if (opened.ok) {
+    const watch = opened.value;
+    return ok((signal) => follow(watch, { asked, oldest, includes: selection.value.includes, bell, signal, call }));
+  }
   const { error } = opened;
   if (error.kind !== "compacted") return refused(error.kind === "storeChanged" ? { kind: "recovering" } : error, call);
+  const kept = oldest?.revision === error.compactRevision ? { compact_revision: error.compactRevision } : {};
   return ok(async function* (): Messages {
     yield created(asked, call);
-    yield cancelled(asked, error, call);
+    yield { ...cancelled(asked, error, call), ...kept };
     return undefined;
   });
 }
@@ -66,23 +78,27 @@ function selectionOf({ key, range_end: end }: CreateRequest): Result<Selection, 
     return ok({ target: { kind: "config", prefix }, includes });
   }
   const name = nameOf(key);
-  return name.ok ? ok({ target: { kind: "config", key: name.value }, includes: () => true }) : name;
+  return name.ok ? ok({ target: { kind: "config", key: name.value }, includes: (other) => other === name.value }) : name;
 }
 
 type Followed = Pick<Selection, "includes"> & {
   readonly asked: CreateRequest;
+  /** The changes of the compaction revision, if the watch starts there. */
+  readonly oldest: ChangeBatch | null;
   readonly bell: Bell;
   readonly signal: AbortSignal;
   readonly call: Call;
 };
 
 async function* follow(watch: Watch, followed: Followed): Messages {
-  const { asked, bell, signal, call } = followed;
+  const { asked, oldest, bell, signal, call } = followed;
   const { limits, ports, resumptions } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
   signal.addEventListener("abort", bell.ring, { once: true });
   try {
     yield created(asked, call);
+    const first = oldest === null ? [] : await eventsOf([oldest], followed);
+    if (first.length > 0) yield { ...answerOf(asked, call, oldest?.revision), events: first };
     for (await resumptions.streams.turn(); !signal.aborted; await resumptions.streams.turn()) {
       const found = watch.next({ batchesMax, bytesMax });
       if (!found.ok) {
@@ -94,8 +110,9 @@ async function* follow(watch: Watch, followed: Followed): Messages {
       if (last !== undefined && events.length > 0) yield { ...answerOf(asked, call, last.revision), events };
       if (last !== undefined) continue;
       const isRung = await bell.wait(ports.timers, progressIntervalMs);
-      // Up to here nothing has come.
-      if (asked.progress_notify && !isRung) yield answerOf(asked, call, watch.revision);
+      // A client resumes after the revision of a progress notification, so none is sent before the start revision.
+      if (asked.progress_notify && !isRung && watch.revision + 1 >= asked.start_revision)
+        yield answerOf(asked, call, watch.revision);
     }
     return undefined;
   } finally {
@@ -108,6 +125,7 @@ async function eventsOf(batches: readonly ChangeBatch[], { asked, includes, call
   const events: object[] = [];
   call.answered.bytes = 0;
   for (const { revision, changes } of batches) {
+    if (revision < asked.start_revision) continue;
     for (const change of changes) {
       const isPut = change.kind === "configPut";
       if (!isPut && change.kind !== "configDeleted") continue;

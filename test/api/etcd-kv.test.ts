@@ -1,6 +1,5 @@
 /**
- * This file tests keys and transactions under `/v3`. The answers are those that etcd 3.4 gives to the same requests, but for what `message` says,
- * and for the revisions, which begin with 1 here.
+ * This file tests keys and transactions under `/v3`. The answers are those that etcd 3.4 gives to the same requests, but for the revisions.
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { gatewayCalls } from "../../api/etcd/gateway.ts";
@@ -26,7 +25,6 @@ describe("each request has the answer that etcd gives, one after the other", () 
   const ofThree = `{"header":{"revision":"5"},"kvs":[{${a},"mod_revision":"3","version":"3"},{${b},"value":"<zz>"},{${c},"value":"<aa>"}],"count":"3"}`;
   const lock = '"compare":[{"key":"<l>","result":"EQUAL","target":"CREATE","create_revision":0}]';
   const calls: readonly (readonly [path: string, request: string, answer: string])[] = [
-    ["/kv/range", '{"key":"<a/1>"}', '{"header":{"revision":"0"}}'],
     ["/kv/put", '{"key":"<a/1>","value":"<1>"}', '{"header":{"revision":"1"}}'],
     [
       "/kv/put",
@@ -145,7 +143,7 @@ describe("what cannot be is refused with the code and the text that clients know
     ],
     ["/kv/range", '{"key":"<x>","sort_order":"UP"}', 400, 3, "sort_order must be one of NONE, ASCEND, DESCEND."],
     ["/kv/txn", `{"success":[${write},${write}]}`, 400, 3, "etcdserver: duplicate key given in txn request"],
-    ["/kv/txn", `{"failure":[${Array(65).fill(write).join()}]}`, 400, 3, "failure must be a list of at most 64 items."],
+    ["/kv/txn", `{"failure":[${Array(65).fill(write).join()}]}`, 400, 3, "etcdserver: too many operations in txn request"],
     [
       "/kv/txn",
       `{"compare":[${keys(0)}],"success":[${keys(33).map((key) => `{"request_delete_range":${key}}`)}]}`,
@@ -174,7 +172,7 @@ describe("what cannot be is refused with the code and the text that clients know
   ];
   test.each(calls)("%s %s", async (path, request, status, code, error) => {
     const answer = await callEtcd(api, path, request);
-    expect(answer).toEqual({ status, body: { error, code, message: expect.any(String) } });
+    expect(answer).toMatchObject({ status, body: { error, code, message: error } });
   });
 });
 
@@ -211,17 +209,6 @@ test("transactions that count up the same key at the same time lose nothing", as
   expect((await callEtcd(api, "/kv/range", { key: "<count>" })).body).toMatchObject({
     kvs: [{ value: Buffer.from("8").toString("base64") }],
   });
-});
-
-test("a range of more keys than a transaction writes is not deleted, and not in parts", async () => {
-  const put = (from: number) => Array.from({ length: 40 }, (_, i) => ({ request_put: { key: `<many/${from + i}>` } }));
-  for (const from of [0, 40]) expect((await callEtcd(api, "/kv/txn", { success: put(from) })).status).toBe(200);
-  const range = { key: "<many/>", range_end: "<many0>" };
-  expect((await callEtcd(api, "/kv/deleterange", range)).body).toMatchObject({
-    code: 3,
-    error: expect.stringMatching(/80 keys.* 64/),
-  });
-  expect((await callEtcd(api, "/kv/range", { ...range, count_only: true })).body).toMatchObject({ count: "80" });
 });
 
 test("an answer of more than 4 MiB is refused, and can be had in parts", async () => {

@@ -132,9 +132,9 @@ test("what names no lock, no lease or no hold is refused", async () => {
     ["/lock/lock", {}, 400, "etcdserver: key is not provided"],
     ["/lock/lock", { name: "<l>", lease: "77" }, 404, "etcdserver: requested lease not found"],
     ["/lock/unlock", { key: "<l>" }, 400, "This key was not returned by a lock or campaign request."],
-    ["/election/resign", {}, 400, "This key was not returned by a lock or campaign request."],
+    ["/election/resign", {}, 500, '"leader" field must be provided'],
     ["/election/campaign", { name: "<e>", value: "/w==" }, 400, "A leader's value must be valid UTF-8 of at most 256 bytes."],
-    ["/election/proclaim", {}, 400, "This key was not returned by a lock or campaign request."],
+    ["/election/proclaim", { leader: {} }, 400, "This key was not returned by a lock or campaign request."],
   ];
   for (const [path, request, status, error] of refused)
     expect(await callEtcd(api, path, request)).toMatchObject({ status, body: { error } });

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { toRevision } from "../../src/node/service.ts";
 import { callEtcd, encoded, listenEtcd, startEtcdApi } from "./etcd-calls.ts";
 import { startGuardedApi } from "./guarded-api.ts";
-import { type TestApi, until } from "./harness.ts";
+import { send, type TestApi, until } from "./harness.ts";
 
 let api: TestApi;
 beforeAll(async () => {
@@ -19,42 +19,73 @@ const watchPrefix = { key: "<w/>", range_end: "<w0>" };
 
 test("a watch tells of every change under a prefix from its opening on, with what was there before", async () => {
   const messages = listenEtcd(api, "/watch", { create_request: { ...watchPrefix, prev_kv: true } });
-  expect((await messages.next()).value).toEqual(result('{"header":{"revision":"0"},"created":true}'));
+  expect((await messages.next()).value).toEqual(result('{"header":{"revision":"2"},"created":true}'));
   const changes: readonly (readonly [path: string, change: object, events: string])[] = [
     [
       "/kv/put",
       { key: "<w/a>", value: "<1>" },
-      '[{"kv":{"key":"<w/a>","create_revision":"1","mod_revision":"1","version":"1","value":"<1>"}}]',
+      '[{"kv":{"key":"<w/a>","create_revision":"3","mod_revision":"3","version":"1","value":"<1>"}}]',
     ],
     [
       "/kv/put",
       { key: "<w/a>", value: "<2>" },
-      '[{"kv":{"key":"<w/a>","create_revision":"1","mod_revision":"2","version":"2","value":"<2>"},"prev_kv":{"key":"<w/a>","create_revision":"1","mod_revision":"1","version":"1","value":"<1>"}}]',
+      '[{"kv":{"key":"<w/a>","create_revision":"3","mod_revision":"4","version":"2","value":"<2>"},"prev_kv":{"key":"<w/a>","create_revision":"3","mod_revision":"3","version":"1","value":"<1>"}}]',
     ],
     [
       "/kv/txn",
       {
         success: [{ request_delete_range: { key: "<w/a>" } }, { request_put: { key: "<w/b>" } }, { request_put: { key: "<x>" } }],
       },
-      '[{"type":"DELETE","kv":{"key":"<w/a>","mod_revision":"3"},"prev_kv":{"key":"<w/a>","create_revision":"1","mod_revision":"2","version":"2","value":"<2>"}},{"kv":{"key":"<w/b>","create_revision":"3","mod_revision":"3","version":"1"}}]',
+      '[{"type":"DELETE","kv":{"key":"<w/a>","mod_revision":"5"},"prev_kv":{"key":"<w/a>","create_revision":"3","mod_revision":"4","version":"2","value":"<2>"}},{"kv":{"key":"<w/b>","create_revision":"5","mod_revision":"5","version":"1"}}]',
     ],
   ];
   for (const [place, [path, change, events]] of changes.entries()) {
     expect((await callEtcd(api, path, change)).status).toBe(200);
-    expect((await messages.next()).value).toEqual(result(`{"header":{"revision":"${place + 1}"},"events":${events}}`));
+    expect((await messages.next()).value).toEqual(result(`{"header":{"revision":"${place + 3}"},"events":${events}}`));
   }
   await messages.return();
   await until(() => api.service.status().watches === 0);
 });
 
 test("a watch begins at a revision, tells what is not filtered out, and says how far nothing came", async () => {
-  const filtered = { ...watchPrefix, start_revision: "1", filters: ["NOPUT"], progress_notify: true, watch_id: 7 };
+  const filtered = { ...watchPrefix, start_revision: "3", filters: ["NOPUT"], progress_notify: true, watch_id: 7 };
   const messages = listenEtcd(api, "/watch", { create_request: filtered });
-  expect((await messages.next()).value).toEqual(result('{"header":{"revision":"3"},"watch_id":"7","created":true}'));
-  const deletion = '{"type":"DELETE","kv":{"key":"<w/a>","mod_revision":"3"}}';
-  expect((await messages.next()).value).toEqual(result(`{"header":{"revision":"3"},"watch_id":"7","events":[${deletion}]}`));
-  expect((await messages.next()).value).toEqual(result('{"header":{"revision":"3"},"watch_id":"7"}'));
+  expect((await messages.next()).value).toEqual(result('{"header":{"revision":"5"},"watch_id":"7","created":true}'));
+  const deletion = '{"type":"DELETE","kv":{"key":"<w/a>","mod_revision":"5"}}';
+  expect((await messages.next()).value).toEqual(result(`{"header":{"revision":"5"},"watch_id":"7","events":[${deletion}]}`));
+  expect((await messages.next()).value).toEqual(result('{"header":{"revision":"5"},"watch_id":"7"}'));
   await messages.return();
+});
+
+test("a watch from a future revision is created at once, and skips the changes before it", async () => {
+  const messages = listenEtcd(api, "/watch", { create_request: { key: "<later>", start_revision: 8 } });
+  expect((await messages.next()).value).toEqual(result('{"header":{"revision":"5"},"created":true}'));
+  for (let i = 0; i < 3; i++) await callEtcd(api, "/kv/put", { key: "<later>" });
+  expect((await messages.next()).value).toMatchObject({ result: { events: [{ kv: { mod_revision: "8", version: "3" } }] } });
+  await messages.return();
+});
+
+test("a watch can start at the revision of a compaction, and one from before it is sent there", async () => {
+  const own = await startEtcdApi();
+  onTestFinished(() => own.stop());
+  await callEtcd(own, "/kv/put", { key: "<w/a>" });
+  await callEtcd(own, "/kv/txn", { success: [{ request_delete_range: { key: "<w/a>" } }, { request_put: { key: "<w/b>" } }] });
+  await callEtcd(own, "/kv/put", { key: "<w/b>" });
+  expect((await send(own, "POST", "/v1/compact", { body: { revision: 2 } })).status).toBe(200);
+  const afterCreation = async (create_request: object, count: number) => {
+    const seen: unknown[] = [];
+    for await (const { result } of listenEtcd(own, "/watch", { create_request })) if (seen.push(result) > count) break;
+    return seen.slice(1);
+  };
+  const deleted = { type: "DELETE", kv: { key: encoded("<w/a>"), mod_revision: "2" } };
+  expect(await afterCreation({ ...watchPrefix, start_revision: 2 }, 2)).toMatchObject([
+    { events: [deleted, { kv: { key: encoded("<w/b>"), mod_revision: "2" } }] },
+    { events: [{ kv: { mod_revision: "3" } }] },
+  ]);
+  expect(await afterCreation({ key: "<w/a>", start_revision: 2 }, 1)).toMatchObject([{ events: [deleted] }]);
+  expect(await afterCreation({ ...watchPrefix, start_revision: 1 }, 1)).toMatchObject([
+    { canceled: true, compact_revision: "2" },
+  ]);
 });
 
 test("a watch from a revision that is compacted is told where it can go on", async () => {
