@@ -24,6 +24,7 @@ import { bindConfigRoutes } from "./rest/config/config-routes.ts";
 import { bindDumpRoute } from "./rest/config/dump-route.ts";
 import { bindHistoryRoutes } from "./rest/config/history-routes.ts";
 import { bindPatchRoute } from "./rest/config/patch-route.ts";
+import { bindPrefixDelete } from "./rest/config/prefix-delete.ts";
 import { bindPrefixRollback } from "./rest/config/prefix-rollback.ts";
 import { bindResolveRoute } from "./rest/config/resolve-route.ts";
 import { bindRolloutRoutes } from "./rest/config/rollout-routes.ts";
@@ -65,6 +66,7 @@ export function createApp(app: Express, context: ApiContext, others: readonly Ot
   bindRolloutRoutes(router, context);
   bindApproveRoute(router, context);
   bindHistoryRoutes(router, context);
+  bindPrefixDelete(router, context);
   bindPrefixRollback(router, context);
   bindDumpRoute(router, context);
   bindClusterRoutes(router, context);

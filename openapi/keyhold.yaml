@@ -120,6 +120,62 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "504": { $ref: "#/components/responses/RevisionNotReached" }
+    delete:
+      operationId: deletePrefix
+      x-permission: config:delete
+      tags: [config]
+      summary: Delete all keys under a prefix
+      description: |
+        Deletes every key that starts with `prefix` in one revision, or none of them. It requires `config:delete` on the whole
+        prefix. One request can delete at most 1,000 keys and 8 MiB of values (413). The byte limit does not apply to 64 keys or
+        fewer. Policies apply as to single deletes; `unchangedSince` or a lock guard satisfies `preconditionRequired`.
+      parameters:
+        - name: prefix
+          in: query
+          required: true
+          description: Compared as text, so `app` also selects `apple`.
+          schema: { type: string, minLength: 1, maxLength: 480, example: payments/old/ }
+        - name: dryRun
+          in: query
+          description: Return the keys or the error that the request would, and delete nothing. Also requires `config:read` on the prefix.
+          schema: { type: boolean, default: false }
+        - name: unchangedSince
+          in: query
+          description: Return 412 if a key under the prefix was created or changed after this revision, such as that of a dry run.
+          schema: { $ref: "#/components/schemas/Revision" }
+        - $ref: "#/components/parameters/GuardLock"
+        - $ref: "#/components/parameters/GuardFence"
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl -X DELETE \"$KEYHOLD/v1/config?prefix=payments/old/&dryRun=true\"" }
+      responses:
+        "200":
+          description: No key is left under the prefix, unless this was a dry run.
+          headers: &writeHeaders
+            Keyhold-Revision: { $ref: "#/components/headers/Keyhold-Revision" }
+            Keyhold-Term: { $ref: "#/components/headers/Keyhold-Term" }
+            Keyhold-Served-By: { $ref: "#/components/headers/Keyhold-Served-By" }
+            Keyhold-Leader: { $ref: "#/components/headers/Keyhold-Leader" }
+            Keyhold-Store: { $ref: "#/components/headers/Keyhold-Store" }
+            Keyhold-Position: { $ref: "#/components/headers/Keyhold-Position" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/PrefixDeleted" }
+              example: { prefix: payments/old/, deleted: 2, revision: 43 }
+        "400": { $ref: "#/components/responses/InvalidReadRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "409": { $ref: "#/components/responses/WriteRefused" }
+        "412": { $ref: "#/components/responses/RevisionMismatch" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "428": { $ref: "#/components/responses/PreconditionRequired" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
   /v1/config/{key}:
     parameters:
       - $ref: "#/components/parameters/Key"
@@ -346,13 +402,7 @@ paths:
       responses:
         "200":
           description: The key was deleted.
-          headers: &writeHeaders
-            Keyhold-Revision: { $ref: "#/components/headers/Keyhold-Revision" }
-            Keyhold-Term: { $ref: "#/components/headers/Keyhold-Term" }
-            Keyhold-Served-By: { $ref: "#/components/headers/Keyhold-Served-By" }
-            Keyhold-Leader: { $ref: "#/components/headers/Keyhold-Leader" }
-            Keyhold-Store: { $ref: "#/components/headers/Keyhold-Store" }
-            Keyhold-Position: { $ref: "#/components/headers/Keyhold-Position" }
+          headers: *writeHeaders
           content:
             application/json:
               schema: { $ref: "#/components/schemas/ConfigDeleted" }
@@ -3666,6 +3716,14 @@ components:
       properties:
         key: { $ref: "#/components/schemas/Key" }
         revision: { $ref: "#/components/schemas/Revision" }
+    PrefixDeleted:
+      type: object
+      required: [prefix, deleted, revision]
+      properties:
+        prefix: { type: string }
+        deleted: { type: integer, minimum: 0, maximum: 1000, description: "The number of keys that were deleted, or in a dry run would be." }
+        revision: { description: "The revision of the delete, or the latest one if nothing was deleted.", allOf: [{ $ref: "#/components/schemas/Revision" }] }
+        keys: { type: array, description: Only in a dry run., items: { $ref: "#/components/schemas/Key" } }
 
     Policy:
       type: object

@@ -17,6 +17,7 @@ const groups: Record<string, Record<string, string>> = {
     "`Idempotency-Key`": bytes(machine.requestIdBytesMax),
     Batch: `${batchOperationsMax} operations, ${bytes(batchBytesMax)}`,
     Transaction: `${machine.conditionsMax} conditions, ${machine.transactionWritesMax} writes, ${bytes(batchBytesMax)}`,
+    "Prefix delete": `${count(machine.rangeDeleteKeysMax)} keys; ${bytes(machine.rangeDeleteBytesMax)} of values if it has more than ${machine.transactionWritesMax} keys`,
     "Any other request body": bytes(api.bodyBytesMax),
     "Request headers": `${api.headersMax}, ${bytes(api.headerBytesMax)} in total`,
     "Time to send the headers, and the body": `${duration(api.headersTimeoutMs)}, ${duration(api.bodyTimeoutMs)}`,

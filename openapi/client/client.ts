@@ -138,6 +138,7 @@ const optionRules: OptionRules<KeyholdClient> = {
     resolve: readAt,
     check: read(2),
     delete: remove,
+    deletePrefix: write(1, "dryRun", "unchangedSince", "guard"),
     list,
     history: read(1),
     diff: read(1),

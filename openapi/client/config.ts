@@ -12,6 +12,7 @@ import { createList } from "./lists.ts";
 import { type AnyValues, type LiveConfig, type LiveOptions, openLive } from "./live.ts";
 import { present, type ReadOptions, type WriteOptions } from "./options.ts";
 import { createPolicies, type PolicyClient } from "./policies.ts";
+import { createDeletePrefix, type DeletePrefix } from "./prefix-delete.ts";
 import { createResolve, type Resolve } from "./references.ts";
 import { ok, type Result } from "./result.ts";
 import { createPast, type Diff, type Rollback, type RollbackPrefix } from "./rollbacks.ts";
@@ -163,6 +164,17 @@ export type ConfigClient = {
     key: string,
     options?: WriteOptions & { readonly expect?: Exclude<Expectation, "absent">; readonly guard?: Guard },
   ) => Promise<Result<wire.ConfigDeleted, ProblemOf<"deleteConfig"> | ClientError>>;
+  /**
+   * Deletes all keys that start with `prefix` in one revision, or none. Succeeds with `deleted: 0` if there are none. Fails with
+   * `too_large` if there are more than 1,000 keys or 8 MiB of values. Requires permission to delete the whole prefix.
+   *
+   * @example
+   * ```ts
+   * const plan = await client.config.deletePrefix("previews/42/", { dryRun: true });
+   * if (plan.ok) await client.config.deletePrefix("previews/42/", { unchangedSince: plan.value.revision });
+   * ```
+   */
+  readonly deletePrefix: DeletePrefix;
   /**
    * Lists one page of the keys under a prefix, in order. Use `pagesOf` to read every page; all are at one revision. Fails with
    * `compacted` if the first page's revision is no longer available. Restart the list in that case.
@@ -369,6 +381,7 @@ export function createConfigClient(transport: Transport): ConfigClient {
     schemas: createSchemas({ get: typedGet, put, delete: remove, list, check }),
     policies: createPolicies(transport, { get: typedGet, put, delete: remove, list }),
     delete: remove,
+    deletePrefix: createDeletePrefix(transport),
     list,
     resolve: createResolve(transport),
     history: createHistory(transport),

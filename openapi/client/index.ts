@@ -61,6 +61,7 @@ export type { AcquireError, AcquireOptions, LockClient } from "./locks.ts";
 export type { CallOptions, ClientOptions, ReadOptions, RetryOptions, WriteOptions } from "./options.ts";
 export { pagesOf } from "./pages.ts";
 export type { PolicyClient } from "./policies.ts";
+export type { DeletePrefix, DeletePrefixOptions } from "./prefix-delete.ts";
 export type { Resolve } from "./references.ts";
 export type { Result } from "./result.ts";
 export type { Diff, Rollback, RollbackOptions, RollbackPrefix } from "./rollbacks.ts";

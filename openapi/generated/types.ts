@@ -15,7 +15,13 @@ export interface paths {
         readonly get: operations["listConfig"];
         readonly put?: never;
         readonly post?: never;
-        readonly delete?: never;
+        /**
+         * Delete all keys under a prefix
+         * @description Deletes every key that starts with `prefix` in one revision, or none of them. It requires `config:delete` on the whole
+         *     prefix. One request can delete at most 1,000 keys and 8 MiB of values (413). The byte limit does not apply to 64 keys or
+         *     fewer. Policies apply as to single deletes; `unchangedSince` or a lock guard satisfies `preconditionRequired`.
+         */
+        readonly delete: operations["deletePrefix"];
         readonly options?: never;
         readonly head?: never;
         readonly patch?: never;
@@ -1840,6 +1846,15 @@ export interface components {
         readonly ConfigDeleted: {
             readonly key: components["schemas"]["Key"];
             readonly revision: components["schemas"]["Revision"];
+        };
+        readonly PrefixDeleted: {
+            readonly prefix: string;
+            /** @description The number of keys that were deleted, or in a dry run would be. */
+            readonly deleted: number;
+            /** @description The revision of the delete, or the latest one if nothing was deleted. */
+            readonly revision: components["schemas"]["Revision"];
+            /** @description Only in a dry run. */
+            readonly keys?: readonly components["schemas"]["Key"][];
         };
         /**
          * @description Rules for writes to the keys under a prefix. An omitted field imposes no rule.
@@ -5149,6 +5164,7 @@ export type ConfigWritten = components['schemas']['ConfigWritten'];
 export type AddRequest = components['schemas']['AddRequest'];
 export type ConfigAdded = components['schemas']['ConfigAdded'];
 export type ConfigDeleted = components['schemas']['ConfigDeleted'];
+export type PrefixDeleted = components['schemas']['PrefixDeleted'];
 export type Policy = components['schemas']['Policy'];
 export type Policies = components['schemas']['Policies'];
 export type ConfigResolved = components['schemas']['ConfigResolved'];
@@ -5563,6 +5579,88 @@ export interface operations {
             readonly 500: components["responses"]["Internal"];
             readonly 503: components["responses"]["Unavailable"];
             readonly 504: components["responses"]["RevisionNotReached"];
+        };
+    };
+    readonly deletePrefix: {
+        readonly parameters: {
+            readonly query: {
+                /** @description Compared as text, so `app` also selects `apple`. */
+                readonly prefix: string;
+                /** @description Return the keys or the error that the request would, and delete nothing. Also requires `config:read` on the prefix. */
+                readonly dryRun?: boolean;
+                /** @description Return 412 if a key under the prefix was created or changed after this revision, such as that of a dry run. */
+                readonly unchangedSince?: components["schemas"]["Revision"];
+                /**
+                 * @description Together with `fence`, makes the write conditional on that hold still having this lock. Otherwise the response is 409
+                 *     `not_holder`. Requires read permission on the lock.
+                 */
+                readonly lock?: components["parameters"]["GuardLock"];
+                /** @description The fencing token of the hold on `lock`. */
+                readonly fence?: components["parameters"]["GuardFence"];
+            };
+            readonly header?: {
+                /**
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum.
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description No key is left under the prefix, unless this was a dry run. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "prefix": "payments/old/",
+                     *       "deleted": 2,
+                     *       "revision": 43
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["PrefixDeleted"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidReadRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 409: components["responses"]["WriteRefused"];
+            readonly 412: components["responses"]["RevisionMismatch"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 428: components["responses"]["PreconditionRequired"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
         };
     };
     readonly getConfig: {

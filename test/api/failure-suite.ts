@@ -50,7 +50,7 @@ const named = [
   ...derived,
   ...rolloutEnds,
   ...of("proclaim", "resign", "leaveGroup"),
-  ...of("deleteConfig", "revokeLease", "releaseLock", "cancelWait", "breakLock", "askForRelease"),
+  ...of("deleteConfig", "deletePrefix", "revokeLease", "releaseLock", "cancelWait", "breakLock", "askForRelease"),
 ];
 const identityCreations = of("putRole", "putPrincipal", "createToken");
 const identityWrites = [...identityCreations, ...of("deleteRole", "limitPrincipal", "deletePrincipal", "revokeToken")];
@@ -127,7 +127,15 @@ const faults: readonly {
     fault: { kind: "revisionMismatch", actual: null },
     code: "revision_mismatch",
     status: 412,
-    samples: [...rolloutEnds, ...of("startRollout")],
+    samples: [...rolloutEnds, ...of("startRollout", "deletePrefix")],
+  },
+  { fault: { kind: "rangeTooLarge", keysMax: 1, bytesMax: 1 }, code: "too_large", status: 413, samples: of("deletePrefix") },
+  { fault: { kind: "notHolder", fence: null }, code: "not_holder", status: 409, samples: of("deletePrefix") },
+  {
+    fault: { kind: "preconditionRequired", prefix: "" },
+    code: "precondition_required",
+    status: 428,
+    samples: of("deletePrefix"),
   },
   { fault: { kind: "schemaViolation", violations: [] }, code: "schema_violation", status: 422, samples: derived },
   {

@@ -60,6 +60,10 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
     await twice(patch);
   },
   deleteConfig: () => twice(samples.deleteConfig),
+  deletePrefix: async () => {
+    await ask({ method: "PUT", path: "/v1/config/gone/k", body: {} });
+    expect((await twice(samples.deletePrefix)).body["deleted"]).toBe(1);
+  },
   addConfig: () => twice(samples.addConfig),
   runTransaction: () => twice({ ...samples.runTransaction, body: { writes: [{ key: "t", value: 1 }] } }),
   grantLease: () => twice({ ...samples.grantLease, body: { ttlMs: 60_000 } }),

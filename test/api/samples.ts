@@ -22,6 +22,7 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
   getPolicies: { method: "GET", path: "/v1/policies" },
   patchConfig: { method: "PATCH", path: "/v1/config/k", body: {} },
   deleteConfig: { method: "DELETE", path: "/v1/config/k" },
+  deletePrefix: { method: "DELETE", path: "/v1/config?prefix=gone/" },
   listLeases: { method: "GET", path: "/v1/leases" },
   grantLease: { method: "POST", path: "/v1/leases", body: { ttlMs: 1000 } },
   getLease: { method: "GET", path: "/v1/leases/l1" },

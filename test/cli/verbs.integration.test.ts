@@ -14,6 +14,7 @@ import { keyholdMain } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
 import { type Ended, endAll, Running, keyhold as run } from "./command.ts";
 import { lockSuite } from "./lock-suite.ts";
+import { Terminal } from "./pty.ts";
 
 const readyMsMax = 60_000;
 let folder = "";
@@ -395,4 +396,26 @@ test("watch prints an event of a kind that a newer node added with all its field
     await node.close();
   }
   await watch.end();
+});
+
+test("del --prefix deletes only with --yes, or what was confirmed on a terminal", async (context) => {
+  const left = async () => (await outputOf("del", "--prefix", "doomed/", "--dry-run", "-o", "raw")).trim();
+  const answer = async (text: string, meanwhile = async () => {}) => {
+    const terminal = new Terminal(context, `${process.execPath} ${keyholdMain} del --prefix doomed/`, { env, cwd: folder });
+    await terminal.shows("[y/N]");
+    await meanwhile();
+    terminal.type(text);
+    await terminal.closed;
+    return terminal.screen;
+  };
+  await outputOf("put", "doomed/a", "1");
+  expect(await keyhold("del", "--prefix", "doomed/")).toMatchObject({ status: 2, stderr: expect.stringContaining("--yes") });
+  expect((await keyhold("del", "doomed/a", "--dry-run")).status).toBe(2);
+  expect(await answer("\n")).toContain("nothing was deleted");
+  expect(await answer("y\n", async () => void (await outputOf("put", "doomed/b", "2")))).toContain("revision_mismatch");
+  expect(await left()).toBe("doomed/a\ndoomed/b");
+  expect(await answer("y\n")).toMatch(/doomed\/b\s+Delete 2 keys\?.*2 keys under doomed\/ deleted/s);
+  await outputOf("put", "doomed/c", "3");
+  expect(JSON.parse(await outputOf("del", "--prefix", "doomed/", "--yes", "-o", "json"))).toMatchObject({ deleted: 1 });
+  expect(await left()).toBe("");
 });

@@ -114,7 +114,7 @@ async function pollConfig(exchange: Exchange<"getConfig">, context: ApiContext):
 }
 
 /** The hold on which a write depends, as a field of its command. */
-function guardOf({
+export function guardOf({
   lock,
   fence,
 }: {

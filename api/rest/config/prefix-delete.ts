@@ -1,0 +1,35 @@
+import { type RangeDelete, toRevision } from "../../../src/node/service.ts";
+import type { ApiContext } from "../../context.ts";
+import { keyOf } from "../../contract/labels.ts";
+import { heavy, json, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
+import type { Answer, Exchange, Router } from "../routing.ts";
+import { guardOf } from "./config-routes.ts";
+
+/** Binds `DELETE /v1/config`. */
+export function bindPrefixDelete(router: Router, context: ApiContext): void {
+  router.bind("deletePrefix", heavy(deletePrefix, context));
+}
+
+async function deletePrefix(exchange: Exchange<"deletePrefix">, context: ApiContext): Promise<Answer> {
+  const { query } = exchange;
+  const { prefix, unchangedSince } = query;
+  const named = keyOf(prefix, "query/prefix");
+  if (!named.ok) return named;
+  const guard = guardOf(query);
+  if (!guard.ok) return guard;
+  const command: RangeDelete = {
+    kind: "configDeleteRange",
+    prefix,
+    from: "",
+    below: null,
+    unchangedSince: unchangedSince === undefined ? null : toRevision(unchangedSince),
+    guard: guard.value?.guard ?? null,
+  };
+  if (query.dryRun !== true) {
+    const done = await context.service.execute<"configDeleteRange">(command, writeOptionsOf(exchange));
+    return done.ok ? json({ prefix, ...done.value }) : refuse(done.error, context);
+  }
+  const read = await context.service.read({ kind: "rangeDeletePlan", command }, readOptionsOf({ ...exchange, query: {} }));
+  const plan = read.ok ? read.value : read;
+  return plan.ok ? json({ prefix, deleted: plan.value.keys.length, ...plan.value }) : refuse(plan.error, context);
+}
