@@ -144,6 +144,7 @@ export async function holdAt(key: string, call: Call): Promise<Result<(Hold & Lo
 
 /** The hold that such a key names. */
 export function holdOfKey(key: Buffer): Result<Hold, Fault> {
+  if (key.length === 0) return refuse("invalidArgument", "The key must not be empty.", "etcdserver: key is not provided");
   const parts = /^(.+)\/([0-9]+)\/([0-9]{1,15})$/s.exec(key.toString("utf8"));
   const [, name = "", lease = "", fence = ""] = parts ?? [];
   const leaseId = leaseOf(lease);

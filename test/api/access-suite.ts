@@ -50,13 +50,13 @@ export function describeAccess(): void {
     expect(Object.keys(samples).sort()).toEqual(contract.operations.map(({ id }) => id).sort());
   });
 
-  test("the matrix has 801 cells for operations and 88 for messages", () => {
+  test("the matrix has 813 cells for operations and 88 for messages", () => {
     const cellsOf = (asked: readonly { readonly permission: string }[]) => ({
       voidTokens: asked.length * Object.keys(voidTokens).length,
       tooLittle: asked.flatMap(({ permission }) => grantsIn(permission)).length,
       justEnough: asked.length,
     });
-    expect(cellsOf(closed)).toEqual({ voidTokens: 670, tooLittle: 64, justEnough: 67 });
+    expect(cellsOf(closed)).toEqual({ voidTokens: 680, tooLittle: 65, justEnough: 68 });
     expect({ ...cellsOf(socketSamples), revokedLater: socketSamples.length }).toEqual({
       voidTokens: 70,
       tooLittle: 4,

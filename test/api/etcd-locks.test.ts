@@ -134,7 +134,7 @@ test("what names no lock, no lease or no hold is refused", async () => {
     ["/lock/unlock", { key: "<l>" }, 400, "This key was not returned by a lock or campaign request."],
     ["/election/resign", {}, 500, '"leader" field must be provided'],
     ["/election/campaign", { name: "<e>", value: "/w==" }, 400, "A leader's value must be valid UTF-8 of at most 256 bytes."],
-    ["/election/proclaim", { leader: {} }, 400, "This key was not returned by a lock or campaign request."],
+    ["/election/proclaim", { leader: { key: "<e>" } }, 400, "This key was not returned by a lock or campaign request."],
   ];
   for (const [path, request, status, error] of refused)
     expect(await callEtcd(api, path, request)).toMatchObject({ status, body: { error } });

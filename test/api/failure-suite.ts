@@ -98,7 +98,7 @@ const faults: readonly {
     fault: { kind: "futureRevision", revision: toRevision(7) },
     code: "future_revision",
     status: 400,
-    samples: [...reads.slice(0, 4), ...rollbacks],
+    samples: [...reads.slice(0, 4), ...rollbacks, ...of("deletePrefix")],
   },
   { fault: { kind: "requestForgotten", requestId: "r" }, code: "outcome_unknown", status: 504, samples: allNamed },
   { fault: { kind: "requestMismatch", requestId: "r" }, code: "request_mismatch", status: 422, samples: allNamed },
@@ -130,6 +130,7 @@ const faults: readonly {
     samples: [...rolloutEnds, ...of("startRollout", "deletePrefix")],
   },
   { fault: { kind: "rangeTooLarge", keysMax: 1, bytesMax: 1 }, code: "too_large", status: 413, samples: of("deletePrefix") },
+  { fault: { kind: "approvalRequired", prefix: "" }, code: "approval_required", status: 409, samples: of("deletePrefix") },
   { fault: { kind: "notHolder", fence: null }, code: "not_holder", status: 409, samples: of("deletePrefix") },
   {
     fault: { kind: "preconditionRequired", prefix: "" },

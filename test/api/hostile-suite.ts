@@ -28,7 +28,7 @@ export function describeHostile(api: () => TestApi): void {
       const cases: readonly [Method, string, string][] = [
         ["POST", "/v1/config/a", "GET, HEAD, PUT, DELETE, PATCH"],
         ["PATCH", "/v1/locks/a", "GET, HEAD"],
-        ["OPTIONS", "/v1/config", "GET, HEAD"],
+        ["OPTIONS", "/v1/config", "GET, HEAD, DELETE"],
         ["GET", "/v1/leases/l1/keepalive", "POST"],
         ["PUT", "/v1/locks/a/acquire", "POST"],
         ["POST", "/v1/locks/a", "GET, HEAD"],

@@ -332,7 +332,7 @@ export class Steps {
       const { error, message, code } = response.body;
       if (error !== message) return response;
       // etcd 3.4 gives code 9 the status 412, and its lock service turns every error into code 2.
-      if (code === 9 || path === "/lock/lock") return error;
+      if (code === 9 || path.startsWith("/lock/")) return error;
       return code === 3 && !error.startsWith("etcdserver") ? "malformed" : response;
     };
     await this.#pair.send(path, () => request, { label: `${path} ${JSON.stringify(request).slice(0, 60)}`, documented });
