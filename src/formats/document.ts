@@ -11,6 +11,8 @@ export type Document = {
   /** Where `keyhold export` read the keys, or undefined for any other file. */
   readonly exportedFrom: { readonly storeId: string; readonly revision: number; readonly prefix: string } | undefined;
   readonly entries: ReadonlyMap<string, Typed>;
+  /** True for an export without `format: 2`, which has 1 where the store has 1.0. */
+  readonly hasRespelledNumbers?: boolean;
 };
 
 /** How to turn a file into keys. */
@@ -32,13 +34,14 @@ export function readDocument(content: Uint8Array | string, options: DocumentOpti
   const parsed = parseFile(content, { name, syntax: isJson ? "json" : format === "configmap" ? "yaml" : format, warn });
   if (!parsed.ok) return parsed;
   return attempt(() => {
-    const { exportedFrom, entries } = documentOf(choose(parsed.value, options), options);
+    const document = documentOf(choose(parsed.value, options), options);
+    const { exportedFrom, entries } = document;
     const result = options.flatten === true ? flattened(entries) : entries;
     for (const [key, { value }] of exportedFrom === undefined ? result : []) {
       const doubt = numberDoubt(value);
       if (doubt !== undefined) warn(`has ${key} = ${doubt}. Put it in quotes if it is text`);
     }
-    return { exportedFrom, entries: result };
+    return { ...document, entries: result };
   });
 }
 
@@ -84,7 +87,7 @@ function isExport(parsed: Fields): boolean {
   return Object.hasOwn(parsed, "config") && heading.length >= 2;
 }
 
-function exportOf({ store, revision, prefix, config, other }: Fields): Document {
+function exportOf({ store, revision, prefix, format, config, other }: Fields): Document {
   // Without the prefix, --prune would delete keys that the export never had.
   if (typeof store !== "string" || typeof revision !== "number" || typeof prefix !== "string") {
     throw new FormatError(
@@ -99,7 +102,11 @@ function exportOf({ store, revision, prefix, config, other }: Fields): Document 
     const { contentType, base64, value } = typed;
     entries.set(key, { contentType, value: base64 === undefined ? value : bytesOfBase64(base64, key) });
   }
-  return { exportedFrom: { storeId: store, revision, prefix }, entries };
+  return {
+    exportedFrom: { storeId: store, revision, prefix },
+    entries,
+    ...(format === undefined ? { hasRespelledNumbers: true } : {}),
+  };
 }
 
 /** Replaces each non-empty map with one entry for each of its leaves. Throws FormatError if two leaves get the same key. */

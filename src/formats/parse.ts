@@ -3,7 +3,7 @@ import { parseDotenv } from "./dotenv.ts";
 import { parseIni } from "./ini.ts";
 import { parseJson } from "./json.ts";
 import { parseProperties } from "./properties.ts";
-import { FormatError, type Warn } from "./reading.ts";
+import { exportHeading, FormatError, type Warn } from "./reading.ts";
 import { decodeText, guessedEncodingWarning } from "./text.ts";
 import { parseToml } from "./toml.ts";
 import { parseYaml } from "./yaml.ts";
@@ -37,12 +37,18 @@ export function parseFile(content: Uint8Array | string, options: ParseOptions): 
   if (!decoded.ok) return decoded;
   if (decoded.value.encoding === "Windows-1252") options.warn(guessedEncodingWarning);
   const text = decoded.value.text.replace(/^\uFEFF/, "").replace(/\r+\n|\r/g, "\n");
-  return attempt(() => {
+  const parsed = attempt(() => {
     const conflict = /^<{7} .*\n/m.exec(text);
     if (conflict !== null && /^>{7} /m.test(text))
       throw new FormatError("has merge conflict markers. Resolve the conflict first");
     return parsers[options.syntax ?? syntaxOf(options.name, text)](text, options.warn).filter((document) => document !== null);
   });
+  // These come from text that was copied from a chat or a web page, and are easy to overlook.
+  const hasNoBreakSpace = /^ *\u00a0|^[^\s:="]+ ?[:=]\u00a0/m.test(text);
+  if (parsed.ok && hasNoBreakSpace) options.warn("has a no-break space (U+00A0) where a plain space may be meant");
+  if (parsed.ok) return parsed;
+  if (/^\s*```/.test(text)) return err("starts with a Markdown code fence. Remove the lines with ```");
+  return hasNoBreakSpace ? err(`${parsed.error}. It has no-break spaces (U+00A0); replace them with plain spaces`) : parsed;
 }
 
 /** Runs `read`, and returns the message of a FormatError as the error. */
@@ -59,7 +65,7 @@ function syntaxOf(path: string, text: string): Syntax {
   const name = (path.split(/[/\\]/).at(-1) ?? "").toLowerCase().replace(/\.(?:example|sample|dist|template|bak|txt)$/, "");
   const extension = /\.([^.]+)$/.exec(name)?.[1] ?? "";
   // An export can be saved under any name.
-  if (/^store: \S+\nrevision: \d+\nprefix: /m.test(text)) return "yaml";
+  if (exportHeading.test(text)) return "yaml";
   if (extension === "toml" || extension === "ini" || extension === "properties") return extension;
   const isJsonName = /^json[c5]?$/.test(extension);
   const isYamlName = /^ya?ml$/.test(extension);

@@ -14,6 +14,7 @@ export function parseProperties(text: string, warn: Warn): Fields {
     if (/\\u(?![\da-fA-F]{4})/.test(escapes))
       throw new FormatError(`has an invalid \\u escape in ${key}. Write a backslash as \\\\`);
     if (/\\(?![tnrfu])\w/.test(escapes)) warn(`has a backslash in ${key} that the format drops. Write \\\\ to keep it`);
+    if (/^".*"$/.test(value)) warn(`has quotes around the value of ${key}, which this format keeps as part of the value`);
     if (fields.has(key)) warn(`sets ${key} again; the last value applies`);
     fields.set(key, value);
   }

@@ -5,6 +5,9 @@ export const fileBytesMax = 64 * 1024 * 1024;
 /** How deeply the maps and lists of a config file can nest. */
 export const depthMax = 128;
 
+/** Matches the start of a YAML file from `keyhold export`. */
+export const exportHeading = /^store: \S+\nrevision: \d+\nprefix: /m;
+
 /** A file that cannot be read. The message continues a sentence that starts with the file's name. */
 export class FormatError extends Error {
   override readonly name = "FormatError";

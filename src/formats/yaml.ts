@@ -1,6 +1,6 @@
 import { Composer, type CST, isAlias, isMap, isScalar, isSeq, Lexer, LineCounter, Parser, type Scalar, type YAMLMap } from "yaml";
 import { numberAsWritten } from "../base/exact-json.ts";
-import { depthMax, FormatError, fileBytesMax, isFields, tooDeep, type Warn } from "./reading.ts";
+import { depthMax, exportHeading, FormatError, fileBytesMax, isFields, tooDeep, type Warn } from "./reading.ts";
 
 const jsonNumber = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?$/;
 const knownTag = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|binary|timestamp|merge))$/;
@@ -9,10 +9,11 @@ const knownTag = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|bi
 export function parseYaml(text: string, warn: Warn): readonly unknown[] {
   const lines = new LineCounter();
   const lineAt = (offset: number) => lines.linePos(offset).line;
+  const isExport = exportHeading.test(text);
   // The library's check for repeated keys takes quadratic time, so Converter makes its own.
   const documents = new Composer({ uniqueKeys: false }).compose(tokensOf(text, lines));
   return Array.from(documents, ({ errors: [error], contents }) => {
-    if (error === undefined) return new Converter(lineAt, warn).convert(contents, 0);
+    if (error === undefined) return new Converter(lineAt, warn, isExport).convert(contents, 0);
     throw new FormatError(`is not valid YAML: ${error.message.split("\n", 1)[0]} (line ${lineAt(error.pos[0])})`);
   });
 }
@@ -35,11 +36,13 @@ class Converter {
   readonly #anchors = new Map<string, Anchored>();
   readonly #lineAt: (offset: number) => number;
   readonly #warn: Warn;
+  readonly #isExport: boolean;
   /** A lower bound of the bytes so far, counting an aliased value once for each use. */
   #size = 0;
   #deepest = 0;
 
-  constructor(lineAt: (offset: number) => number, warn: Warn) {
+  constructor(lineAt: (offset: number) => number, warn: Warn, isExport: boolean) {
+    this.#isExport = isExport;
     this.#lineAt = lineAt;
     this.#warn = warn;
   }
@@ -83,7 +86,9 @@ class Converter {
       // YAML reads {a:1} as the name "a:1" without a value.
       if (map.flow === true && value === null) throw this.#error(map, `has no value for ${name}`, "Write {name: value}");
       const converted = this.convert(value, depth);
-      if (name === "<<" && isScalar(key) && key.type === "PLAIN" && [converted].flat().every(isFields)) {
+      // Release 0.1 exported a stored field named << without quotes, and never with an alias.
+      const isStoredField = this.#isExport && !(isSeq(value) ? value.items : [value]).some(isAlias);
+      if (name === "<<" && isScalar(key) && key.type === "PLAIN" && !isStoredField && [converted].flat().every(isFields)) {
         // A map's own fields win, and then those of the earliest merged map.
         for (const [field, merged] of [converted].flat().flatMap((source) => Object.entries(source as object))) {
           if (!fields.has(field)) fields.set(field, merged);

@@ -103,6 +103,13 @@ test("put --file converts JSON with comments, and rejects a huge file", async ()
   expect(await run("put", "t/c", "--file", "c.json")).toMatchObject({ status: 2, stderr: expect.stringContaining("1 MiB") });
 });
 
+test("put --file stores text as a JSON string where a schema requires one", async () => {
+  await admin.config.schemas.set("t/name", { type: "string" });
+  save("name", "dark\r\n");
+  await run("put", "t/name", "--file", "name");
+  expect(await stored("t/name")).toEqual({ "": "dark" });
+});
+
 test("put --ttl writes a key that expires, and leaves no lease behind if it fails", async () => {
   expect((await run("put", "t/ttl/a", "1", "--ttl", "1h", "--if-revision", "1")).status).toBe(4);
   expect((await admin.leases.list()).value.items).toEqual([]);

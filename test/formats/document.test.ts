@@ -133,6 +133,8 @@ test.each([
   ["a.yml", "a: {{ x }}", "in quotes"],
   ["a.yml", "a: 1\n---\na: 2", "has 2 documents"],
   ["a.yml", "apiVersion: v1\nkind: Secret", "Kubernetes Secret"],
+  ["a.yml", "```yaml\na: 1\n```", "Markdown code fence"],
+  ["a.toml", "a =\u00a01", "no-break spaces"],
   ["a.toml", "a = inf", "cannot be represented in JSON"],
   ["a.toml", "a = 1\nb =", "(line 2)"],
   ["a.ini", "[a]\nb=1\nb=2", "repeats b in line 3"],

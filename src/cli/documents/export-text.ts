@@ -35,7 +35,14 @@ function revisioned({ storeId, revision, prefix }: Origin, items: readonly Confi
       key,
       value instanceof Uint8Array ? { contentType, base64: Buffer.from(value).toString("base64") } : { contentType, value },
     ]);
-  return { store: storeId, revision, prefix, config, ...(other.length === 0 ? {} : { other: Object.fromEntries(other) }) };
+  return {
+    store: storeId,
+    revision,
+    prefix,
+    format: 2,
+    config,
+    ...(other.length === 0 ? {} : { other: Object.fromEntries(other) }),
+  };
 }
 
 function plain(prefix: string, items: readonly ConfigItem[], layout: "flat" | "nested"): Result<unknown, string> {

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import type { ConfigItem, Expectation } from "../../../openapi/client/index.ts";
+import { exactJson } from "../../base/exact-json.ts";
 import type { Typed } from "../../formats/reading.ts";
 import { textInBytes } from "../../formats/text.ts";
 
@@ -14,6 +15,8 @@ export type Desired = {
   readonly prunePrefix: string | undefined;
   /** The revision at which the file and the store last agreed on a key. If undefined, the file overrides the store. */
   readonly baseRevisionOf: ((key: string) => number) | undefined;
+  /** Makes 1.0 equal to 1. */
+  readonly hasRespelledNumbers?: boolean | undefined;
 };
 
 /** One write. `before` is undefined for a key that does not exist, and `after` for a key to delete. */
@@ -43,32 +46,30 @@ export function prefixToRead({ prunePrefix, entries }: Desired): string {
 }
 
 /** The keys whose base value is needed: those that are missing, or that changed in the store and differ from the file. */
-export function keysToCompare({ baseRevisionOf, entries }: Desired, present: ReadonlyMap<string, ConfigItem>): readonly string[] {
+export function keysToCompare(desired: Desired, present: ReadonlyMap<string, ConfigItem>): readonly string[] {
+  const { baseRevisionOf, entries } = desired;
   if (baseRevisionOf === undefined) return [];
   return [...entries]
     .filter(([key, typed]) => {
       const item = present.get(key);
-      return item === undefined || (item.modRevision > baseRevisionOf(key) && !isSame(item, typed));
+      return item === undefined || (item.modRevision > baseRevisionOf(key) && !isSame(desired, item, typed));
     })
     .map(([key]) => key);
 }
 
 /** Plans the writes. `present` is the store's current state, and `bases` has an entry for each of `keysToCompare`. */
-export function planOf(
-  { entries, prunePrefix, baseRevisionOf }: Desired,
-  present: ReadonlyMap<string, ConfigItem>,
-  bases: ReadonlyMap<string, Base>,
-): Plan {
+export function planOf(desired: Desired, present: ReadonlyMap<string, ConfigItem>, bases: ReadonlyMap<string, Base>): Plan {
+  const { entries, prunePrefix, baseRevisionOf } = desired;
   const steps: Step[] = [];
   const conflicts: Conflict[] = [];
   const kept: string[] = [];
   for (const [key, after] of entries) {
     const before = present.get(key);
-    if (before !== undefined && isSame(before, after)) continue;
+    if (before !== undefined && isSame(desired, before, after)) continue;
     const expect = before === undefined ? "absent" : { revision: before.modRevision };
     const base = bases.get(key);
     if (!bases.has(key) || (base === null && before === undefined)) steps.push({ key, before, after, expect });
-    else if (base && isDeepStrictEqual(base.value, after.value)) kept.push(key);
+    else if (base && isEqual(desired, base.value, after.value)) kept.push(key);
     else conflicts.push({ key, base: base?.value, theirs: before?.value, yours: after.value });
   }
   for (const [key, before] of present) {
@@ -80,8 +81,14 @@ export function planOf(
 }
 
 /** A file without content types, such as a flat export, matches a stored value of any type. */
-function isSame(item: ConfigItem, { value, contentType = item.contentType }: Typed): boolean {
-  if (item.contentType !== contentType) return false;
-  if (!(item.value instanceof Uint8Array)) return isDeepStrictEqual(item.value, value);
-  return value instanceof Uint8Array ? Buffer.from(value).equals(item.value) : textInBytes(item.value) === value;
+function isSame(desired: Desired, item: ConfigItem, { value, contentType = item.contentType }: Typed): boolean {
+  return item.contentType === contentType && isEqual(desired, item.value, value);
+}
+
+function isEqual({ hasRespelledNumbers }: Desired, stored: unknown, value: unknown): boolean {
+  if (stored instanceof Uint8Array) {
+    return value instanceof Uint8Array ? Buffer.from(value).equals(stored) : textInBytes(stored) === value;
+  }
+  if (isDeepStrictEqual(stored, value)) return true;
+  return hasRespelledNumbers === true && isDeepStrictEqual(exactJson.parse(exactJson.stringify(stored)), value);
 }

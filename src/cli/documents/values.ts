@@ -77,6 +77,8 @@ export function verbatimFile(
   if (json !== undefined && !(hasExtension && typeof json === "string"))
     return ok({ value: bytes, contentType: "application/json" });
   if (!hasExtension && /^\s*(?:\{\s*"|\[\s*[{"])/.test(text)) return typedArgument(text);
+  // One piped line is a value like an argument, not a file.
+  if (name === "-" && !text.includes("\n")) return ok({ value: text });
   // `get` ends a JSON string with a line break unless it has one, so only such text survives as a string.
   return ok(/[^\r\n]\n$/.test(text) ? { value: text.slice(0, -1) } : { value: text, contentType: "text/plain" });
 }

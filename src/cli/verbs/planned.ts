@@ -53,7 +53,7 @@ export function documentAt(path: string, { prefix, format, document, flatten }: 
   for (const warning of warnings.slice(0, warningsMax)) say(`Warning: ${fileLabel(path)} ${warning}.`);
   if (warnings.length > warningsMax) say(`${warnings.length - warningsMax} more warnings are not shown.`);
   const entries = new Map([...read.value.entries].map(([key, typed]) => [prefix + key, typed]));
-  return { ok: true, value: { exportedFrom: read.value.exportedFrom, entries } };
+  return { ok: true, value: { ...read.value, entries } };
 }
 
 /** Plans `apply` or `diff` for a file. `prune` is `"ifScoped"` to list extra keys only where the file has a prefix. */
@@ -64,7 +64,7 @@ export async function planFile(
 ): Promise<Planned | Ended> {
   const document = documentAt(path, flags);
   if (!document.ok) return { exit: fail("usage", document.error) };
-  const { exportedFrom, entries } = document.value;
+  const { exportedFrom, entries, hasRespelledNumbers } = document.value;
   const scope = exportedFrom === undefined ? flags.prefix || undefined : flags.prefix + exportedFrom.prefix;
   if (flags.prune === true && scope === undefined) {
     return { exit: fail("usage", "--prune requires --prefix, or a file from keyhold export, which records its prefix") };
@@ -81,7 +81,7 @@ export async function planFile(
   }
   const prunePrefix = flags.prune === undefined ? undefined : scope;
   const baseRevisionOf = flags.force === true ? undefined : applied?.baseRevisionOf;
-  const planned = await planFor(client, { entries, prunePrefix, baseRevisionOf });
+  const planned = await planFor(client, { entries, prunePrefix, baseRevisionOf, hasRespelledNumbers });
   return "exit" in planned ? planned : { ...planned, applied };
 }
 

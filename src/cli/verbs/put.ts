@@ -68,7 +68,13 @@ async function put({ client, flags, print }: Session<Flags>, key: string, text: 
   const { value, contentType = flags.type } = typed.value;
   const leaseId = lease?.value.leaseId ?? flags.lease;
   const options = given({ expect: expectationOf(flags), contentType, guard: flags.ifHeld, leaseId, comment: flags.comment });
-  const written = await client.config.put(key, value, options);
+  let written = await client.config.put(key, value, options);
+  const isGuessedText = contentType === "text/plain" && flags.type === undefined && !flags.file?.endsWith(".txt");
+  if (!written.ok && written.error.code === "schema_violation" && isGuessedText) {
+    // Only JSON can satisfy a schema.
+    written = await client.config.put(key, String(value).replace(/\r?\n$/, ""), { ...options, contentType: "application/json" });
+    if (written.ok) say("Stored the text as a JSON string, without a final line break, because the key has a schema.");
+  }
   if (!written.ok) {
     const exit = failWith(key, written.error);
     // If the write may have been applied, revoking the lease would delete the key.
@@ -104,7 +110,7 @@ async function givenValue(text: string | undefined, { file, string, type }: Flag
     const content = utf8Of(bytes.value);
     return content === undefined ? err(`${name} is not UTF-8; omit --string to store its bytes`) : asText(content, type);
   }
-  const verbatim = verbatimFile(name, bytes.value, type);
+  const verbatim = verbatimFile(file, bytes.value, type);
   if (verbatim !== undefined) return bytes.value.length > valueBytesMax ? typedFile(name, bytes.value, type) : verbatim;
   const { jsonTextOf } = await import("../documents/json-file.ts");
   const json = jsonTextOf(bytes.value, { name, syntax: "json" });

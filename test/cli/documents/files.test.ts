@@ -63,7 +63,8 @@ describe("a file has the type of its name, and else of its bytes", () => {
 
 test.each([
   ["-", "dark\n", { value: "dark" }],
-  ["-", "dark", { value: "dark", contentType: "text/plain" }],
+  ["-", "dark", { value: "dark" }],
+  ["token", "dark", { value: "dark", contentType: "text/plain" }],
   ["a.conf", "a\r\nb\r\n", { value: "a\r\nb\r\n", contentType: "text/plain" }],
   ["a.yaml", "x\n\n", { value: "x\n\n", contentType: "text/plain" }],
   ["a.ini", "[a]\nb=1\n", { value: "[a]\nb=1" }],
@@ -163,6 +164,11 @@ describe("an export", () => {
     const items = [item("a/db/port", 80), item("a/http_proxy", "a #b\nc"), item("a/Q", `it's "x"`)];
     expect(documentText(origin, items, { format: "env" })).toBe("DB_PORT=80\nhttp_proxy='a #b\nc'\nQ=`it's \"x\"`\n");
     expect(documentText(origin, [item("a/Q", "a\r")], { format: "env" })).toContain("Q has a carriage return");
+  });
+
+  test("of release 0.1 keeps a stored field named <<, and is marked as having respelled numbers", () => {
+    const old = readDocument("store: s\nrevision: 1\nprefix: a\nconfig:\n  a:\n    <<:\n      b: 1\n");
+    expect(old.value).toMatchObject({ hasRespelledNumbers: true, entries: new Map([["a", { value: { "<<": { b: 1 } } }]]) });
   });
 
   test("cannot nest a key under one that has a value", () => {

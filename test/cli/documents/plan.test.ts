@@ -3,6 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
+import { ExactNumber } from "../../../src/base/exact-json.ts";
 import { type Base, keysToCompare, planOf, prefixToRead } from "../../../src/cli/documents/plan.ts";
 
 const item = (value: unknown, modRevision: number, leaseId: string | null = null): ConfigItem => ({
@@ -73,6 +74,13 @@ test("the file is compared with all keys that it names, in whole characters, and
   expect(prefixOf(["app/pool", "api/pool"], "app/")).toBe("ap");
   expect(prefixOf(["e/😀", "e/😁"])).toBe("e/");
   expect(prefixOf([])).toBe("");
+});
+
+test("1.1 differs from a stored 1.10, except in an export that did not keep the spelling of numbers", () => {
+  const desired = { entries: new Map([["k", { value: 1.1 }]]), prunePrefix: undefined, baseRevisionOf: undefined };
+  const present = new Map([["k", item(new ExactNumber("1.10"), 5)]]);
+  expect(planOf(desired, present, new Map()).steps).toHaveLength(1);
+  expect(planOf({ ...desired, hasRespelledNumbers: true }, present, new Map()).steps).toEqual([]);
 });
 
 test("--force writes over others, but only over what was there when it was compared", () => {
