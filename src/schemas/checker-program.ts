@@ -26,12 +26,13 @@ for (;;) {
 `;
 
 /**
- * Needs `--expose-gc`. Its arguments are the URL of the validator module and, optionally, that of a module loader. It sends `"ready"`,
+ * Needs `--expose-gc`. Its arguments are the URL of the validator module and, optionally, the path of a `require` hook. It sends `"ready"`,
  * then one response for each `{ schema, values }`, and exits when its channel to the node closes.
  */
 export const checkerProgram = `
 "use strict";
 const { closeSync, existsSync, fstatSync, readdirSync, writeFileSync } = require("node:fs");
+const { fileURLToPath } = require("node:url");
 const { getHeapStatistics } = require("node:v8");
 const { Worker } = require("node:worker_threads");
 // LMDB lets programs inherit its file. Held here, that of a replaced state would keep its room on the disk.
@@ -87,8 +88,9 @@ process.on("message", (asked) => {
   process.send(answer);
 });
 watchdog.once("online", async () => {
-  if (process.argv[2] !== undefined) await import(process.argv[2]);
-  ({ compileSchema } = await import(process.argv[1]));
+  const [, url, hook] = process.argv;
+  if (hook !== undefined) require(hook);
+  ({ compileSchema } = hook === undefined ? await import(url) : require(fileURLToPath(url)));
   watchdog.unref();
   process.send("ready");
 });

@@ -4,7 +4,6 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { createRequire } from "node:module";
-import { pathToFileURL } from "node:url";
 import { err, type Result } from "../base/result.ts";
 import type { SchemaFault } from "./check.ts";
 import { checkerProgram, checkMsMax } from "./checker-program.ts";
@@ -31,7 +30,7 @@ const tooMuch = err({
 } as const);
 const putOff = (retryMs: number) => err({ kind: "putOff", retryMs } as const);
 
-/** Tests run the node from its TypeScript source, which the checker can load only through tsx. */
+/** Tests run the node from its TypeScript source, which the checker can load only through tsx. Its `require` hook starts fastest. */
 const isSource = import.meta.url.endsWith(".ts");
 /** This module is two directories below the root of the source or of `dist`, also when it is bundled into `dist/bin/modules`. */
 const validatorUrl = new URL(`../../src/schemas/validator.${isSource ? "ts" : "js"}`, import.meta.url).href;
@@ -93,7 +92,7 @@ export class SchemaProcess {
   async #start(): Promise<ChildProcess> {
     // The validator takes several stack frames for each level of a nested value. The main thread has 8 MiB of stack.
     const memory = [`--max-old-space-size=${memoryMiBMax}`, "--expose-gc", "--stack-size=4000"];
-    const loader = isSource ? [pathToFileURL(createRequire(import.meta.url).resolve("tsx")).href] : [];
+    const loader = isSource ? [createRequire(import.meta.url).resolve("tsx/cjs")] : [];
     const flags = [...memory, "--input-type=commonjs", "--eval", checkerProgram];
     const checker = spawn(process.execPath, [...flags, validatorUrl, ...loader], {
       // That of the node may have been deleted.
