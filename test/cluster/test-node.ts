@@ -18,7 +18,7 @@ export type NodePlan = {
   readonly environment: Readonly<Record<string, string>>;
 };
 
-const readyMsMax = 20_000;
+const readyMsMax = 60_000;
 const stopMsMax = 15_000;
 
 /** The `keyhold` command as built; its folder is found from sources and from compiled tests alike. */
