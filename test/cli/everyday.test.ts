@@ -29,8 +29,13 @@ async function keyhold(name: string, ...args: string[]) {
   const command = new Command(name).exitOverride().configureOutput({ writeErr: () => {} });
   (await verbs.find((verb) => verb.name === name)?.load())?.define(command, verbs);
   const spies = [
-    vi.spyOn(process.stdout, "write").mockImplementation((text) => Boolean((ended.stdout += text))),
-    vi.spyOn(console, "error").mockImplementation((text) => (ended.stderr += text)),
+    vi.spyOn(process.stdout, "write").mockImplementation((text) => {
+      ended.stdout += text;
+      return true;
+    }),
+    vi.spyOn(console, "error").mockImplementation((text) => {
+      ended.stderr += text;
+    }),
   ];
   vi.stubEnv("KEYHOLD_ENDPOINTS", cluster.endpoints.join());
   try {
