@@ -21,7 +21,7 @@ export type ResolvedView = {
   readonly broken: ReadonlyMap<string, string>;
 };
 
-export type ResolvedWatchOptions = {
+type ResolvedWatchOptions = {
   /** Config targets, each with a key or a prefix. */
   readonly targets: readonly wire.WatchTarget[];
   readonly subject?: RolloutSubject | undefined;

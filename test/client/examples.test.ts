@@ -27,7 +27,7 @@ test("every example in the client's docstrings compiles", { timeout: 120_000 }, 
   const found = examples();
   expect(found.length).toBeGreaterThanOrEqual(40);
   const text = [
-    'import { createClient, type HoldToken, type KeyholdClient, pagesOf, valueFor } from "./index.ts";',
+    'import { createClient, type HoldToken, type KeyholdClient, pagesOf, unwrap, valueFor } from "./index.ts";',
     'import { cacheFile } from "../node/cache-file.ts";',
     'import { fencedRedis } from "../redis/fenced-redis.ts";',
     'import { Redis } from "ioredis";',
@@ -36,7 +36,7 @@ test("every example in the client's docstrings compiles", { timeout: 120_000 }, 
       const shadowed = code.includes("const client =") ? "" : "void client;";
       return `export async function example${position}(): Promise<void> {\n// ${path}\n${shadowed}\n${code}\n}`;
     }),
-    "void [createClient, pagesOf, cacheFile, fencedRedis, Redis];",
+    "void [createClient, pagesOf, unwrap, cacheFile, fencedRedis, Redis];",
   ].join("\n");
 
   const { config } = ts.readConfigFile(join(root, "tsconfig.json"), ts.sys.readFile);
