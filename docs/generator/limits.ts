@@ -3,6 +3,7 @@ import { jsonDepthMax } from "../../api/contract/json-text.ts";
 import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
 import { batchBytesMax } from "../../api/rest/bulk-turns.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-requests.ts";
+import { depthMax, fileBytesMax } from "../../src/formats/reading.ts";
 import * as machine from "../../src/machine/limits.ts";
 import { membersMax } from "../../src/raft/ceilings.ts";
 import { bytes, count, duration, table } from "./markdown.ts";
@@ -18,6 +19,7 @@ const groups: Record<string, Record<string, string>> = {
     Batch: `${batchOperationsMax} operations, ${bytes(batchBytesMax)}`,
     Transaction: `${machine.conditionsMax} conditions, ${machine.transactionWritesMax} writes, ${bytes(batchBytesMax)}`,
     "Prefix delete": `${count(machine.rangeDeleteKeysMax)} keys; ${bytes(machine.rangeDeleteBytesMax)} of values if it has more than ${machine.transactionWritesMax} keys`,
+    "Config file read by the CLI": `${bytes(fileBytesMax)}, nested ${depthMax} levels deep`,
     "Any other request body": bytes(api.bodyBytesMax),
     "Request headers": `${api.headersMax}, ${bytes(api.headerBytesMax)} in total`,
     "Time to send the headers, and the body": `${duration(api.headersTimeoutMs)}, ${duration(api.bodyTimeoutMs)}`,
