@@ -13,6 +13,8 @@ export type Document = {
   readonly entries: ReadonlyMap<string, Typed>;
   /** True for an export without `format: 2`, which has 1 where the store has 1.0. */
   readonly hasRespelledNumbers?: boolean;
+  /** The top-level fields of an export that were not read. They may hold keys that the file was meant to keep. */
+  readonly ignoredFields?: readonly string[];
 };
 
 /** How to turn a file into keys. */
@@ -69,7 +71,7 @@ function documentOf(parsed: unknown, { format, warn }: DocumentOptions): Documen
       `contains no keys: expected a map such as {app/theme: dark}. For another format, pass --format with one of: ${fileFormats.join(", ")}`,
     );
   }
-  return isExport(parsed) ? exportOf(parsed) : { exportedFrom: undefined, entries: typedEntries(Object.entries(parsed)) };
+  return isExport(parsed) ? exportOf(parsed, warn) : { exportedFrom: undefined, entries: typedEntries(Object.entries(parsed)) };
 }
 
 function typedEntries(entries: readonly (readonly [string, unknown])[]): Map<string, Typed> {
@@ -87,7 +89,7 @@ function isExport(parsed: Fields): boolean {
   return Object.hasOwn(parsed, "config") && heading.length >= 2;
 }
 
-function exportOf({ store, revision, prefix, format, config, other }: Fields): Document {
+function exportOf({ store, revision, prefix, format, config, other, ...unknown }: Fields, warn: Warn): Document {
   // Without the prefix, --prune would delete keys that the export never had.
   if (typeof store !== "string" || typeof revision !== "number" || typeof prefix !== "string") {
     throw new FormatError(
@@ -102,9 +104,13 @@ function exportOf({ store, revision, prefix, format, config, other }: Fields): D
     const { contentType, base64, value } = typed;
     entries.set(key, { contentType, value: base64 === undefined ? value : bytesOfBase64(base64, key) });
   }
+  const ignoredFields = [...Object.keys(unknown), ...(isFields(other ?? {}) ? [] : ["other"])];
+  for (const name of ignoredFields)
+    warn(`has the top-level field ${name}, which was ignored. An export has its keys in the maps config and other`);
   return {
     exportedFrom: { storeId: store, revision, prefix },
     entries,
+    ...(ignoredFields.length === 0 ? {} : { ignoredFields }),
     ...(format === undefined ? { hasRespelledNumbers: true } : {}),
   };
 }

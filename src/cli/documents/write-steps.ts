@@ -46,9 +46,8 @@ export async function writeSteps(client: KeyholdClient, steps: readonly Step[], 
   if (groups.length > 1)
     say(`Writing ${steps.length} changes in ${groups.length} transactions. Each is atomic, but the file is not.`);
   const progress = progressOf(steps.length);
-  const queue = groups.values();
   let stopped: Stopped | undefined;
-  const work = async () => {
+  const work = async (queue: Iterable<readonly Step[]>) => {
     for (const group of queue) {
       if (stopped !== undefined || signal() !== undefined) return;
       const failure = await writeGroup({ client, comment, revisions }, group);
@@ -58,9 +57,21 @@ export async function writeSteps(client: KeyholdClient, steps: readonly Step[], 
   };
   // A schema or a policy applies to the writes after it, so their order matters.
   const hasRules = steps.some(({ key }) => /^_(?:schemas|policies)\//.test(key));
-  await Promise.all(Array.from({ length: hasRules ? 1 : inFlightMax }, work));
+  for (const stage of stagesOf(groups)) {
+    const queue = stage.values();
+    await Promise.all(Array.from({ length: hasRules ? 1 : inFlightMax }, () => work(queue)));
+  }
   progress(steps.length);
   return { revisions, exit: report(steps.length, revisions, stopped ?? signal()) };
+}
+
+/**
+ * Splits the groups so that no key is deleted before every value is written: if a rename fails, the old key must remain. A plan
+ * ends with its deletes, so only the first group that has one can also write values.
+ */
+function stagesOf(groups: readonly (readonly Step[])[]): readonly (typeof groups)[] {
+  const first = groups.findIndex((group) => group.some(({ after }) => after === undefined));
+  return first < 0 ? [groups] : [groups.slice(0, first), groups.slice(first, first + 1), groups.slice(first + 1)];
 }
 
 function report(total: number, revisions: Written["revisions"], stopped: Stopped | NodeJS.Signals | undefined): Exit | number {

@@ -64,13 +64,17 @@ export async function planFile(
 ): Promise<Planned | Ended> {
   const document = documentAt(path, flags);
   if (!document.ok) return { exit: fail("usage", document.error) };
-  const { exportedFrom, entries, hasRespelledNumbers } = document.value;
+  const { exportedFrom, entries, hasRespelledNumbers, ignoredFields } = document.value;
   const scope = exportedFrom === undefined ? flags.prefix || undefined : flags.prefix + exportedFrom.prefix;
   if (flags.prune === true && scope === undefined) {
     return { exit: fail("usage", "--prune requires --prefix, or a file from keyhold export, which records its prefix") };
   }
   if (flags.prune === true && exportedFrom === undefined && entries.size === 0) {
     return { exit: fail("usage", `${fileLabel(path)} has no keys, so --prune would delete everything under ${scope}`) };
+  }
+  if (flags.prune === true && ignoredFields !== undefined) {
+    const reason = `${fileLabel(path)} has ignored fields, so --prune could delete keys that it lists`;
+    return { exit: fail("usage", `${reason}. Correct or remove these fields`) };
   }
   let applied: Applied | undefined;
   // An export's revision says nothing about other keys or another store.
