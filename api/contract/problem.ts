@@ -212,7 +212,7 @@ function describe(error: ServiceError, newestRevision: number): Description {
       };
     case "rangeTooLarge":
       return {
-        detail: `Nothing was deleted. The range has more than ${error.keysMax} keys or ${error.bytesMax} bytes of values. Delete narrower prefixes one at a time.`,
+        detail: `Nothing was deleted. The range has more than ${error.keysMax} keys, ${error.keyBytesMax} bytes of key names or ${error.bytesMax} bytes of values. Delete narrower prefixes one at a time.`,
         extensions: { bytesMax: error.bytesMax },
       };
     case "limitReached":

@@ -166,7 +166,8 @@ export type ConfigClient = {
   ) => Promise<Result<wire.ConfigDeleted, ProblemOf<"deleteConfig"> | ClientError>>;
   /**
    * Deletes all keys that start with `prefix` in one revision, or none. Succeeds with `deleted: 0` if there are none. Fails with
-   * `too_large` if there are more than 1,000 keys or 8 MiB of values. Requires permission to delete the whole prefix.
+   * `too_large` if there are more than 1,000 keys, 128 KiB of key names or 8 MiB of values. Requires permission to delete the
+   * whole prefix.
    *
    * @example
    * ```ts

@@ -199,7 +199,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "Delete all keys under a prefix",
-        "description": "Deletes every key that starts with `prefix` in one revision, or none of them. It requires `config:delete` on the whole\nprefix. One request can delete at most 1,000 keys and 8 MiB of values (413). The byte limit does not apply to 64 keys or\nfewer. Policies apply as to single deletes; `unchangedSince` or a lock guard satisfies `preconditionRequired`.\n",
+        "description": "Deletes every key that starts with `prefix` in one revision, or none of them. It requires `config:delete` on the whole\nprefix. One request can delete at most 1,000 keys, 128 KiB of key names and 8 MiB of values (413). The byte limits do\nnot apply to 64 keys or fewer. Policies apply as to single deletes; `unchangedSince` or a lock guard\nsatisfies `preconditionRequired`.\n",
         "parameters": [
           {
             "name": "prefix",

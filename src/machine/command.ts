@@ -321,8 +321,8 @@ export type Refusal =
   /** `actual` is the key's modRevision, null when it does not exist. */
   | { readonly kind: "revisionMismatch"; readonly actual: Revision | null }
   | { readonly kind: "keyNotFound" }
-  /** The range has more keys, or more bytes of values, than one entry may delete. */
-  | { readonly kind: "rangeTooLarge"; readonly keysMax: number; readonly bytesMax: number }
+  /** The range has more keys, or more bytes of values or of keys, than one entry may delete. */
+  | { readonly kind: "rangeTooLarge"; readonly keysMax: number; readonly bytesMax: number; readonly keyBytesMax: number }
   /** Nothing can be added to the value of the key. */
   | { readonly kind: "notANumber" }
   /** `value` is there, and the sum would not be from `min` to `max`. */

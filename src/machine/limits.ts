@@ -55,6 +55,8 @@ export const transactionWritesMax = 64;
 export const rangeDeleteKeysMax = 1_000;
 /** Bytes of values that one range delete moves to history, if it removes more keys than a transaction can. */
 export const rangeDeleteBytesMax = 8 * 1024 * 1024;
+/** UTF-8 bytes of the keys of one range delete. `numbersPerRow` revisions share a row of changes, which must fit a snapshot chunk. */
+export const rangeDeleteKeyBytesMax = 128 * 1024;
 /** Schemas: each put looks through them. The node that takes a write checks this limit, not apply. */
 export const schemasMax = 256;
 /** Bytes of a schema: one takes some hundred ms to compile. */

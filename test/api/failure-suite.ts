@@ -129,7 +129,12 @@ const faults: readonly {
     status: 412,
     samples: [...rolloutEnds, ...of("startRollout", "deletePrefix")],
   },
-  { fault: { kind: "rangeTooLarge", keysMax: 1, bytesMax: 1 }, code: "too_large", status: 413, samples: of("deletePrefix") },
+  {
+    fault: { kind: "rangeTooLarge", keysMax: 1, bytesMax: 1, keyBytesMax: 1 },
+    code: "too_large",
+    status: 413,
+    samples: of("deletePrefix"),
+  },
   { fault: { kind: "approvalRequired", prefix: "" }, code: "approval_required", status: 409, samples: of("deletePrefix") },
   { fault: { kind: "notHolder", fence: null }, code: "not_holder", status: 409, samples: of("deletePrefix") },
   {

@@ -32,7 +32,7 @@ test("a dry run lists the keys, and its revision protects keys that are written 
 });
 
 test("a live copy sees the largest delete as one change, and a larger one deletes nothing", async () => {
-  const name = (i: number) => `wide/${i}`.padEnd(480, '"');
+  const name = (i: number) => `wide/${i}`.padEnd(131, '"');
   for (let from = 0; from < 1_000; from += 50) await put(...Array.from({ length: 50 }, (_, i) => name(from + i)));
   await put("wider");
   expect(await codesOf("wide")).toEqual(["too_large", "too_large"]);

@@ -1,7 +1,10 @@
 import { beforeEach, expect, test } from "vitest";
+import { sentChunkBytesMax } from "../../src/composition/limit-relations.ts";
+import { numbersPerRow } from "../../src/machine/limits.ts";
 import { deletionType } from "../../src/machine/rule-keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toRevision } from "../../src/machine/types.ts";
+import { chunkBytesMax } from "../../src/transport/chunk.ts";
 import { newestTables } from "./histories.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 import { answer } from "./questions.ts";
@@ -24,7 +27,7 @@ test("1,000 keys are deleted in one revision, and 1,001 are all kept", () => {
   fill("a/", 1_001);
   expect(machine.run(make.removeRange("a/"))).toEqual({
     ok: false,
-    error: { kind: "rangeTooLarge", keysMax: 1_000, bytesMax: 8_388_608 },
+    error: { kind: "rangeTooLarge", keysMax: 1_000, bytesMax: 8_388_608, keyBytesMax: 131_072 },
   });
   expect(keys()).toHaveLength(1_001);
   expect(machine.do(make.removeRange("a/", { from: "a/1" }))).toEqual({ deleted: 1_000, revision: 22 });
@@ -36,6 +39,19 @@ test("the byte limit applies only to more keys than a transaction can delete", (
   fill("a/", 65, "x".repeat(140_000));
   expect(machine.run(make.removeRange("a/"))).toMatchObject({ error: { kind: "rangeTooLarge" } });
   expect(machine.do(make.removeRange("a/", { from: "a/1" })).deleted).toBe(64);
+});
+
+// JSON, in which the row is stored, doubles the size of a quote.
+test.each([
+  [127, true],
+  [476, false],
+])("a row full of range deletes fits a snapshot chunk when keys have %i quotes", (quotes, isDeleted) => {
+  fill('"'.repeat(quotes), 1_000);
+  const { ok } = machine.run(make.removeRange('"'));
+  const records = [...machine.tables.range("changes", {})].flatMap(([, row]) => row);
+  const rowBytes = numbersPerRow * Buffer.byteLength(JSON.stringify(records.at(-1)));
+  expect(sentChunkBytesMax + rowBytes).toBeLessThan(chunkBytesMax);
+  expect(ok).toBe(isDeleted);
 });
 
 test("a retry returns the first result and spares keys that were written since", () => {

@@ -3,12 +3,13 @@ import type { Rights } from "../caller.ts";
 import type { OutcomeOf, RangeDelete, Refusal } from "../command.ts";
 import { policyRefusal } from "../config/policies.ts";
 import { liveLease } from "../leases/due.ts";
-import { rangeDeleteBytesMax, rangeDeleteKeysMax, transactionWritesMax } from "../limits.ts";
+import { rangeDeleteBytesMax, rangeDeleteKeyBytesMax, rangeDeleteKeysMax, transactionWritesMax } from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
 import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
 import type { MetaRecord } from "../state/records.ts";
 import { scan } from "../state/scan.ts";
 import { compareKeys, type TableReader } from "../state/tables.ts";
+import { textBytes } from "../state/usage.ts";
 import { type ConfigRecord, type LeaseId, valueBytesOf } from "../types.ts";
 import { presentKey, writeDelete } from "./config-commands.ts";
 
@@ -18,6 +19,8 @@ type Deletion = { readonly key: string; readonly previous: ConfigRecord };
 type Plan = { readonly deletions: readonly Deletion[]; readonly due: readonly string[] };
 
 type State = { readonly tables: TableReader; readonly meta: MetaRecord; readonly rights: Rights };
+
+const limits = { keysMax: rangeDeleteKeysMax, bytesMax: rangeDeleteBytesMax, keyBytesMax: rangeDeleteKeyBytesMax };
 
 /** Deletes all keys in a range in one revision, or none. An empty range succeeds without a new revision. */
 export function configDeleteRange(draft: Draft, command: RangeDelete): OutcomeOf<"configDeleteRange"> {
@@ -52,15 +55,17 @@ export function planRangeDelete(state: State, command: RangeDelete, onRead?: (by
   const deletions: Deletion[] = [];
   const due: string[] = [];
   let bytes = 0;
+  let keyBytes = 0;
   for (const [key, previous] of scan(tables, "config", compareKeys(from, prefix) > 0 ? from : prefix)) {
     if (!key.startsWith(prefix) || (below !== null && compareKeys(key, below) >= 0)) break;
     if (isLive(previous.leaseId)) deletions.push({ key, previous });
     else due.push(key);
     bytes += valueBytesOf(previous);
+    keyBytes += textBytes(key);
     onRead?.(valueBytesOf(previous));
     const keys = deletions.length + due.length;
-    if (keys > rangeDeleteKeysMax || (keys > transactionWritesMax && bytes > rangeDeleteBytesMax))
-      return err({ kind: "rangeTooLarge", keysMax: rangeDeleteKeysMax, bytesMax: rangeDeleteBytesMax });
+    if (keys > limits.keysMax || keyBytes > limits.keyBytesMax || (keys > transactionWritesMax && bytes > limits.bytesMax))
+      return err({ kind: "rangeTooLarge", ...limits });
   }
   const changed = deletions.find(({ previous }) => unchangedSince !== null && previous.modRevision > unchangedSince);
   if (changed !== undefined) return err({ kind: "revisionMismatch", actual: changed.previous.modRevision });

@@ -273,7 +273,7 @@ function inPages(bytes: number): number {
 }
 
 /** UTF-8 bytes; a lone surrogate counts as what replaces it. */
-function textBytes(text: string | null): number {
+export function textBytes(text: string | null): number {
   if (text === null) return 0;
   let bytes = text.length;
   for (let i = 0; i < text.length; i++) {
