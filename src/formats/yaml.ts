@@ -3,6 +3,9 @@ import { numberAsWritten } from "../base/exact-json.ts";
 import { depthMax, exportHeading, FormatError, fileBytesMax, isFields, tooDeep, type Warn } from "./reading.ts";
 
 const jsonNumber = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?$/;
+/** Text in YAML 1.2 that YAML 1.1 readers, such as PyYAML, SnakeYAML and kubectl, take for a boolean or a number. */
+const olderBoolean = /^(?:[Yy]es|YES|[Nn]o|NO|[Oo]n|ON|[Oo]ff|OFF)$/;
+const olderNumber = /^[-+]?(?:0b[01_]+|\d+_[\d_]*(?:\.[\d_]*)?)$/;
 const knownTag = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|binary|timestamp|merge))$/;
 
 /** Parses each document of a YAML stream into JSON values, with aliases and merge keys resolved. Throws FormatError. */
@@ -117,10 +120,18 @@ class Converter {
     const { value, source = "" } = node;
     if (value instanceof Uint8Array && depth > 1) throw this.#error(node, "has a nested !!binary value, which JSON cannot hold");
     if (value instanceof Date || typeof value === "symbol") return source;
+    if (typeof value === "string" && node.type === "PLAIN" && node.tag === undefined && !this.#isExport) {
+      const remedy = olderBoolean.test(value)
+        ? "true or false"
+        : olderNumber.test(value)
+          ? "a number in plain digits"
+          : undefined;
+      if (remedy !== undefined) this.#warn(`${this.#where(node)}, which was read as text. Write ${remedy}, or put it in quotes`);
+    }
     if (typeof value !== "number") return value;
     if (jsonNumber.test(source)) return numberAsWritten(source);
     if (!/\d/.test(source)) throw this.#error(node, `has ${source}, which cannot be represented in JSON,`);
-    const where = `has ${source} in line ${this.#lineAt(node.range?.[0] ?? 0)}`;
+    const where = this.#where(node);
     if (node.tag === undefined && /^(?:-?0\d|\+\d+$)/.test(source)) {
       this.#warn(`${where}, which was read as text to keep its leading ${source.startsWith("+") ? "plus" : "zero"}`);
       return source;
@@ -128,6 +139,10 @@ class Converter {
     const number = /^0[ox][\da-f]+$/i.test(source) ? BigInt(source).toString() : jsonNumberOf(source, value);
     if (node.tag === undefined) this.#warn(`${where}, which was read as the number ${number}. Put it in quotes if it is text`);
     return numberAsWritten(number);
+  }
+
+  #where({ source, range }: Scalar): string {
+    return `has ${source} in line ${this.#lineAt(range?.[0] ?? 0)}`;
   }
 
   #error(node: { readonly range?: readonly number[] | null }, problem: string, remedy?: string): FormatError {

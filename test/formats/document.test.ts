@@ -93,6 +93,17 @@ test.each([
   expect(read(name, content).values).toEqual(values);
 });
 
+test.each([
+  ["a.yml", "a: off", { a: "off" }, ["off in line 1, which was read as text. Write true or false"]],
+  ["a.yml", "a: [1_000, 0b11]", { a: ["1_000", "0b11"] }, ["1_000 in line 1", "0b11 in line 1"]],
+  ["a.yml", "on: 'off'\nb: !!str no\nc: nope", { on: "off", b: "no", c: "nope" }, []],
+  ["a.ini", "a = 1\n\n  2\n; c\n  3\n\nb = 4\n  5", { a: "1\n\n2\n3", b: "4\n5" }, []],
+  ["a.ini", "a =\n  [1, 2]\nb = 3", { a: "\n[1, 2]", b: "3" }, ["indented line 2"]],
+  ["a.ini", "[DEFAULT]\na = 1\n[s]\nb = %(a)s", { DEFAULT: { a: "1" }, s: { b: "%(a)s" } }, ["not copied", "not expanded"]],
+])("case %#: %s warns exactly where other readers disagree", (name, content, values, warnings) => {
+  expect(read(name, content)).toEqual({ values, warnings: warnings.map((text) => expect.stringContaining(text)) });
+});
+
 test("__proto__ is a name like any other", () => {
   for (const [name, text] of [
     ["a.json", '{"__proto__":"1"}'],
