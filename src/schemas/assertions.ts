@@ -167,7 +167,7 @@ function findDuplicate(items: readonly unknown[]): ReturnType<Check> {
   return undefined;
 }
 
-function formatNamed(name: unknown): Format | undefined {
+export function formatNamed(name: unknown): Format | undefined {
   if (!isString(name) || !Object.hasOwn(fullFormats, name)) return undefined;
   const found = fullFormats[name as keyof typeof fullFormats];
   return (typeof found === "object" && "validate" in found ? found : { validate: found }) as Format;

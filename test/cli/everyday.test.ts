@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command } from "commander";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { parse } from "yaml";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import { verbs } from "../../src/cli/verb-list.ts";
 import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
@@ -160,4 +161,43 @@ test("after a compaction, rollback accepts only times that the history still cov
   expect((await keyhold("history", "old/")).stderr).toContain("were compacted");
   expect(await keyhold("rollback", "old/", "--to", covered)).toMatchObject({ status: 0 });
   expect(await valuesUnder("old/")).toEqual({ "old/a": 2 });
+});
+
+function fileWith(name: string, text: string) {
+  writeFileSync(join(directory, name), text);
+  return join(directory, name);
+}
+
+test("a prefix without a separator gets a warning, and is never pruned", async () => {
+  const file = fileWith("shop.yaml", "port: 1");
+  await must(client.config.put("shopping/cart", 1));
+  expect(await keyhold("apply", file, "--prefix", "shop", "--prune")).toMatchObject({ status: 2, stdout: "" });
+  expect((await must(client.config.get("shopping/cart"))).value).toBe(1);
+  expect((await keyhold("import", file, "--prefix", "shop", "-n")).stderr).toContain("keys such as shopport");
+  const separated = await keyhold("apply", file, "--prefix", "shop.", "--prune");
+  expect(separated).toMatchObject({ status: 0, stderr: expect.not.stringContaining("Warning") });
+});
+
+test("an export has the same values in YAML 1.1 and 1.2", async () => {
+  const value = { on: ["no", "Off", "y", "12:30", "1_000", "0b1", "2024-01-02", "0o7", true, 5] };
+  await must(client.config.put("dialects/a", value));
+  const { stdout } = await keyhold("export", "dialects/", "--flat");
+  for (const version of ["1.1", "1.2"] as const) expect(parse(stdout, { version })).toEqual({ a: value });
+});
+
+test("schema set warns about rules that are not enforced", async () => {
+  const properties = {
+    a: { $ref: "#/definitions/n", maximum: 5, description: "a count" },
+    b: { items: { format: "emial" } },
+    c: { format: "cuid", pattern: "^c" },
+    d: { format: "email" },
+  };
+  const warnings = async ($schema: string) => {
+    const file = fileWith("lax.json", JSON.stringify({ $schema, properties, definitions: { n: { type: "integer" } } }));
+    const { status, stderr } = await keyhold("schema", "set", "lax/", file);
+    expect(status).toBe(0);
+    return stderr.match(/(?<=has |unknown format )"\w+"/g);
+  };
+  expect(await warnings("http://json-schema.org/draft-07/schema#")).toEqual(['"maximum"', '"emial"']);
+  expect(await warnings("https://json-schema.org/draft/2020-12/schema")).toEqual(['"emial"']);
 });

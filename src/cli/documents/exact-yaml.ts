@@ -20,7 +20,8 @@ const exactNumber: ScalarTag = {
 };
 
 function stringify(value: unknown): string {
-  const document = new Document(value, { customTags: (tags) => [exactNumber, ...tags] });
+  // `compat` quotes the strings that YAML 1.1 readers would take for another type, such as no, 12:30 and 2024-01-02.
+  const document = new Document(value, { compat: "yaml-1.1", customTags: (tags) => [exactNumber, ...tags] });
   visit(document, {
     Pair(_, { key }) {
       // Without quotes, it would be read back as a merge.

@@ -7,7 +7,7 @@ import { onCluster, type Session, withClusterFlags } from "../cluster/on-cluster
 import type { Exit } from "../terminal/exit-codes.ts";
 import { redisUrl } from "../terminal/flag-values.ts";
 import { examples, fail } from "../terminal/messages.ts";
-import { documentAt, execute, type FileFlags, planFor, reportOf, withFileFlags } from "./planned.ts";
+import { documentAt, execute, type FileFlags, planFor, reportOf, withFileFlags, withPrefix } from "./planned.ts";
 
 type Flags = { readonly dryRun?: true; readonly prefix: string; readonly comment?: string };
 type RedisFlags = Flags & { readonly from: string; readonly match: string; readonly strip: string };
@@ -63,7 +63,7 @@ function withImportFlags(command: Command): Command {
 }
 
 async function create({ client, flags, print }: Session<Flags>, given: Document["entries"]): Promise<Exit | number> {
-  const entries = new Map([...given].map(([key, typed]) => [flags.prefix + key, typed]));
+  const entries = withPrefix(flags.prefix, given);
   const planned = await planFor(client, { entries, prunePrefix: undefined, baseRevisionOf: undefined });
   if ("exit" in planned) return planned.exit;
   const plan = { ...planned.plan, steps: planned.plan.steps.filter(({ before }) => before === undefined) };

@@ -21,6 +21,7 @@ import { conflictLines } from "./conflicts.ts";
 const shownLengthMax = 50;
 const warningsMax = 20;
 const readsAtOnce = 256;
+const endsInWord = /[\p{L}\p{N}]$/u;
 
 /** The flags that `withFileFlags` adds, and `--prefix`. */
 export type FileFlags = Pick<DocumentOptions, "format" | "document" | "flatten"> & { readonly prefix: string };
@@ -52,8 +53,16 @@ export function documentAt(path: string, { prefix, format, document, flatten }: 
   if (!read.ok) return { ok: false, error: `${fileLabel(path)} ${read.error}` };
   for (const warning of warnings.slice(0, warningsMax)) say(`Warning: ${fileLabel(path)} ${warning}.`);
   if (warnings.length > warningsMax) say(`${warnings.length - warningsMax} more warnings are not shown.`);
-  const entries = new Map([...read.value.entries].map(([key, typed]) => [prefix + key, typed]));
-  return { ok: true, value: { ...read.value, entries } };
+  return { ok: true, value: { ...read.value, entries: withPrefix(prefix, read.value.entries) } };
+}
+
+/** Adds `--prefix` to each key, and warns if the two run together for lack of a separator. */
+export function withPrefix(prefix: string, entries: Document["entries"]): Document["entries"] {
+  const joined = endsInWord.test(prefix) ? [...entries.keys()].find((key) => /^[\p{L}\p{N}]/u.test(key)) : undefined;
+  if (joined !== undefined) {
+    say(`Warning: --prefix ${prefix} gives keys such as ${prefix}${joined}. For ${prefix}/${joined}, pass --prefix ${prefix}/.`);
+  }
+  return new Map([...entries].map(([key, typed]) => [prefix + key, typed]));
 }
 
 /** Plans `apply` or `diff` for a file. `prune` is `"ifScoped"` to list extra keys only where the file has a prefix. */
@@ -68,6 +77,10 @@ export async function planFile(
   const scope = exportedFrom === undefined ? flags.prefix || undefined : flags.prefix + exportedFrom.prefix;
   if (flags.prune === true && scope === undefined) {
     return { exit: fail("usage", "--prune requires --prefix, or a file from keyhold export, which records its prefix") };
+  }
+  if (flags.prune === true && scope === flags.prefix && endsInWord.test(scope)) {
+    const reason = `--prune with --prefix ${scope} would also delete the keys of other prefixes, such as ${scope}2/`;
+    return { exit: fail("usage", `${reason}. End the prefix with a separator, as in ${scope}/`) };
   }
   if (flags.prune === true && exportedFrom === undefined && entries.size === 0) {
     return { exit: fail("usage", `${fileLabel(path)} has no keys, so --prune would delete everything under ${scope}`) };

@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import type { Result } from "../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../base/exact-json.ts";
 import { fileBytesMax } from "../../formats/reading.ts";
+import { ignoredRules } from "../../schemas/ignored-rules.ts";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
 import { jsonTextOf } from "../documents/json-file.ts";
@@ -37,6 +38,7 @@ export function define(command: Command): void {
             say("Fix the values that violate the schema, or set it anyway with --force.");
           return exit;
         }
+        warnOfIgnoredRules(prefix, schema.value);
         const people = `${written.value.created ? "created" : "updated"} the schema for ${prefix}`;
         await print({ data: written.value, raw: String(written.value.modRevision), people });
         return "ok";
@@ -53,8 +55,10 @@ export function define(command: Command): void {
         if (given?.ok === false) return fail("usage", given.error);
         const present = given === undefined ? await client.config.schemas.get(prefix) : undefined;
         if (present?.ok === false) return failWith(prefix, present.error);
-        const checked = await client.config.schemas.check(prefix, given?.value ?? (present?.value.value as object));
+        const schema = given?.value ?? (present?.value.value as object);
+        const checked = await client.config.schemas.check(prefix, schema);
         if (!checked.ok) return failWith(prefix, checked.error);
+        warnOfIgnoredRules(prefix, schema);
         await print({ data: checked.value, raw: "valid", people: `all values under ${prefix} match the schema` });
         return "ok";
       }),
@@ -74,6 +78,10 @@ export function define(command: Command): void {
       }),
     );
   defineRuleVerbs(command, "schema");
+}
+
+function warnOfIgnoredRules(prefix: string, schema: object): void {
+  for (const rule of ignoredRules(schema)) say(`Warning: the schema for ${prefix} ${rule}.`);
 }
 
 function schemaIn(file: string): Result<object, string> {
