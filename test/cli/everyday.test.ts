@@ -59,6 +59,16 @@ async function instant(): Promise<string> {
   return new Date(nowMs).toISOString();
 }
 
+test("cp says that the copy of a key with a lease does not expire", async () => {
+  const { leaseId } = await must(client.leases.grant({ ttlMs: 600_000 }));
+  await must(client.config.put("leased/a", 1, { leaseId }));
+  expect(await keyhold("cp", "leased/a", "leased/b")).toMatchObject({
+    status: 0,
+    stderr: expect.stringContaining("do not expire"),
+  });
+  expect(await must(client.config.get("leased/b"))).toMatchObject({ leaseId: null });
+});
+
 test("cp keeps types and digits, and overwrites only with --force", async () => {
   await must(client.config.put("cp/a/bytes", new Uint8Array([0, 255])));
   await must(client.config.put("cp/a/text", "1.10", { contentType: "text/plain" }));

@@ -259,7 +259,8 @@ test("a wiped voter that starts before anybody can tell it waits for them, and i
   rmSync(wiped.dataDir, { recursive: true });
   wiped.start();
   await until("it says for whom it waits", 20_000, () => (wiped.output.includes("waiting for") ? true : undefined));
-  expect((await fetch(`${wiped.apiUrl}/livez`).catch(() => undefined))?.status).toBe(undefined);
+  const readiness = await fetch(`${wiped.apiUrl}/readyz`);
+  expect([readiness.status, await readiness.text()]).toEqual([503, expect.stringContaining("formation")]);
   for (const node of cluster.nodes) if (node !== wiped) node.start();
   expect(await wiped.untilEnded(20_000)).toBe(78);
   expect(wiped.output).toContain(`${wiped.id} is registered with a different data directory`);

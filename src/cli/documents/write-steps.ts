@@ -108,6 +108,9 @@ async function writeGroup(writer: Writer, steps: readonly Step[]): Promise<Stopp
     if (!revision.ok) return { subject: only.key, error: revision.error };
     return void writer.revisions.set(only.key, revision.value);
   }
+  say(
+    `The cluster rejected ${steps.length} changes in one transaction (${done.error.code}), so they are not written atomically.`,
+  );
   const half = Math.ceil(steps.length / 2);
   return (await writeGroup(writer, steps.slice(0, half))) ?? writeGroup(writer, steps.slice(half));
 }

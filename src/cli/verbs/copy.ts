@@ -66,6 +66,8 @@ async function copy(
       ? fail("conflict", `a key at ${from} or ${target} changed meanwhile; try again`)
       : failWith(from, written.error);
   }
+  const leased = moves ? 0 : copies.filter(({ entry }) => entry.leaseId !== null).length;
+  if (leased > 0) say(`Source keys with a lease: ${leased}. Their copies have no lease and do not expire.`);
   const items = copies.map((one) => ({ from: one.entry.key, to: one.to }));
   const heads = ["KEY", `${flags.dryRun ? "WOULD BE " : ""}${moves ? "MOVED" : "COPIED"} TO`];
   const rows = items.map((item) => [item.from, item.to]);
