@@ -16,7 +16,8 @@ const commands: Readonly<Record<string, string>> = {
 export function builtRelease(commit: string): { readonly root: string; readonly main: string } {
   const command = commands[commit];
   if (command === undefined) throw new Error(`"${commit}" is not a release. Use one of: ${Object.keys(commands).join(", ")}`);
-  const cache = process.env["RELEASES_DIR"] ?? join(projectRoot(), "node_modules/.cache/keyhold-releases");
+  // Not under node_modules: the compiler emits nothing for imported files there.
+  const cache = process.env["RELEASES_DIR"] ?? join(projectRoot(), "dist/releases");
   const root = join(cache, commit);
   if (!existsSync(root)) {
     const cwd = `${root}.new`;
