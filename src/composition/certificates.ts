@@ -123,7 +123,7 @@ async function openFiles<Value>(
     refuse,
     onReplaced: (value) => tell(teller, value),
     onRefused: (why) =>
-      logger.error({ use, files: paths, why }, "the new certificate files are invalid; still using the old ones"),
+      logger.error({ use, files: paths, why }, "the new certificate files are invalid; the old ones stay in use"),
   });
   if (opened.ok) return opened.value;
   throw new UnusableKeys(`the certificate for ${use} cannot be used: ${opened.error}`);

@@ -77,7 +77,7 @@ test("certificates are replaced under load: no write fails, and the term stays",
   for (const node of cluster.nodes) {
     writeFileSync(join(tls, `${node.id}.crt`), "half a certificate");
     process.kill(node.pid, "SIGHUP");
-    await until(`${node.id} refuses it`, 10_000, () => node.output.includes("still using the old ones") || undefined);
+    await until(`${node.id} refuses it`, 10_000, () => node.output.includes("the old ones stay in use") || undefined);
     await node.untilReady();
     const before = node.output.split("certificate in use").length;
     writeCertificate(tls, node.id, certificateOf(node.id));
