@@ -2,10 +2,11 @@
  * This file merges a patch into JSON, and finds the patch between two values. Numbers keep all of their digits, which is why no library does it.
  */
 
-import { ExactNumber, exactJson } from "../../src/base/exact-json.ts";
+import { ExactNumber, exactJson, jsonAsWritten } from "../../src/base/exact-json.ts";
 import { own } from "../../src/base/own.ts";
 import type { Schemas } from "./contract.ts";
 import { isDeeperThan, jsonDepthMax } from "./json-text.ts";
+import { spelledBytesMax } from "./spelling.ts";
 
 /** Operations of a patch, and characters of a path in it; beyond them a patch would be far larger than the two values. */
 const changesMax = 1_000;
@@ -22,7 +23,8 @@ export function patchJson(before: string | undefined, after: string | undefined)
   const isDeep = (json: string) => isDeeperThan(Buffer.from(json), jsonDepthMax);
   if (before.length + after.length > comparedLengthMax || isDeep(before) || isDeep(after))
     return `[{"op":"replace","path":"","before":${before},"value":${after}}]`;
-  return exactJson.stringify(patchBetween(exactJson.parse(before), exactJson.parse(after)));
+  const json = Buffer.byteLength(before) + Buffer.byteLength(after) <= spelledBytesMax ? jsonAsWritten : exactJson;
+  return json.stringify(patchBetween(json.parse(before), json.parse(after)));
 }
 
 function patchBetween(before: unknown, after: unknown): readonly Schemas["ValueChange"][] {

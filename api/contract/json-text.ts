@@ -3,7 +3,7 @@
  * (UTF-8 cannot encode them, and strict parsers refuse whole answers that contain them), and deep nesting.
  */
 import { isUtf8 } from "node:buffer";
-import { parseWithin } from "../../src/base/exact-json.ts";
+import { jsonAsWritten, parseWithin } from "../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 
@@ -33,15 +33,19 @@ export function checkJsonSyntax(bytes: Buffer): Problem | null {
   return parsed.ok ? null : parsed.error;
 }
 
-/** As `parseJson`, for a body whose parts are refused one by one: a part may hold half a surrogate pair unless `isUnicode`. */
+/**
+ * As `parseJson`, for a body whose parts are refused one by one: a part may hold half a surrogate pair unless `isUnicode`.
+ * `keepsSpelling` is for stored values of at most `spelledBytesMax`.
+ */
 export function parseParts(
   bytes: Buffer,
   around: number,
+  { keepsSpelling } = { keepsSpelling: false },
 ): Result<{ readonly value: unknown; readonly isUnicode: boolean }, Problem> {
   if (isDeeperThan(bytes, jsonDepthMax + around)) {
     return err(invalidRequest(`The body is nested more than ${jsonDepthMax + around} levels deep.`, "body"));
   }
-  const parsed = decode(bytes, (text) => parseWithin(text, exactItemsMax));
+  const parsed = decode(bytes, keepsSpelling ? jsonAsWritten.parse : (text) => parseWithin(text, exactItemsMax));
   if (!parsed.ok) return parsed;
   const { text, value } = parsed.value;
   if (value === undefined) {

@@ -13,6 +13,7 @@ import { parseJson } from "../contract/json-text.ts";
 import { invalidByContract, type Problem, problemReply, serviceProblem, unsupportedMediaType } from "../contract/problem.ts";
 import { rateLimited } from "../contract/refused-request.ts";
 import type { Reply } from "../contract/reply.ts";
+import { noteSpelling } from "../contract/spelling.ts";
 import { isUtf8Charset, mediaTypeOf, valueKindOf } from "../contract/wire-format.ts";
 import type { AppResponse } from "../native-classes.ts";
 import { timeLimitOf } from "../time-limit.ts";
@@ -267,6 +268,7 @@ async function takeBody<Id extends OperationId>(
   if (raw !== undefined) return ok({ bytes: read.value, body: undefined });
   const parsed = parseJson(read.value);
   if (!parsed.ok) return parsed;
+  noteSpelling(parsed.value, read.value, 1);
   const checked = operation.checkBody(parsed.value);
   // The bytes are not kept: an acquire may wait for a minute.
   return checked.ok ? ok({ bytes: noBytes, body: checked.value }) : err(invalidByContract(checked.error));

@@ -3,7 +3,7 @@
  */
 import { signal } from "@preact/signals";
 import { type ClusterNodes, createClient } from "../../openapi/client/index.ts";
-import { exactJson } from "../../src/base/exact-json.ts";
+import { jsonAsWritten } from "../../src/base/exact-json.ts";
 import type { NodeView } from "./health.ts";
 import { type Rates, ratesBetween, type Sample, sampleOf } from "./rates.ts";
 import { authorization, isRefused, noteAnswer, token } from "./session.ts";
@@ -11,7 +11,12 @@ import { authorization, isRefused, noteAnswer, token } from "./session.ts";
 /** The API of the node that served this page, also behind a proxy that adds a path. */
 export const base = new URL(".", location.href).href.replace(/\/$/, "");
 /** All views share it. */
-export const client = createClient({ endpoints: [base], requestTimeoutMs: 8_000, token: token ?? undefined, json: exactJson });
+export const client = createClient({
+  endpoints: [base],
+  requestTimeoutMs: 8_000,
+  token: token ?? undefined,
+  json: jsonAsWritten,
+});
 
 /** All members, as last heard. Empty before the first answer. */
 export const nodes = signal<readonly NodeView[]>([]);

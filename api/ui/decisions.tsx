@@ -4,6 +4,7 @@
  */
 import { useEffect, useState } from "preact/hooks";
 import type { Rollout } from "../../openapi/client/index.ts";
+import { jsonAsWritten } from "../../src/base/exact-json.ts";
 import { client } from "./cluster.ts";
 import { Problem } from "./parts.tsx";
 import { goTo } from "./place.ts";
@@ -39,7 +40,7 @@ function RolloutOf({ name, revision }: Shown) {
         {labels.length > 0 && `, and clients labelled ${labels.join(" and ")},`} use this value
         {healthKey !== null && `, as long as ${healthKey} is true`}.
       </p>
-      <pre class="value">{JSON.stringify(rollout.value, null, 2)}</pre>
+      <pre class="value">{jsonAsWritten.stringify(rollout.value, undefined, 2)}</pre>
       <div class="actions">
         <button type="button" onClick={() => void end("promote")}>
           Promote

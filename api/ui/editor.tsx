@@ -3,7 +3,7 @@
  * began with, and nothing is written until the writer has decided.
  */
 import { useState } from "preact/hooks";
-import { exactJson } from "../../src/base/exact-json.ts";
+import { jsonAsWritten } from "../../src/base/exact-json.ts";
 import { merged, threeWay } from "../../src/cli/documents/three-way.ts";
 import { client } from "./cluster.ts";
 import { isJson, pretty } from "./json-text.ts";
@@ -140,7 +140,7 @@ function ConflictView(props: {
       </div>
       <div class="actions">
         {canMerge && (
-          <button type="button" class="primary" onClick={() => onTake(pretty(exactJson.stringify(merged(versions))))}>
+          <button type="button" class="primary" onClick={() => onTake(pretty(jsonAsWritten.stringify(merged(versions))))}>
             Merge my changes
           </button>
         )}
@@ -158,9 +158,9 @@ function ConflictView(props: {
 }
 
 function parsed(text: string | undefined): unknown {
-  return text !== undefined && isJson(text) ? exactJson.parse(text) : text;
+  return text !== undefined && isJson(text) ? jsonAsWritten.parse(text) : text;
 }
 
 function shown(value: unknown): string {
-  return value === undefined ? "not set" : exactJson.stringify(value);
+  return value === undefined ? "not set" : jsonAsWritten.stringify(value);
 }

@@ -19,7 +19,7 @@ export class ExactNumber {
 /** To be used in place of `JSON`, for values of others. Without such a number it takes hardly longer. */
 export const exactJson = { parse, stringify };
 
-/** Like `exactJson`, and also keeps the spelling of numbers such as 1.10 or 1e3. It is slower, so nodes do not use it. */
+/** Like `exactJson`, and also keeps the spelling of numbers such as 1.10 or 1e3. It is slower, so nodes use it only for small values. */
 export const jsonAsWritten = { parse: parseAsWritten, stringify };
 
 /** Converts the text of a JSON number to a number, or to an ExactNumber if JavaScript would write it differently. */
@@ -34,7 +34,77 @@ function parseAsWritten(text: string): unknown {
 }
 
 function isCanonical(number: string): boolean {
+  // Converting is slow, and a short decimal differs only by a trailing zero, as -0, or by being small enough for an exponent.
+  const isShortDecimal = number.length <= 15 && !number.includes("e") && !number.includes("E") && !number.includes(".000000");
+  if (isShortDecimal) return number !== "-0" && !(number.endsWith("0") && number.includes("."));
   return String(Number(number)) === number;
+}
+
+/** Matches every number in an array or object that JavaScript can hold but spells differently. It may also match inside a string. */
+const mayBeRespelled = /(?:\.\d*0|\d[eE][+-]?\d+|-0)[\s,\]}]|0\.0{6}|\d{22}/;
+
+type SpelledValue = { readonly path: readonly (string | number)[]; readonly text: string };
+
+/**
+ * Finds the members named `value` that lie inside `depth` arrays and objects of valid JSON `text`, and that have a number such as
+ * 1.10. Returns the path of each one's object, and the member's text without white space. Unlike parsing, it creates no object
+ * per number, so it needs no size limit. Finds nothing if more than `countMax` members there are named `value`.
+ */
+export function spelledValues(text: string, depth: number, countMax: number): readonly SpelledValue[] {
+  if (!mayBeRespelled.test(text)) return [];
+  const found = new Map<string, SpelledValue>();
+  let count = 0;
+  const path: (string | number)[] = [];
+  for (let at = 0, end = 0; at < text.length; at = end) {
+    const first = text.charAt(at);
+    const last = path.length - 1;
+    end = first === '"' ? stringEnd(text, at) : at + 1;
+    if (first === "[" || first === "{") path.push(first === "[" ? 0 : "");
+    else if (first === "]" || first === "}") path.pop();
+    else if (path.length > depth) continue;
+    else if (first === "," && typeof path[last] === "number") path[last] += 1;
+    else if (first === '"' && isName(text, end)) {
+      const name = text.slice(at + 1, end - 1);
+      // A path is copied for each value below it, and no field of a request has a long name.
+      path[last] = name.length > 256 ? "" : name.includes("\\") ? JSON.parse(`"${name}"`) : name;
+    } else if (first === ":" && path.length === depth && path[last] === "value") {
+      if (++count > countMax) return [];
+      end = valueEnd(text, at + 1);
+      const spelled = mayBeRespelled.test(text.slice(at + 1, end + 1)) ? compactIfSpelled(text.slice(at + 1, end)) : undefined;
+      // Of two members with one name, the later one counts, as in `JSON.parse`.
+      if (spelled !== undefined) found.set(JSON.stringify(path), { path: path.slice(0, last), text: spelled });
+      else if (found.size > 0) found.delete(JSON.stringify(path));
+    }
+  }
+  return [...found.values()];
+}
+
+/** The position of the comma or brace that ends the member whose value begins at `start`. */
+function valueEnd(text: string, start: number): number {
+  for (let at = start, depth = 0; ; at += 1) {
+    const character = text.charAt(at);
+    if (character === '"') at = stringEnd(text, at) - 1;
+    else if (depth === 0 && (character === "," || character === "}")) return at;
+    else if (character === "[" || character === "{") depth += 1;
+    else if (character === "]" || character === "}") depth -= 1;
+  }
+}
+
+function compactIfSpelled(json: string): string | undefined {
+  let compact = "";
+  let copied = 0;
+  let isSpelled = false;
+  for (let at = 0, end = 0; at < json.length; at = end) {
+    const first = json.charAt(at);
+    const isUnseenNumber: boolean = !isSpelled && (first === "-" || isDigit(first));
+    end = first === '"' ? stringEnd(json, at) : isUnseenNumber ? numberEnd(json, at) : at + 1;
+    if (isUnseenNumber) isSpelled = end - at > 1 && !isCanonical(json.slice(at, end));
+    else if (first <= " ") {
+      compact += json.slice(copied, at);
+      copied = end;
+    }
+  }
+  return isSpelled ? compact + json.slice(copied) : undefined;
 }
 
 type Replace = (name: string, value: unknown) => unknown;

@@ -71,6 +71,8 @@ export const ownRequestsSinceVersion = 5;
 export const tiesTakeDeleteSinceVersion = 5;
 /** From this cluster version on, a requested compaction keeps the changes of its own revision. */
 export const oldestChangesSinceVersion = 6;
+/** From this cluster version on, all nodes keep the spelling of numbers, and a counter may be spelled 1.0 or 1e3. */
+export const spellingsSinceVersion = 6;
 /** From which cluster version on commands have optional fields, and transactions compare versions and values. */
 const optionalFieldsSinceVersion = 5;
 

@@ -68,6 +68,7 @@ export { compareKeys } from "../machine/state/tables.ts";
 export { commentFault, labelFault, nameFault, type TextFault } from "../machine/texts.ts";
 export type { ConfigRecord, Fence, LeaseId, LockHold, Revision, Rollout, Ticket } from "../machine/types.ts";
 export { parseLeaseId, termsOf, toFence, toRevision, toTicket } from "../machine/types.ts";
+export { spellingsSinceVersion } from "../machine/versions.ts";
 export type { MembershipChange, NodeId, Role } from "../raft/types.ts";
 export { isNodeId, toLogIndex, toNodeId } from "../raft/types.ts";
 export { digestOf, partsOfToken, tokenText } from "./access.ts";

@@ -3,7 +3,7 @@
  */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import * as jsonText from "../../api/contract/json-text.ts";
-import { exactJson } from "../../src/base/exact-json.ts";
+import { exactJson, jsonAsWritten } from "../../src/base/exact-json.ts";
 import { callsOf, outcomeOf } from "./calls.ts";
 import { callEtcd, startEtcdApi } from "./etcd-calls.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
@@ -107,7 +107,7 @@ test("a patch behind another one of its key is answered within its own time, and
 test("a patch waits as bytes, and is parsed anew when it is merged", async () => {
   await put("small", {});
   const body = JSON.stringify({ text: "y".repeat(20_000) });
-  const spy = vi.spyOn(exactJson, "parse");
+  const spy = vi.spyOn(jsonAsWritten, "parse");
   expect(await outcomeOf(patch("small", body))).toBe(200);
   const parsedForMerge = spy.mock.calls.filter(([text]) => text === body).length;
   spy.mockRestore();

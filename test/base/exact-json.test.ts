@@ -3,7 +3,7 @@
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { ExactNumber, exactJson } from "../../src/base/exact-json.ts";
+import { ExactNumber, exactJson, jsonAsWritten, spelledValues } from "../../src/base/exact-json.ts";
 
 const inexact = ["12345678901234567890", "9007199254740993", "1e400", "-1e400", "0.12345678901234567890", "1e-400", "1.5e+999"];
 
@@ -77,4 +77,29 @@ test("what is no JSON is refused as by JSON", () => {
     expect(() => exactJson.parse(text), text).toThrow(SyntaxError);
   expect(exactJson.stringify(undefined)).toBeUndefined();
   expect(() => exactJson.stringify(1n)).toThrow(TypeError);
+});
+
+test("a value is found exactly if JavaScript would respell its number", () => {
+  const number = fc.stringMatching(/^-?(0|[19][015]{0,23})(\.0{0,8}[015]{1,8})?([eE][+-]?[0-9]{1,2})?$/);
+  const isFound = (text: string) => {
+    const body = `{"value":${text}}`;
+    const stored = spelledValues(body, 1, 1)[0]?.text ?? exactJson.stringify(exactJson.parse(text));
+    expect([stored, jsonAsWritten.stringify(jsonAsWritten.parse(text))]).toEqual([text, text]);
+  };
+  fc.assert(fc.property(number, isFound), { numRuns: 2_000, seed: 1 });
+});
+
+test("spelled values are found by their path, and the last of two members with one name counts", () => {
+  const items = [
+    '{"value":"1.0 ","n":1.0}',
+    '{"a":[{"value":1.0}], "v\\u0061lue" : { "a b,}": [ 1.10 ] } }',
+    '{"value":1.0,"value":2}',
+    '{"value":2,"value":-0}',
+  ];
+  const body = `{"list":[${items}]}`;
+  expect(spelledValues(body, 3, 6)).toEqual([
+    { path: ["list", 1], text: '{"a b,}":[1.10]}' },
+    { path: ["list", 3], text: "-0" },
+  ]);
+  expect(spelledValues(body, 3, 5)).toEqual([]);
 });

@@ -73,7 +73,7 @@ test("cp keeps types and digits, and overwrites only with --force", async () => 
   await must(client.config.put("cp/a/bytes", new Uint8Array([0, 255])));
   await must(client.config.put("cp/a/text", "1.10", { contentType: "text/plain" }));
   await must(
-    client.config.put("cp/a/long", new TextEncoder().encode("12345678901234567890"), { contentType: "application/json" }),
+    client.config.put("cp/a/long", new TextEncoder().encode("[12345678901234567890,1.10]"), { contentType: "application/json" }),
   );
   await must(client.config.put("cp/b/text", "old"));
   expect(await keyhold("cp", "cp/a/", "cp/b/")).toMatchObject({ status: 4, stderr: expect.stringContaining("cp/b/text exists") });
@@ -82,7 +82,7 @@ test("cp keeps types and digits, and overwrites only with --force", async () => 
   expect(await keyhold("cp", "cp/a/", "cp/b/", "-f")).toMatchObject({ status: 0 });
   expect(await must(client.config.get("cp/b/text"))).toMatchObject({ value: "1.10", contentType: "text/plain" });
   expect((await must(client.config.get("cp/b/bytes"))).value).toEqual(new Uint8Array([0, 255]));
-  expect((await keyhold("get", "cp/b/long")).stdout.trim()).toBe("12345678901234567890");
+  expect((await keyhold("get", "cp/b/long")).stdout.trim()).toBe("[12345678901234567890,1.10]");
   expect(Object.keys(await valuesUnder("cp/a/"))).toHaveLength(3);
 });
 

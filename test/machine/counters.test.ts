@@ -18,8 +18,14 @@ describe("a value", () => {
     { text: " 7\n", sum: 8 },
     { text: "9007199254740990", sum: 9_007_199_254_740_991 },
     { text: "9007199254740992", sum: null },
-    { text: "1.0", sum: null },
-    { text: "1e3", sum: null },
+    { text: "1.0", sum: 2 },
+    { text: "1e3", sum: 1001 },
+    { text: "-2.50E+1", sum: -24 },
+    { text: "1.5", sum: null },
+    { text: "1.", sum: null },
+    { text: "1.0000000000000001", sum: null },
+    { text: "1e-400", sum: null },
+    { text: "1e400", sum: null },
     { text: "007", sum: null },
     { text: "0x10", sum: null },
     { text: '"1"', sum: null },
@@ -28,6 +34,7 @@ describe("a value", () => {
   ];
   for (const { text, sum } of cases) {
     test(`of ${JSON.stringify(text)} and 1 ${sum === null ? "have no sum" : `are ${sum}`}`, () => {
+      machine.apply({ kind: "clusterVersion", version: 6 });
       machine.do(make.put("n", text));
       const outcome = machine.run(make.add("n", 1));
       if (sum === null) expect(outcome).toEqual({ ok: false, error: { kind: "notANumber" } });
@@ -35,6 +42,12 @@ describe("a value", () => {
       expect(textOf("n")).toBe(sum === null ? text : `${sum}`);
     });
   }
+});
+
+test("before cluster version 6, a counter must be plain digits", () => {
+  machine.apply({ kind: "clusterVersion", version: 5 });
+  machine.do(make.put("n", "1.0"));
+  expect(machine.run(make.add("n", 1))).toEqual({ ok: false, error: { kind: "notANumber" } });
 });
 
 test("a sum that JavaScript does not count exactly is refused", () => {

@@ -151,7 +151,7 @@ export abstract class NaiveStore {
     const refusal = mismatch(body, old);
     if (refusal !== undefined) return err(refusal);
     const text = old === undefined ? "0" : new TextDecoder().decode(old.value);
-    if (!/^-?[0-9]+$/.test(text)) return err({ kind: "notANumber" });
+    if (!/^-?[0-9]+(\.0+)?(e[0-9])?$/.test(text)) return err({ kind: "notANumber" });
     const value = Number(text) + by;
     if (value < min || value > max) return err({ kind: "outOfRange", value: Number(text), min, max });
     const { leaseId, contentType } = { contentType: "application/json", leaseId: null, ...old };

@@ -8,6 +8,7 @@ import type { ApiContext } from "../../context.ts";
 import { holdsLoneSurrogate, parseParts } from "../../contract/json-text.ts";
 import { internalProblem, invalidRequest, type Problem, problemReply, serviceProblem } from "../../contract/problem.ts";
 import { rateLimited } from "../../contract/refused-request.ts";
+import { noteSpelling } from "../../contract/spelling.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
 import { jsonText } from "../exchange-options.ts";
 import { type Answer, checkJsonType, type Exchange, isAlwaysServed, type Router } from "../routing.ts";
@@ -55,6 +56,7 @@ function readBatch({ request, bytes }: Exchange<"runBatch">): Result<Batch, Prob
   if (typeof inOrder !== "boolean") return refuse("`inOrder` must be true or false.", "body/inOrder");
   if (!Array.isArray(operations) || operations.length === 0 || operations.length > batchOperationsMax)
     return refuse(`\`operations\` must be an array of 1 to ${batchOperationsMax} operations.`, "body/operations");
+  noteSpelling(body, bytes, nestingAroundValues);
   return ok({ operations, inOrder, isUnicode });
 }
 

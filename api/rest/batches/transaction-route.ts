@@ -10,6 +10,7 @@ import { parseJson } from "../../contract/json-text.ts";
 import { keyFault } from "../../contract/key-path.ts";
 import { keyOf } from "../../contract/labels.ts";
 import { invalidByContract, invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
+import { noteSpelling } from "../../contract/spelling.ts";
 import { eachItem } from "../body-items.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
 import { versionOf } from "../config/json-values.ts";
@@ -39,6 +40,7 @@ export function bindTransactionRoute(router: Router, context: ApiContext): void 
       if (!parsed.ok) return parsed;
       const checked = check(parsed.value);
       if (!checked.ok) return err(invalidByContract(checked.error));
+      noteSpelling(checked.value, exchange.bytes, nestingAroundValues);
       const { conditions = [], writes = [], otherwise = [] } = checked.value;
       const run = (timeoutMs: number) => transact(checked.value, { ...exchange, timeoutMs }, context);
       const isWide = Math.max(conditions.length, writes.length, otherwise.length) > narrowKeysMax;

@@ -1,13 +1,13 @@
 /**
  * This file turns values that stand in JSON, in a batch or a transaction, into the bytes that are stored.
  */
-import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { commentBytesMax, commentFault } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
+import { jsonBytesOf } from "../../contract/spelling.ts";
 import { valueKindOf } from "../../contract/wire-format.ts";
 import { checkValue, valueSize, type WrittenEntry } from "./config-routes.ts";
 
@@ -22,7 +22,7 @@ export function versionOf(asked: JsonVersion, context: ApiContext): Result<Omit<
   const { key, comment = null } = asked;
   // As a header has it: the same put has the same name in a batch and alone, and its type can be the header of an answer.
   const contentType = (asked.contentType ?? "application/json").trim();
-  const value = valueBytes(asked, contentType);
+  const value = valueBytes(asked, contentType, context);
   if (!value.ok) return value;
   const size = valueSize(context);
   if (value.value.length > size.bytesMax) return err(tooLarge(size));
@@ -33,19 +33,20 @@ export function versionOf(asked: JsonVersion, context: ApiContext): Result<Omit<
   return ok({ key, value: value.value, contentType, leaseId: leaseId.value, comment });
 }
 
-/** The bytes to store. They match `contentType`; a JSON value is as its sender's `JSON.stringify` wrote it, with every digit of its numbers. */
-function valueBytes({ value, encoding }: JsonVersion, contentType: string): Result<Buffer, Problem> {
-  if (encoding === undefined && contentType === "application/json") return ok(jsonBytes(value));
-  const bytes = encoding === undefined ? plainBytes(value, contentType) : base64Bytes(value);
+/** The bytes to store. They match `contentType`; a JSON value is compact, and its numbers are as they were sent. */
+function valueBytes(asked: JsonVersion, contentType: string, context: ApiContext): Result<Buffer, Problem> {
+  const { value, encoding } = asked;
+  if (encoding === undefined && contentType === "application/json") return ok(jsonBytes(asked, context));
+  const bytes = encoding === undefined ? plainBytes(asked, contentType, context) : base64Bytes(value);
   if (!bytes.ok) return bytes;
   const checked = checkValue(contentType, bytes.value);
   return checked.ok ? bytes : checked;
 }
 
-function plainBytes(value: unknown, contentType: string): Result<Buffer, Problem> {
+function plainBytes(asked: JsonVersion, contentType: string, context: ApiContext): Result<Buffer, Problem> {
   const kind = valueKindOf(contentType);
-  if (kind === "json") return ok(jsonBytes(value));
-  if (kind === "text" && typeof value === "string") return ok(Buffer.from(value));
+  if (kind === "json") return ok(jsonBytes(asked, context));
+  if (kind === "text" && typeof asked.value === "string") return ok(Buffer.from(asked.value));
   return err(
     invalidRequest(
       `A value of type ${contentType} must be ${kind === "text" ? "a string" : "sent with encoding base64"}.`,
@@ -54,8 +55,8 @@ function plainBytes(value: unknown, contentType: string): Result<Buffer, Problem
   );
 }
 
-function jsonBytes(value: unknown): Buffer {
-  return Buffer.from(exactJson.stringify(value));
+function jsonBytes(asked: JsonVersion, { limits, service }: ApiContext): Buffer {
+  return jsonBytesOf(asked, limits.valueBytesMax, service);
 }
 
 function base64Bytes(value: unknown): Result<Buffer, Problem> {

@@ -6,6 +6,7 @@ import { err } from "../../../src/base/result.ts";
 import type { ConfigRecord, Precondition, ReadOptions, WriteOptions } from "../../../src/node/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { invalidRequest, unsupportedMediaType } from "../../contract/problem.ts";
+import { allKeepSpelling } from "../../contract/spelling.ts";
 import { mediaTypeOf } from "../../contract/wire-format.ts";
 import { checkBlindWrites } from "../blind-writes.ts";
 import { readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
@@ -63,6 +64,7 @@ async function patchConfig(
   if (write.requestId !== null && wanted === null) return err(nameWithoutVersion);
   const mayWrite = await checkWrite({ ...exchange, timeoutMs: leftMs() }, context);
   if (!mayWrite.ok) return mayWrite;
+  const change = { patch: bytes, size: valueSize(context), mayKeepSpelling: allKeepSpelling(context.service) };
   for (let round = 1; ; round++) {
     const reads = readOptionsOf({ caller, response, query: {}, timeoutMs: leftMs() });
     const newest = await readEntry({ key: path.key, revision: undefined }, reads, context);
@@ -74,7 +76,7 @@ async function patchConfig(
     const mayBeBlind = await checkBlindWrites(asked.kind === "none" ? [path.key] : [], leftMs(), context);
     if (!mayBeBlind.ok) return refuse(mayBeBlind.error, context);
     const { record } = found.value;
-    const merged = await mergedInto(record, { patch: bytes, size: valueSize(context) }, pace);
+    const merged = await mergedInto(record, change, pace);
     if (!merged.ok) return merged;
     // What says nothing new is not written, and has no version of its own.
     const isUnchanged = merged.value === null && record.rollout === undefined;

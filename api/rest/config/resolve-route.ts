@@ -8,6 +8,7 @@ import { nameBytesMax, nameFault, type ReadOptions, toRevision } from "../../../
 import type { ApiContext } from "../../context.ts";
 import { parseParts } from "../../contract/json-text.ts";
 import { type Problem, referenceBroken } from "../../contract/problem.ts";
+import { spelledBytesMax } from "../../contract/spelling.ts";
 import { valueKindOf } from "../../contract/wire-format.ts";
 import { jsonText, readHeaders, readOptionsOf, timeLeft } from "../exchange-options.ts";
 import { type FewAtOnce, fewAtOnce } from "../few-at-once.ts";
@@ -90,7 +91,7 @@ class Resolution {
     if (kind === "bytes") return broken(from ?? key, key, "is neither JSON nor text");
     const turn = await this.#context.bulkTurns({ bytes: value.byteLength, timeoutMs: this.#options.timeoutMs });
     if (!turn.ok) return turn;
-    const parsed = parseParts(bytes, 0);
+    const parsed = parseParts(bytes, 0, { keepsSpelling: this.#bytes <= spelledBytesMax });
     if (!parsed.ok) return broken(from ?? key, key, "is too deeply nested, or has too many items, to resolve");
     const top = { value: parsed.value.value };
     for (const reference of referencesIn(top)) {

@@ -2,7 +2,6 @@
  * This file answers /v1/rollouts/{key}.
  */
 
-import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   hasUnreachableStep,
@@ -16,6 +15,7 @@ import type { ApiContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { commentOf, keyOf } from "../../contract/labels.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
+import { jsonBytesOf } from "../../contract/spelling.ts";
 import { heavy, refuse, writeOptionsOf } from "../exchange-options.ts";
 import { writeConditionally } from "../preconditions.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
@@ -62,9 +62,9 @@ function end(exchange: Exchange<"promoteRollout">, outcome: "promoted" | "aborte
   });
 }
 
-function planOf(body: BodyOf<"startRollout">, { limits }: ApiContext): Result<Omit<Rollout, "step">, Problem> {
-  const value = Buffer.from(exactJson.stringify(body.value));
+function planOf(body: BodyOf<"startRollout">, { limits, service }: ApiContext): Result<Omit<Rollout, "step">, Problem> {
   const bytesMax = Math.min(rolloutBytesMax, limits.valueBytesMax);
+  const value = jsonBytesOf(body, bytesMax, service);
   if (value.length > bytesMax)
     return err(
       tooLarge({

@@ -36,7 +36,7 @@ export function configAdd(draft: Draft, asked: Extract<CommandBody, { readonly k
   const previous = presentKey(draft, key);
   const mismatch = checkPrecondition(precondition, previous);
   if (mismatch !== undefined) return err(mismatch);
-  const sum = sumOf(previous?.value, asked);
+  const sum = sumOf(previous?.value, asked, draft.meta.clusterVersion);
   if (!sum.ok) return sum;
   const { contentType = "application/json", leaseId = null } = previous ?? {};
   const version = {

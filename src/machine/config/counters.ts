@@ -1,18 +1,28 @@
 /**
- * This file adds to the value of a key, which is then a counter: a whole number in decimal digits, as JSON writes it.
+ * This file adds to the value of a key, which is then a counter: a whole number in JSON.
  */
+import { exactJson } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { CommandBody, Refusal } from "../command.ts";
+import { clusterVersionSupported, spellingsSinceVersion } from "../versions.ts";
 
 type Addition = Pick<Extract<CommandBody, { readonly kind: "configAdd" }>, "by" | "min" | "max">;
 
 /** Bytes of a value that is a number: all digits of a safe integer, a sign, and some white space around them. */
 const numberBytesMax = 32;
 const wholeNumber = /^[ \t\r\n]*-?(?:0|[1-9][0-9]*)[ \t\r\n]*$/;
+const anyNumber = /^[ \t\r\n]*-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?[ \t\r\n]*$/;
 
-/** The sum, or why there is none. A key without a value counts as 0. */
-export function sumOf(value: Uint8Array | undefined, { by, min, max }: Addition): Result<number, Refusal> {
-  const present = value === undefined ? 0 : numberIn(value);
+/**
+ * The sum, or why there is none. A key without a value counts as 0. Apply must pass `clusterVersion`. A check before apply must
+ * not, because the version may rise in between.
+ */
+export function sumOf(
+  value: Uint8Array | undefined,
+  { by, min, max }: Addition,
+  clusterVersion: number = clusterVersionSupported,
+): Result<number, Refusal> {
+  const present = value === undefined ? 0 : numberIn(value, clusterVersion);
   if (present === undefined) return err({ kind: "notANumber" });
   // Both are safe integers, so a sum that is rounded is beyond `min` or `max` anyway.
   const sum = present + by;
@@ -24,9 +34,11 @@ export function numberValue(number: number): Uint8Array {
   return Uint8Array.from(String(number), (digit) => digit.charCodeAt(0));
 }
 
-function numberIn(value: Uint8Array): number | undefined {
+function numberIn(value: Uint8Array, clusterVersion: number): number | undefined {
   if (value.byteLength > numberBytesMax) return undefined;
   const text = String.fromCharCode(...value);
-  const number = Number(text);
-  return wholeNumber.test(text) && Number.isSafeInteger(number) ? number : undefined;
+  if (!(clusterVersion < spellingsSinceVersion ? wholeNumber : anyNumber).test(text)) return undefined;
+  // `Number` would round 1.0000000000000001 to a whole number.
+  const number = exactJson.parse(text);
+  return typeof number === "number" && Number.isSafeInteger(number) ? number : undefined;
 }
