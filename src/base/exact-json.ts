@@ -41,7 +41,7 @@ function isCanonical(number: string): boolean {
 }
 
 /** Matches every number in an array or object that JavaScript can hold but spells differently. It may also match inside a string. */
-const mayBeRespelled = /(?:\.\d*0|\d[eE][+-]?\d+|-0)[\s,\]}]|0\.0{6}|\d{22}/;
+const mayBeRespelled = /(?:\.\d*0|\d[eE][+-]?\d+|-0)[\s,\]}]|0\.0{6}|(?<!\d)\d{22}/;
 
 type SpelledValue = { readonly path: readonly (string | number)[]; readonly text: string };
 
