@@ -750,7 +750,7 @@ export const document: Record<string, unknown> = {
           "config"
         ],
         "summary": "Patch a JSON value",
-        "description": "Applies a JSON merge patch (RFC 7396): object members replace existing ones, and null removes a member. The node merges\nthe patch with the latest version and writes with compare-and-set, retrying if another client writes in between. A patch\nthat changes nothing creates no version. Numbers keep all their digits. The key keeps its lease, whichever principal owns\nit.\n\nAn `Idempotency-Key` requires one ETag in `If-Match`, so that a retry merges with the same version. A node runs the\npatches of one key in sequence. A patch that has waited for half of its timeout fails with `overloaded` and writes\nnothing.\n",
+        "description": "Applies a JSON merge patch (RFC 7396): object members replace existing ones, and null removes a member. The node merges\nthe patch with the latest version and writes with compare-and-set, retrying if another client writes in between. A patch\nthat changes nothing creates no version. Numbers keep all their digits, and their spelling (`1.10`) if the value and the\npatch total at most 64 KiB. The key keeps its lease, whichever principal owns it.\n\nAn `Idempotency-Key` requires one ETag in `If-Match`, so that a retry merges with the same version. A node runs the\npatches of one key in sequence. A patch that has waited for half of its timeout fails with `overloaded` and writes\nnothing.\n",
         "parameters": [
           {
             "$ref": "#/components/parameters/IfMatch"
@@ -13470,7 +13470,7 @@ export const document: Record<string, unknown> = {
             "$ref": "#/components/schemas/Key"
           },
           "value": {
-            "description": "For a JSON content type, the JSON itself. It is reserialized, not stored byte for byte, but numbers keep all their\ndigits. For `text/*`, a string. With `encoding: base64`, the bytes, for any content type.\n"
+            "description": "For a JSON content type, the JSON itself. It is stored without whitespace, and numbers keep their digits and\nspelling. For `text/*`, a string. With `encoding: base64`, the bytes, for any content type.\n"
           },
           "encoding": {
             "const": "base64"
@@ -13894,7 +13894,7 @@ export const document: Record<string, unknown> = {
             "description": "The version that the key must have, or 0 if it must not exist."
           },
           "value": {
-            "description": "The stored bytes must equal those that a transaction would write for this `value`, `encoding` and `contentType`. Transactions store JSON without whitespace."
+            "description": "The stored bytes must equal those that a transaction would write for this `value`, `encoding` and `contentType`. Transactions store JSON without whitespace and keep the spelling of numbers, so `1.0` does not equal `1`."
           },
           "encoding": {
             "const": "base64"

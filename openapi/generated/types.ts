@@ -77,8 +77,8 @@ export interface paths {
          * Patch a JSON value
          * @description Applies a JSON merge patch (RFC 7396): object members replace existing ones, and null removes a member. The node merges
          *     the patch with the latest version and writes with compare-and-set, retrying if another client writes in between. A patch
-         *     that changes nothing creates no version. Numbers keep all their digits. The key keeps its lease, whichever principal owns
-         *     it.
+         *     that changes nothing creates no version. Numbers keep all their digits, and their spelling (`1.10`) if the value and the
+         *     patch total at most 64 KiB. The key keeps its lease, whichever principal owns it.
          *
          *     An `Idempotency-Key` requires one ETag in `If-Match`, so that a retry merges with the same version. A node runs the
          *     patches of one key in sequence. A patch that has waited for half of its timeout fails with `overloaded` and writes
@@ -2541,8 +2541,8 @@ export interface components {
             readonly operation: "putConfig";
             readonly key: components["schemas"]["Key"];
             /**
-             * @description For a JSON content type, the JSON itself. It is reserialized, not stored byte for byte, but numbers keep all their
-             *     digits. For `text/*`, a string. With `encoding: base64`, the bytes, for any content type.
+             * @description For a JSON content type, the JSON itself. It is stored without whitespace, and numbers keep their digits and
+             *     spelling. For `text/*`, a string. With `encoding: base64`, the bytes, for any content type.
              */
             readonly value: unknown;
             /** @constant */
@@ -2682,7 +2682,7 @@ export interface components {
              * @description The version that the key must have, or 0 if it must not exist.
              */
             readonly version?: number;
-            /** @description The stored bytes must equal those that a transaction would write for this `value`, `encoding` and `contentType`. Transactions store JSON without whitespace. */
+            /** @description The stored bytes must equal those that a transaction would write for this `value`, `encoding` and `contentType`. Transactions store JSON without whitespace and keep the spelling of numbers, so `1.0` does not equal `1`. */
             readonly value?: unknown;
             /** @constant */
             readonly encoding?: "base64";
