@@ -47,6 +47,13 @@ test.each([
   const api = await startEtcdApi({ limits: { requestTimeoutMs: 400 } });
   onTestFinished(() => api.stop());
   api.service.giveTime();
+  // On an empty store, an etcd call reads and writes before it reaches the limiter.
+  const first = await fetch(`${api.url}/v1/config/first`, {
+    method: "PUT",
+    headers: { "content-type": "text/plain" },
+    body: "1",
+  });
+  expect(first.status).toBe(201);
   let goOn = (): void => undefined;
   const held = new Promise<void>((resolve) => {
     goOn = resolve;
