@@ -1,6 +1,5 @@
 /**
- * This file is the load generator's command line. Every number of test/NUMBERS.md or of a note comes from one of these
- * commands.
+ * The command line of the benchmarks. docs/benchmarks.md has the current results.
  */
 
 import { Command, InvalidArgumentError, Option } from "commander";
