@@ -47,7 +47,7 @@ export function credentialsOf(
   return certified === undefined ? {} : { [forwardedPrincipal]: certified };
 }
 
-/** The principal that the certificate of the client names. Only a member, by its own certificate, can say it for somebody else. */
+/** The principal named by the client's certificate. Only a member, identified by its certificate, can forward another's. */
 function certifiedIn(
   { headers, socket }: Pick<IncomingMessage, "headers" | "socket">,
   service: ApiContext["service"],

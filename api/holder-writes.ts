@@ -1,6 +1,6 @@
 /**
- * This file carries out the writes that keep a lock or give it back. No budget refuses a real one; one that names nothing of its caller's counts as
- * any other request, or whoever has a token could write to the log without end.
+ * Executes renewals and releases. A rate limit never rejects those of the caller's own lease or lock. Any other counts as an
+ * ordinary request, because otherwise every client with a token could write to the log without limit.
  */
 import { err, type Result } from "../src/base/result.ts";
 import type { Answers, HolderCommand, ServiceError, WriteOptions } from "../src/node/service.ts";

@@ -1,5 +1,5 @@
 /**
- * This file forms a cluster with the other first members: it asks them, answers them, and carries out what `formation.ts` decides.
+ * Forms a cluster with the other initial members: exchanges messages with them, and executes what `formation.ts` decides.
  */
 import { unreachable } from "../base/assert.ts";
 import type { ConfigError } from "../config/values.ts";

@@ -48,7 +48,7 @@ async function ask(
   { id, address, kind, version }: MemberStatus,
   { clusterId, credentials }: { readonly clusterId: string; readonly credentials: Credentials },
 ): Promise<Schemas["ClusterStatus"] | null> {
-  // Until a learner has published itself, its address is only the word of whoever added it, and gets nobody's token.
+  // A learner's address is unverified until it has joined, so no token is sent there.
   if (kind === "learner" && version === null) return null;
   const call = { url: address.apiUrl, method: "GET", path: "/v1/cluster", headers: credentials, bytes: Buffer.alloc(0) };
   const answer = await ports.callNode({ ...call, timeoutMs: answerMsMax });

@@ -35,7 +35,7 @@ export async function viewOf(client: KeyholdClient): Promise<Result<ClusterView,
   const waiting = new Map<string, string | undefined>();
   await Promise.all(
     first.value.members.map(async ({ id, apiUrl, kind, version }) => {
-      // Until a learner has published itself, its address is only the word of whoever added it, and gets no token.
+      // A learner's address is unverified until it has joined, so no token is sent there.
       if (kind === "learner" && version === null) return;
       const answer = await client.cluster.status({ endpoint: apiUrl, timeoutMs: memberMsMax });
       if (!answer.ok) waiting.set(id, waitingCause(answer.error));

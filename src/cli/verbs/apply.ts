@@ -1,5 +1,5 @@
 /**
- * `keyhold apply` makes the store match a file. For an export, it first checks that nobody else has changed the same keys.
+ * `keyhold apply` makes the store match a file. For an export, it first checks that no other client has changed the same keys.
  */
 import type { Command } from "commander";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
