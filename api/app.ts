@@ -9,7 +9,7 @@ import { assert } from "../src/base/assert.ts";
 import type { ApiContext } from "./context.ts";
 import { normaliseKeyPath } from "./contract/key-path.ts";
 import { internalProblem, invalidRequest, methodNotAllowed, notFound, type Problem, problemReply } from "./contract/problem.ts";
-import { type AppResponse, isForSocket } from "./native-classes.ts";
+import { type AppResponse, isForSocket } from "./http/native-classes.ts";
 import { bindBatchRoute } from "./rest/batches/batch-routes.ts";
 import { bindTransactionRoute } from "./rest/batches/transaction-route.ts";
 import { bindClusterRoutes } from "./rest/cluster/cluster-routes.ts";

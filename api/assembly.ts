@@ -5,32 +5,32 @@
 
 import type { IncomingMessage } from "node:http";
 import express from "express";
-import type { KeyholdService } from "../src/node/service.ts";
+import type { KeyholdService } from "../src/service/service.ts";
 import { createApp } from "./app.ts";
-import type { Authentication } from "./callers.ts";
+import type { Authentication } from "./auth/authenticate.ts";
+import { JwtConnections } from "./auth/jwt-connections.ts";
 import type { ApiContext, ApiLimits, Logger } from "./context.ts";
 import type { Contract } from "./contract/contract.ts";
 import { type Problem, problemReply } from "./contract/problem.ts";
-import { preflightReply } from "./cors.ts";
 import { bindEtcdFace } from "./etcd/face.ts";
-import { createHostCheck } from "./hosts.ts";
-import { JwtConnections } from "./jwt-connections.ts";
-import { LoadShedding } from "./load-shedding.ts";
-import type { Metrics } from "./metrics.ts";
-import { type AppResponse, createNativeClasses, type NativeClasses } from "./native-classes.ts";
-import type { Pages } from "./page-files.ts";
-import { Places } from "./places.ts";
+import { createAdmission } from "./http/connection-errors.ts";
+import { preflightReply } from "./http/cors.ts";
+import { createHostCheck } from "./http/hosts.ts";
+import { type AppResponse, createNativeClasses, type NativeClasses } from "./http/native-classes.ts";
+import type { Pages } from "./http/page-files.ts";
+import { LoadShedding } from "./limits/load-shedding.ts";
+import { Places } from "./limits/places.ts";
+import { PrincipalBudgets } from "./limits/principal-budgets.ts";
+import { Resumptions } from "./limits/resumptions.ts";
+import { Slices } from "./limits/slices.ts";
+import type { Metrics } from "./metrics/registry.ts";
 import type { ApiPorts } from "./ports.ts";
-import { PrincipalBudgets } from "./principal-budgets.ts";
-import { createAdmission } from "./refusals.ts";
 import { Answers } from "./rest/answers.ts";
 import { BodyBudget } from "./rest/body-budget.ts";
 import { createBulkTurns } from "./rest/bulk-turns.ts";
 import { fewAtOnce } from "./rest/few-at-once.ts";
 import { createResponder } from "./rest/respond.ts";
-import { Resumptions } from "./resumptions.ts";
-import { Slices } from "./slices.ts";
-import { TargetSets } from "./target-sets.ts";
+import { TargetSets } from "./watch/target-sets.ts";
 
 /** What the API of a node is made of. */
 export type AssemblyOptions = {

@@ -4,25 +4,25 @@
 
 import type { IntakeLimits } from "../src/intake/intake.ts";
 import type { UnprovenLimits } from "../src/intake/unproven-connections.ts";
-import { type KeyholdService, renewalsMax } from "../src/node/service.ts";
-import type { Authentication } from "./callers.ts";
+import { type KeyholdService, renewalsMax } from "../src/service/service.ts";
+import type { Authentication } from "./auth/authenticate.ts";
+import type { JwtConnections } from "./auth/jwt-connections.ts";
 import type { Contract } from "./contract/contract.ts";
-import type { JwtConnections } from "./jwt-connections.ts";
-import type { LoadShedding, SheddingLimits } from "./load-shedding.ts";
-import type { Metrics } from "./metrics.ts";
-import type { Pages } from "./page-files.ts";
-import type { Places } from "./places.ts";
+import type { Pages } from "./http/page-files.ts";
+import type { LoadShedding, SheddingLimits } from "./limits/load-shedding.ts";
+import type { Places } from "./limits/places.ts";
+import type { PrincipalBudgets, RateLimits } from "./limits/principal-budgets.ts";
+import type { Resumptions } from "./limits/resumptions.ts";
+import type { Slices } from "./limits/slices.ts";
+import type { Metrics } from "./metrics/registry.ts";
 import type { ApiPorts } from "./ports.ts";
-import type { PrincipalBudgets, RateLimits } from "./principal-budgets.ts";
 import type { AnswerLimits, Answers } from "./rest/answers.ts";
 import type { BodyBudget, BodyLimits } from "./rest/body-budget.ts";
 import type { BulkTurns } from "./rest/bulk-turns.ts";
 import type { FewAtOnce } from "./rest/few-at-once.ts";
 import type { Responder } from "./rest/respond.ts";
-import type { Resumptions } from "./resumptions.ts";
-import type { Slices } from "./slices.ts";
-import type { TargetSets } from "./target-sets.ts";
 import type { InboundLimits } from "./watch/inbound-gate.ts";
+import type { TargetSets } from "./watch/target-sets.ts";
 
 /** The logger of the API, with four of pino's levels. */
 export type Logger = {

@@ -4,7 +4,7 @@
  */
 
 import type { Result } from "../src/base/result.ts";
-import type { Proof, ServiceError } from "../src/node/service.ts";
+import type { Proof, ServiceError } from "../src/service/service.ts";
 
 /** What the API of a node uses of the world. */
 export type ApiPorts = {

@@ -3,20 +3,20 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { Intake } from "../src/intake/intake.ts";
-import type { KeyholdService } from "../src/node/service.ts";
+import type { KeyholdService } from "../src/service/service.ts";
 import { type Assembly, assembleApi } from "./assembly.ts";
-import type { Authentication } from "./callers.ts";
+import type { Authentication } from "./auth/authenticate.ts";
 import type { ApiContext, ApiLimits, Logger } from "./context.ts";
 import type { Contract } from "./contract/contract.ts";
 import type { Problem } from "./contract/problem.ts";
-import { closeServer, type ListenOptions, listen } from "./listen.ts";
-import { createMetrics, type Metrics } from "./metrics.ts";
-import type { AppResponse } from "./native-classes.ts";
-import type { Pages } from "./page-files.ts";
+import { refuseBelowRoutes, unknownExpectation } from "./http/connection-errors.ts";
+import { closeServer, type ListenOptions, listen } from "./http/listen.ts";
+import type { AppResponse } from "./http/native-classes.ts";
+import type { Pages } from "./http/page-files.ts";
+import { type ApiTls, securePort } from "./http/tls-listener.ts";
+import { acceptUpgrades } from "./http/upgrades.ts";
+import { createMetrics, type Metrics } from "./metrics/registry.ts";
 import type { ApiPorts } from "./ports.ts";
-import { refuseBelowRoutes, unknownExpectation } from "./refusals.ts";
-import { type ApiTls, securePort } from "./secure-port.ts";
-import { acceptUpgrades } from "./upgrades.ts";
 import { createWatchGateway } from "./watch/watch-gateway.ts";
 
 /** What the server of one node is made of. */

@@ -25,10 +25,10 @@ const parts = {
       await node("deploy/bundle.mjs");
       // The public types of `keyhold/testing` refer to no other file. Without this `--lib`, tsc drops their `Symbol.asyncDispose`.
       await tsc(
-        "src/composition/test-cluster.ts --ignoreConfig --noResolve --declaration --emitDeclarationOnly " +
+        "src/server/test-cluster.ts --ignoreConfig --noResolve --declaration --emitDeclarationOnly " +
           "--lib es2022,esnext.disposable --rootDir . --outDir dist",
       );
-      cpSync("dist/src/composition/test-cluster.d.ts", "dist/testing/index.d.cts");
+      cpSync("dist/src/server/test-cluster.d.ts", "dist/testing/index.d.cts");
       cpSync("deploy/testing.cjs", "dist/testing/index.cjs");
     },
   },
@@ -46,7 +46,7 @@ const parts = {
     },
   },
   ui: {
-    inputs: ["api/ui", "src/cli/cluster/grants.ts", "src/cli/documents/three-way.ts", "src/composition/test-cluster.ts"],
+    inputs: ["api/ui", "src/cli/cluster/grants.ts", "src/cli/documents/three-way.ts", "src/server/test-cluster.ts"],
     outputs: ["dist/ui"],
     build: () => node("--import tsx api/ui/build.ts dist/ui"),
   },

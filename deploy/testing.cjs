@@ -6,7 +6,7 @@
  */
 const { runInThisContext } = require("node:vm");
 
-const server = "../src/composition/test-cluster.js";
+const server = "../src/server/test-cluster.js";
 
 exports.createTestCluster = async function createTestCluster(options) {
   const host = runInThisContext("process");

@@ -2,7 +2,7 @@
  * This file describes the errors of identity: who somebody is, what they may do, and why that cannot be changed so.
  */
 import { unreachable } from "../../src/base/assert.ts";
-import type { ServiceError } from "../../src/node/service.ts";
+import type { ServiceError } from "../../src/service/service.ts";
 
 /** What a problem says of its case. */
 export type Description = {

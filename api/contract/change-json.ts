@@ -2,7 +2,7 @@
  * This file writes the changes of a revision as JSON, in the shape `WatchBatch`, for whoever they are sent to.
  */
 import { unreachable } from "../../src/base/assert.ts";
-import type { Change, ChangeBatch } from "../../src/node/service.ts";
+import type { Change, ChangeBatch } from "../../src/service/service.ts";
 import { type JsonPiece, joinPieces } from "./json-pieces.ts";
 import { configFieldsPieces } from "./wire-format.ts";
 

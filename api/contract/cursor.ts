@@ -5,7 +5,7 @@
  */
 import { crc32 } from "node:zlib";
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { nameFault, type Revision, toRevision } from "../../src/node/service.ts";
+import { nameFault, type Revision, toRevision } from "../../src/service/service.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 
 /** Where a list goes on: after the name `after`, at `revision` when all pages are read at one. */

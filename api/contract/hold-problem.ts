@@ -2,7 +2,7 @@
  * This file describes the errors of operations on locks and leases.
  */
 import { unreachable } from "../../src/base/assert.ts";
-import type { ServiceError } from "../../src/node/service.ts";
+import type { ServiceError } from "../../src/service/service.ts";
 import type { Description } from "./access-problem.ts";
 import { retryExtension, retryHeaders } from "./retry.ts";
 import { lockHolderShape } from "./wire-format.ts";

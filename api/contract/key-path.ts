@@ -5,7 +5,7 @@
  */
 import { unreachable } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { nameBytesMax, nameFault, type TextFault } from "../../src/node/service.ts";
+import { nameBytesMax, nameFault, type TextFault } from "../../src/service/service.ts";
 
 /** Paths whose rest is a key. */
 const keyRoots = ["config", "add", "history", "check", "resolve", "diff", "rollback", "approve", "barriers"].map(

@@ -4,7 +4,7 @@
  */
 
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { commentBytesMax, commentFault, labelBytesMax, labelFault } from "../../src/node/service.ts";
+import { commentBytesMax, commentFault, labelBytesMax, labelFault } from "../../src/service/service.ts";
 import { keyFault } from "./key-path.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 

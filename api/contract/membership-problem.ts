@@ -3,7 +3,7 @@
  * was not made, and what to do then.
  */
 import { unreachable } from "../../src/base/assert.ts";
-import type { ChangeEnd, ChangeRefusal, TransferEnd } from "../../src/node/service.ts";
+import type { ChangeEnd, ChangeRefusal, TransferEnd } from "../../src/service/service.ts";
 import {
   invalidRequest,
   noLeaderProblem,

@@ -5,7 +5,7 @@
 
 import { problems } from "../../openapi/generated/problems.ts";
 import { unreachable } from "../../src/base/assert.ts";
-import type { ServiceError } from "../../src/node/service.ts";
+import type { ServiceError } from "../../src/service/service.ts";
 import { type Description, describeAccess } from "./access-problem.ts";
 import type { ContractFault } from "./contract-parameters.ts";
 import { describeHold } from "./hold-problem.ts";

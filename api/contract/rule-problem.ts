@@ -2,7 +2,7 @@
  * This file describes the errors of writes that the rules of a prefix refuse: its schema and its policy; and those of counters and rollouts.
  */
 import { unreachable } from "../../src/base/assert.ts";
-import type { SchemaViolation, ServiceError } from "../../src/node/service.ts";
+import type { SchemaViolation, ServiceError } from "../../src/service/service.ts";
 import type { Description } from "./access-problem.ts";
 
 /** The errors that are described here. */

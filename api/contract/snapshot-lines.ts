@@ -2,7 +2,7 @@
  * This file writes a whole store as lines of JSON, in the shape `SnapshotLine` of the document.
  */
 import { isUtf8 } from "node:buffer";
-import type { ConfigEntry, NodeStatus, SnapshotPage } from "../../src/node/service.ts";
+import type { ConfigEntry, NodeStatus, SnapshotPage } from "../../src/service/service.ts";
 import type { Schemas } from "./contract.ts";
 import { isoTime, leaseShape, lockShape } from "./wire-format.ts";
 

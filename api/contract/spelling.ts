@@ -3,7 +3,7 @@
 // operation has the same fingerprint when it is retried in another batch.
 import { exactJson, spelledValues } from "../../src/base/exact-json.ts";
 import { own } from "../../src/base/own.ts";
-import { spellingsSinceVersion } from "../../src/node/service.ts";
+import { spellingsSinceVersion } from "../../src/service/service.ts";
 
 /** A patch, diff or resolve of more bytes than this respells numbers and keeps only their digits: a spelled number is slow to parse. */
 export const spelledBytesMax = 64 * 1024;

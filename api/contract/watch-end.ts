@@ -2,7 +2,7 @@
  * This file says why a watch was not opened, or cannot go on, in the shape `WatchError`.
  */
 import { unreachable } from "../../src/base/assert.ts";
-import type { WatchRefusal } from "../../src/node/service.ts";
+import type { WatchRefusal } from "../../src/service/service.ts";
 import { describeAccess } from "./access-problem.ts";
 import type { Schemas } from "./contract.ts";
 

@@ -1,7 +1,7 @@
 /**
  * This file translates the targets of the document into those of the service, which knows elections and groups as the locks that they are.
  */
-import type { WatchTarget } from "../../src/node/service.ts";
+import type { WatchTarget } from "../../src/service/service.ts";
 import type { Schemas } from "./contract.ts";
 
 /** A client that only waits is neither a leader nor a member. */

@@ -15,7 +15,7 @@ import type {
   NodeStatus,
   PastVersion,
   Rollout,
-} from "../../src/node/service.ts";
+} from "../../src/service/service.ts";
 import type { Schemas } from "./contract.ts";
 import type { JsonPiece } from "./json-pieces.ts";
 
@@ -50,7 +50,7 @@ export function valueKindOf(contentType: string): ValueKind {
   return mediaType.startsWith("text/") ? "text" : "bytes";
 }
 
-/** Entries that are read often are the same objects each time (src/node/waits/hot-entries.ts), and so have the same text. */
+/** Entries that are read often are the same objects each time (src/service/reads/entry-cache.ts), and so have the same text. */
 const knownTexts = new WeakMap<ConfigEntry, string>();
 
 /** As `configEntryJson`, for an entry that may be asked for again. */

@@ -13,11 +13,11 @@ import {
   thisNode,
   toRevision,
   type WriteOptions,
-} from "../../src/node/service.ts";
+} from "../../src/service/service.ts";
 import type { ApiContext } from "../context.ts";
 import { serviceProblem } from "../contract/problem.ts";
 import type { RateLimited } from "../contract/refused-request.ts";
-import type { AppResponse } from "../native-classes.ts";
+import type { AppResponse } from "../http/native-classes.ts";
 import { type Fault, refuse, refuseWith } from "./faults.ts";
 import type { KeyRange } from "./keys.ts";
 

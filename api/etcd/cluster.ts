@@ -2,7 +2,7 @@
  * This file tells etcd's clients about the node and its cluster, and lets them sign in.
  */
 import { ok, type Result } from "../../src/base/result.ts";
-import { callerOf } from "../callers.ts";
+import { callerOf } from "../auth/authenticate.ts";
 import { type Call, headerOf, idOf, refused } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { message, type Read, text } from "./proto-json.ts";

@@ -2,7 +2,7 @@
  * This file compares keys as etcd's transactions do.
  */
 import { ok, type Result } from "../../src/base/result.ts";
-import type { ConfigRecord } from "../../src/node/service.ts";
+import type { ConfigRecord } from "../../src/service/service.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { nameOf, numberOf } from "./keys.ts";
 import { bytes, integer, message, oneOf, type Read } from "./proto-json.ts";

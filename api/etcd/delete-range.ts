@@ -1,5 +1,5 @@
 import { ok, type Result } from "../../src/base/result.ts";
-import { type ConfigEntry, type RangeDelete, type Revision, transactionWritesMax } from "../../src/node/service.ts";
+import { type ConfigEntry, type RangeDelete, type Revision, transactionWritesMax } from "../../src/service/service.ts";
 import {
   before,
   type Call,

@@ -2,7 +2,7 @@
  * This file answers etcd's election service: an election is a lock, its leader the holder, and the leader's value the owner of the hold.
  */
 import { type Err, ok, type Result } from "../../src/base/result.ts";
-import { type LockHold, labelBytesMax, labelFault, type Watch } from "../../src/node/service.ts";
+import { type LockHold, labelBytesMax, labelFault, type Watch } from "../../src/service/service.ts";
 import { type Call, headerOf, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { acquire, type Hold, holderOf, holdOfKey, keyOfHold, recordOfHold } from "./holds.ts";

@@ -4,19 +4,19 @@
  */
 import type { Express, Request, Response } from "express";
 import { ok, type Result } from "../../src/base/result.ts";
-import { readinessOf } from "../../src/node/service.ts";
-import { callerOf } from "../callers.ts";
+import { readinessOf } from "../../src/service/service.ts";
+import { callerOf } from "../auth/authenticate.ts";
 import type { ApiContext } from "../context.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { serviceProblem } from "../contract/problem.ts";
 import { rateLimited } from "../contract/refused-request.ts";
 import type { Reply } from "../contract/reply.ts";
-import type { AppResponse } from "../native-classes.ts";
+import type { AppResponse } from "../http/native-classes.ts";
+import { takeBytes } from "../http/request-body.ts";
+import { timeLimitOf } from "../http/request-timeout.ts";
 import { plainBytesMax } from "../rest/bulk-turns.ts";
 import { timeLeft } from "../rest/exchange-options.ts";
 import { unsupportedPrecondition } from "../rest/preconditions.ts";
-import { takeBytes } from "../rest/request-body.ts";
-import { timeLimitOf } from "../time-limit.ts";
 import { versions } from "./cluster.ts";
 import { type Fault, faultReply, refuseWith } from "./faults.ts";
 import { type GatewayCall, gatewayCalls, jsonHeaders, signIn, unsupportedCall } from "./gateway.ts";

@@ -4,7 +4,7 @@
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { tooManyOpen } from "../contract/refused-request.ts";
 import type { Reply } from "../contract/reply.ts";
-import { openInPlace } from "../places.ts";
+import { openInPlace } from "../limits/places.ts";
 import { type Call, leaveRevisionZero } from "./call.ts";
 import { authenticate, authenticateRequest, memberList, status } from "./cluster.ts";
 import { deleteRange } from "./delete-range.ts";

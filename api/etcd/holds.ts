@@ -14,10 +14,10 @@ import {
   toFence,
   toRevision,
   waitMsMax,
-} from "../../src/node/service.ts";
+} from "../../src/service/service.ts";
 import { keyFault } from "../contract/key-path.ts";
 import { tooManyOpen } from "../contract/refused-request.ts";
-import { executeForHolder } from "../holder-writes.ts";
+import { executeForHolder } from "../limits/holder-writes.ts";
 import { signalOf } from "../rest/locks/lock-routes.ts";
 import { type Call, headerOf, readOptions, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse, refuseWith } from "./faults.ts";

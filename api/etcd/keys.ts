@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from "node:buffer";
 import { ok, type Result } from "../../src/base/result.ts";
-import { type ConfigEntry, type LeaseId, nameBytesMax, parseLeaseId } from "../../src/node/service.ts";
+import { type ConfigEntry, type LeaseId, nameBytesMax, parseLeaseId } from "../../src/service/service.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { keyFault } from "../contract/key-path.ts";
 import { type Fault, refuse } from "./faults.ts";

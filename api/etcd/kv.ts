@@ -2,7 +2,7 @@
  * This file answers what etcd's clients write to keys.
  */
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { conditionsMax, transactionWritesMax } from "../../src/node/service.ts";
+import { conditionsMax, transactionWritesMax } from "../../src/service/service.ts";
 import { type Call, headerOf, presentRevision, refused } from "./call.ts";
 import { compareRequest, comparisonOf } from "./compare.ts";
 import type { Fault } from "./faults.ts";

@@ -3,8 +3,8 @@
  */
 
 import { ok, type Result } from "../../src/base/result.ts";
-import { type LeaseId, leaseTtlMsMax, parseLeaseId, type Revision, thisNode } from "../../src/node/service.ts";
-import { executeForHolder } from "../holder-writes.ts";
+import { type LeaseId, leaseTtlMsMax, parseLeaseId, type Revision, thisNode } from "../../src/service/service.ts";
+import { executeForHolder } from "../limits/holder-writes.ts";
 import { originOf } from "../rest/origin.ts";
 import { type Call, headerOf, presentRevision, readOptions, refused, writeOptions } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";

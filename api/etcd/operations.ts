@@ -2,7 +2,7 @@
  * This file holds what etcd's transactions are made of: puts, deletions and reads.
  */
 import { ok, type Result } from "../../src/base/result.ts";
-import type { ConfigRecord, Write } from "../../src/node/service.ts";
+import type { ConfigRecord, Write } from "../../src/service/service.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { contentTypeOf, keyBytes, leaseOf, nameOf } from "./keys.ts";
 import { bytes, flag, id, message, optional, type Read } from "./proto-json.ts";

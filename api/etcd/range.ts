@@ -2,7 +2,7 @@
  * This file reads keys for etcd's clients: one, or a range, at one revision.
  */
 import { ok, type Result } from "../../src/base/result.ts";
-import { type ConfigEntry, type ConfigRecord, type Revision, toRevision } from "../../src/node/service.ts";
+import { type ConfigEntry, type ConfigRecord, type Revision, toRevision } from "../../src/service/service.ts";
 import { type Call, entryAt, hasRoom, headerOf, presentRevision, readOptions, refused, tooLarge, visitEntries } from "./call.ts";
 import type { Fault } from "./faults.ts";
 import { holdAt, recordOfHold } from "./holds.ts";

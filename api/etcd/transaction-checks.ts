@@ -2,7 +2,7 @@
  * This file refuses transactions that no state would let pass, or that their caller may not make.
  */
 import type { Err } from "../../src/base/result.ts";
-import { conditionsMax } from "../../src/node/service.ts";
+import { conditionsMax } from "../../src/service/service.ts";
 import { type Call, readOptions, refused } from "./call.ts";
 import type { Comparison } from "./compare.ts";
 import { type Fault, refuse } from "./faults.ts";

@@ -4,7 +4,7 @@
  */
 
 import { type Err, ok, type Result } from "../../src/base/result.ts";
-import type { Condition, ConfigRecord, Guard, Revision, Write } from "../../src/node/service.ts";
+import type { Condition, ConfigRecord, Guard, Revision, Write } from "../../src/service/service.ts";
 import { checkBlindWrites } from "../rest/blind-writes.ts";
 import { narrowKeysMax } from "../rest/few-at-once.ts";
 import { before, type Call, entryAt, hasRoom, presentRevision, refused, tooLarge, writeOptions } from "./call.ts";

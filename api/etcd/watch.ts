@@ -9,7 +9,7 @@ import {
   toRevision,
   type Watch,
   type WatchTarget,
-} from "../../src/node/service.ts";
+} from "../../src/service/service.ts";
 import { before, type Call, entryAt, hasRoom, headerOf, readOptions, refused } from "./call.ts";
 import { type Fault, refuse } from "./faults.ts";
 import { base64, bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts";

@@ -6,9 +6,9 @@
 import type { ServerResponse } from "node:http";
 import type { Logger } from "../context.ts";
 import type { BodyParts, BodyStream } from "../contract/reply.ts";
+import { SendBudget } from "../limits/send-budget.ts";
+import type { Slices } from "../limits/slices.ts";
 import type { ApiPorts } from "../ports.ts";
-import { SendBudget } from "../send-budget.ts";
-import type { Slices } from "../slices.ts";
 
 /** The bounds of unread answers. */
 export type AnswerLimits = {

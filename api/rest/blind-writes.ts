@@ -3,7 +3,7 @@
  * take that condition for one of the client.
  */
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { isUnder, type ServiceError, thisNode } from "../../src/node/service.ts";
+import { isUnder, type ServiceError, thisNode } from "../../src/service/service.ts";
 import type { ApiContext } from "../context.ts";
 
 /** Whether `keys` may be written by who has not said what it expects of them. To be asked after the read, which has brought this node up to date. */

@@ -13,12 +13,12 @@ import {
   toLogIndex,
   toRevision,
   type WriteOptions,
-} from "../../src/node/service.ts";
+} from "../../src/service/service.ts";
 import type { ApiContext } from "../context.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
 import type { RateLimited } from "../contract/refused-request.ts";
 import type { Reply } from "../contract/reply.ts";
-import type { AppResponse } from "../native-classes.ts";
+import type { AppResponse } from "../http/native-classes.ts";
 import { fewAtOnce } from "./few-at-once.ts";
 import { jsonHeaders } from "./respond.ts";
 

@@ -3,7 +3,7 @@
  * after it, as with `X-Forwarded-For`: only the last address is certain.
  */
 import type { IncomingMessage } from "node:http";
-import type { Origin } from "../../src/node/service.ts";
+import type { Origin } from "../../src/service/service.ts";
 import type { ApiContext } from "../context.ts";
 
 /** The header with the id of the node that forwarded a request. */

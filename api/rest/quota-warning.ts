@@ -2,7 +2,7 @@
  * This file logs that writes are refused because the store is full, so that operators learn it, and not only clients.
  */
 import { Repeats } from "../../src/intake/repeats.ts";
-import type { NodeStatus } from "../../src/node/service.ts";
+import type { NodeStatus } from "../../src/service/service.ts";
 import type { Logger } from "../context.ts";
 
 /** Milliseconds between two log lines: often enough to see that it lasts. */

@@ -5,8 +5,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Express, Request, Response } from "express";
 import { err, ok, type Result } from "../../src/base/result.ts";
-import type { Caller } from "../../src/node/service.ts";
-import { callerOf } from "../callers.ts";
+import type { Caller } from "../../src/service/service.ts";
+import { callerOf } from "../auth/authenticate.ts";
 import type { ApiContext } from "../context.ts";
 import type { BodyOf, Operation, OperationId, Parameters } from "../contract/contract.ts";
 import { parseJson } from "../contract/json-text.ts";
@@ -15,11 +15,11 @@ import { rateLimited } from "../contract/refused-request.ts";
 import type { Reply } from "../contract/reply.ts";
 import { noteSpelling } from "../contract/spelling.ts";
 import { isUtf8Charset, mediaTypeOf, valueKindOf } from "../contract/wire-format.ts";
-import type { AppResponse } from "../native-classes.ts";
-import { timeLimitOf } from "../time-limit.ts";
+import type { AppResponse } from "../http/native-classes.ts";
+import { type BodySize, takeBytes } from "../http/request-body.ts";
+import { timeLimitOf } from "../http/request-timeout.ts";
 import { plainBytesMax } from "./bulk-turns.ts";
 import { unsupportedPrecondition } from "./preconditions.ts";
-import { type BodySize, takeBytes } from "./request-body.ts";
 
 /** A request whose parameters and body satisfy the document. */
 export type Exchange<Id extends OperationId> = Parameters<Id> & {

@@ -8,7 +8,7 @@ import ts from "typescript";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const folders = ["openapi/client", "openapi/node", "openapi/redis"];
 /** `keyhold/testing`, the one entry of the service's package. */
-const testing = "src/composition/test-cluster.ts";
+const testing = "src/server/test-cluster.ts";
 
 /** A name that a program can use, or a type that such a name mentions. */
 export type Declaration = {

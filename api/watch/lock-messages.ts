@@ -4,7 +4,7 @@
  */
 import { extended } from "../../src/base/extended.ts";
 import { err, type Result } from "../../src/base/result.ts";
-import type { Caller, WriteOptions } from "../../src/node/service.ts";
+import type { Caller, WriteOptions } from "../../src/service/service.ts";
 import type { ApiContext } from "../context.ts";
 import type { Contract, ContractFault, Schemas } from "../contract/contract.ts";
 import { keyOf } from "../contract/labels.ts";

@@ -3,7 +3,7 @@
  * serves all sockets of the node; it is open while any lease is registered.
  */
 import { unreachable } from "../../src/base/assert.ts";
-import { type Caller, type Change, type KeyholdService, mayKnow, thisNode, type Watch } from "../../src/node/service.ts";
+import { type Caller, type Change, type KeyholdService, mayKnow, thisNode, type Watch } from "../../src/service/service.ts";
 
 /** Receives the notices about a lease, as far as its caller may know their locks. */
 export type NoticeSink = { readonly caller: Caller; send(event: string, json: string): void };

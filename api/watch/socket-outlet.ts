@@ -2,7 +2,7 @@
  * This file sends to one socket. It counts what the client has not acknowledged, and what the kernel has not
  * taken because the client does not read: of the latter there is one large message at a time and a bounded number of small answers.
  */
-import type { SendBudget } from "../send-budget.ts";
+import type { SendBudget } from "../limits/send-budget.ts";
 import type { SharedMessage } from "./shared-message.ts";
 
 /** The socket, as far as an outlet uses it. */

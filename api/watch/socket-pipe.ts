@@ -5,7 +5,7 @@
 
 import type { Socket } from "socket.io";
 import { at } from "../../src/base/at.ts";
-import type { Caller } from "../../src/node/service.ts";
+import type { Caller } from "../../src/service/service.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import type { InboundGate } from "./inbound-gate.ts";
 import { Preencoded } from "./preencoded.ts";

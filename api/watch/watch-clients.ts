@@ -3,10 +3,10 @@
  * in both directions, and about once a second ends clients that read nothing, or whose credential has ended.
  */
 
-import type { Caller } from "../../src/node/service.ts";
+import type { Caller } from "../../src/service/service.ts";
 import type { ApiContext } from "../context.ts";
 import { invalidRequest, problemShape } from "../contract/problem.ts";
-import { SendBudget } from "../send-budget.ts";
+import { SendBudget } from "../limits/send-budget.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import { compileLockChecks, LockMessages } from "./lock-messages.ts";
 import { createLockNotices } from "./lock-notices.ts";

@@ -5,10 +5,10 @@
 import { createServer, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { Server, type Socket } from "socket.io";
-import { callerOf } from "../callers.ts";
+import { callerOf } from "../auth/authenticate.ts";
 import type { ApiContext } from "../context.ts";
 import { problemShape } from "../contract/problem.ts";
-import { socketPath } from "../native-classes.ts";
+import { socketPath } from "../http/native-classes.ts";
 import { InboundBacklog } from "./inbound-backlog.ts";
 import { InboundBudget, InboundGate } from "./inbound-gate.ts";
 import { allowPreencoded, Preencoded } from "./preencoded.ts";

@@ -11,12 +11,12 @@ import {
   type QueryRefusal,
   type SnapshotPage,
   type WatchSnapshot,
-} from "../../src/node/service.ts";
+} from "../../src/service/service.ts";
 import { batchJson, batchPieces, separated } from "../contract/change-json.ts";
 import { joinPieces } from "../contract/json-pieces.ts";
 import { configFieldsPieces, leaseShape, lockShape } from "../contract/wire-format.ts";
-import type { TargetSet } from "../target-sets.ts";
 import { SharedTail } from "./shared-message.ts";
+import type { TargetSet } from "./target-sets.ts";
 
 /** A part of a snapshot: the tail of its message, or null when it has no items. */
 export type SnapshotTail = { readonly tail: SharedTail | null; readonly done: boolean };

@@ -3,17 +3,17 @@
  */
 
 import { err, ok, type Result } from "../../src/base/result.ts";
-import type { Caller, WatchTarget } from "../../src/node/service.ts";
+import type { Caller, WatchTarget } from "../../src/service/service.ts";
 import type { ApiContext } from "../context.ts";
 import type { Schemas } from "../contract/contract.ts";
 import { serviceProblem } from "../contract/problem.ts";
 import { rateLimited } from "../contract/refused-request.ts";
 import { endOf, type WatchEnd } from "../contract/watch-end.ts";
 import { targetOf } from "../contract/watch-target.ts";
-import { openWhenReached } from "../opened-watch.ts";
-import type { Leave } from "../places.ts";
-import type { TargetSet, TargetSets } from "../target-sets.ts";
-import { answerAfterMs } from "../time-limit.ts";
+import { answerAfterMs } from "../http/request-timeout.ts";
+import type { Leave } from "../limits/places.ts";
+import { openWhenReached } from "./opened-watch.ts";
+import type { TargetSet, TargetSets } from "./target-sets.ts";
 import { limitEnd, narrowedTargetsMax } from "./watch-requests.ts";
 import { type OpenedWatch, openAt } from "./watch-stream.ts";
 

@@ -4,22 +4,22 @@
  */
 
 import { err, type Result } from "../../src/base/result.ts";
-import type { Caller } from "../../src/node/service.ts";
+import type { Caller } from "../../src/service/service.ts";
 import type { ApiContext } from "../context.ts";
 import type { ContractFault, Schemas } from "../contract/contract.ts";
 import { allLeaseIds } from "../contract/lease-id.ts";
 import { invalidByContract, invalidRequest, type Problem, problemShape, serviceProblem } from "../contract/problem.ts";
 import type { WatchEnd } from "../contract/watch-end.ts";
 import { renewalsShape } from "../contract/wire-format.ts";
-import { executeForHolder } from "../holder-writes.ts";
-import type { Leave } from "../places.ts";
-import type { SendBudget, Waiting } from "../send-budget.ts";
-import type { Worker } from "../slices.ts";
-import type { TargetSet, TargetSets } from "../target-sets.ts";
+import { executeForHolder } from "../limits/holder-writes.ts";
+import type { Leave } from "../limits/places.ts";
+import type { SendBudget, Waiting } from "../limits/send-budget.ts";
+import type { Worker } from "../limits/slices.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import { type InboundMessage, InboundQueue } from "./inbound-queue.ts";
 import type { LockNotices, NoticeSink } from "./lock-notices.ts";
 import type { SocketOutlet } from "./socket-outlet.ts";
+import type { TargetSet, TargetSets } from "./target-sets.ts";
 import type { WatchWriter } from "./watch-messages.ts";
 import { admit, type OpenedFor, openFor } from "./watch-opening.ts";
 import { faultText, limitEnd, targetsMax, watchIdIn } from "./watch-requests.ts";

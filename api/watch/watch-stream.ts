@@ -12,12 +12,12 @@ import {
   type WatchRefusal,
   type WatchSnapshot,
   type WatchTarget,
-} from "../../src/node/service.ts";
+} from "../../src/service/service.ts";
 import type { WatchLimits } from "../context.ts";
 import { endOf, type WatchEnd } from "../contract/watch-end.ts";
-import type { TargetSet } from "../target-sets.ts";
 import type { SharedTail } from "./shared-message.ts";
 import type { SocketOutlet } from "./socket-outlet.ts";
+import type { TargetSet } from "./target-sets.ts";
 import { WatchCredit } from "./watch-credit.ts";
 import type { WatchWriter } from "./watch-messages.ts";
 

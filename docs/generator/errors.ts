@@ -3,7 +3,7 @@ import type { WatchLimit } from "../../api/watch/watch-requests.ts";
 import { errorTable, type KeyholdErrorCode } from "../../openapi/client/errors.ts";
 import { problems } from "../../openapi/generated/problems.ts";
 import type { LimitName } from "../../src/machine/command.ts";
-import type { OverloadLimit } from "../../src/node/overload-limit.ts";
+import type { OverloadLimit } from "../../src/service/overload-limit.ts";
 import { code, table } from "./markdown.ts";
 
 type HttpCode = keyof typeof problems;

@@ -1,4 +1,4 @@
-import { type MetricSpec, metricGroups, requestDuration } from "../../api/metric-table.ts";
+import { type MetricSpec, metricGroups, requestDuration } from "../../api/metrics/definitions.ts";
 import { code, table } from "./markdown.ts";
 
 const sections = Object.entries(metricGroups).map(([title, metrics]) => {

@@ -3,8 +3,8 @@
  */
 import { resolve } from "node:path";
 import { options } from "../config/options.ts";
-import { clientUri, nodeUri } from "../tls/certificate-names.ts";
-import { type CertificateFiles, certify } from "../tls/making/folder.ts";
+import { clientUri, nodeUri } from "../security/tls/certificate-names.ts";
+import { type CertificateFiles, certify } from "../security/tls/making/folder.ts";
 
 /** A certificate, and what to set. */
 export type MadeCertificate = CertificateFiles & { readonly settings: Readonly<Record<string, string>> };

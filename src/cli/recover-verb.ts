@@ -30,7 +30,7 @@ export function define(command: Command): void {
 }
 
 async function recover(folders: readonly string[], { principal, approve }: Flags): Promise<Exit> {
-  const { approvalText, approveToken, parseApproval } = await import("../composition/recovery.ts");
+  const { approvalText, approveToken, parseApproval } = await import("../server/recovery.ts");
   const approved = approve === undefined ? undefined : parseApproval(approve);
   if (approve !== undefined && approved === undefined)
     return fail("usage", `${approve} is not an approval code from keyhold recover`);

@@ -4,7 +4,7 @@
  */
 
 import type { Logger } from "pino";
-import type { NodeRetired, RunningNode } from "../composition/start-node.ts";
+import type { NodeRetired, RunningNode } from "../server/start-node.ts";
 import { configOf } from "./config-command.ts";
 import { createLogger } from "./log.ts";
 import { describeTakenPort } from "./ports.ts";
@@ -31,7 +31,7 @@ export async function runServer(flags: Record<string, unknown>): Promise<void> {
   // A node that is still waiting for its peers must survive the signal too. It finds replaced files by polling them.
   let reload: () => void = () => undefined;
   if (isReloaded) process.on("SIGHUP", () => reload());
-  const { startNode } = await import("../composition/start-node.ts");
+  const { startNode } = await import("../server/start-node.ts");
   let node: RunningNode;
   // A node may be retired while it is still starting.
   let retire: (retirement: NodeRetired) => void = () => undefined;

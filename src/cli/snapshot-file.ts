@@ -3,8 +3,8 @@
  */
 import { createReadStream, readFileSync } from "node:fs";
 import { err, ok, type Result } from "../base/result.ts";
-import { decryptStream, streamMark, UndecryptableStream } from "../encryption/encrypted-stream.ts";
-import { type Keyring, parseKeyFile } from "../encryption/keyring.ts";
+import { decryptStream, streamMark, UndecryptableStream } from "../security/encryption/encrypted-stream.ts";
+import { type Keyring, parseKeyFile } from "../security/encryption/keyring.ts";
 import { BadSnapshot } from "./documents/snapshot.ts";
 import type { KeyFlags } from "./snapshot-verb.ts";
 

@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { Cipher } from "../encryption/keyring.ts";
+import type { Cipher } from "../security/encryption/keyring.ts";
 import {
   beginState,
   logFolder,

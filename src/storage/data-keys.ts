@@ -2,7 +2,7 @@
  * This file keeps the data keys of an encrypted folder in its file KEYS, encrypted with a master key that is kept elsewhere.
  */
 import { join } from "node:path";
-import { type Cipher, type Keyring, keyBytes, keyIdIn, keyringOf, newKey } from "../encryption/keyring.ts";
+import { type Cipher, type Keyring, keyBytes, keyIdIn, keyringOf, newKey } from "../security/encryption/keyring.ts";
 import { presentState } from "./directory.ts";
 import { StorageError } from "./errors.ts";
 import { readSealed, writeSealed } from "./sealed-file.ts";

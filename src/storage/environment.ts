@@ -7,8 +7,8 @@
 import { join } from "node:path";
 import { type Database, type DatabaseOptions, open, type RootDatabase, TransactionFlags } from "lmdb";
 import { assert } from "../base/assert.ts";
-import type { Cipher } from "../encryption/keyring.ts";
 import { type TableName, tableNames } from "../machine/state/tables.ts";
+import type { Cipher } from "../security/encryption/keyring.ts";
 import { CommitFailure } from "./errors.ts";
 import { growthBytes, type TreeShape } from "./growth.ts";
 import { PlannedWrite } from "./planned-write.ts";

@@ -3,7 +3,6 @@
  */
 
 import { existsSync } from "node:fs";
-import type { Cipher } from "../encryption/keyring.ts";
 import {
   type HardState,
   type LogIndex,
@@ -14,6 +13,7 @@ import {
   toLogIndex,
   toTerm,
 } from "../raft/types.ts";
+import type { Cipher } from "../security/encryption/keyring.ts";
 import { beginState, logFolder, publishState, type StateFolder } from "./directory.ts";
 import { Environment } from "./environment.ts";
 import { CorruptRecord, StorageError } from "./errors.ts";

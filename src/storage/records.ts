@@ -7,7 +7,6 @@
 
 import { crc32 } from "node:zlib";
 import { Packr } from "msgpackr";
-import type { Cipher } from "../encryption/keyring.ts";
 import {
   isNodeId,
   type MemberAddress,
@@ -18,6 +17,7 @@ import {
   toLogIndex,
   toTerm,
 } from "../raft/types.ts";
+import type { Cipher } from "../security/encryption/keyring.ts";
 import { CorruptRecord } from "./errors.ts";
 
 /** Who a state belongs to. */

@@ -1,8 +1,9 @@
 /**
  * This file declares what a node's storage is opened with.
  */
-import type { Cipher } from "../encryption/keyring.ts";
+
 import type { Membership, NodeId } from "../raft/types.ts";
+import type { Cipher } from "../security/encryption/keyring.ts";
 import type { StorageFailure } from "./errors.ts";
 import type { Ownership } from "./ownership.ts";
 import type { StorageEvent } from "./storage-event.ts";

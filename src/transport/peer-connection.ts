@@ -6,8 +6,8 @@ import { Agent } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { NodeId } from "../raft/types.ts";
-import { nodeIn, urisIn } from "../tls/certificate-names.ts";
-import type { Credentials, ReplaceableCredentials } from "../tls/credentials.ts";
+import { nodeIn, urisIn } from "../security/tls/certificate-names.ts";
+import type { Credentials, ReplaceableCredentials } from "../security/tls/credentials.ts";
 import type { PeerAccess } from "./proof.ts";
 
 /** Where to connect, and how. */

@@ -10,7 +10,7 @@ import { err, ok, type Result } from "../base/result.ts";
 import { Intake } from "../intake/intake.ts";
 import { UnprovenConnections } from "../intake/unproven-connections.ts";
 import type { NodeId } from "../raft/types.ts";
-import { callerNodeOf } from "../tls/verified-callers.ts";
+import { callerNodeOf } from "../security/tls/verified-callers.ts";
 import { guardRefusal } from "./caller-guard.ts";
 import { snapshotPath } from "./chunk.ts";
 import { ChunkRoute, type OnSnapshotChunk } from "./chunk-route.ts";

@@ -5,9 +5,9 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { UnprovenConnections } from "../intake/unproven-connections.ts";
-import { nodeIn } from "../tls/certificate-names.ts";
-import type { ReplaceableCredentials } from "../tls/credentials.ts";
-import { putTlsBefore } from "../tls/tls-port.ts";
+import { nodeIn } from "../security/tls/certificate-names.ts";
+import type { ReplaceableCredentials } from "../security/tls/credentials.ts";
+import { putTlsBefore } from "../security/tls/tls-port.ts";
 import type { PeerAccess } from "./proof.ts";
 
 /** Whom to let in, and where to report the others. */

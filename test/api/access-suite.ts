@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { createContract, type OperationId } from "../../api/contract/contract.ts";
 import { document } from "../../openapi/generated/document.ts";
-import type { Grant } from "../../src/node/service.ts";
+import type { Grant } from "../../src/service/service.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
 import { samples } from "./samples.ts";
 import { type SocketSample, sendAfterHandshake, socketSamples } from "./socket-samples.ts";

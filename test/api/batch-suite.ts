@@ -3,7 +3,7 @@
  */
 import { afterAll, describe, expect, test } from "vitest";
 import { defaultApiLimits } from "../../api/context.ts";
-import { parseLeaseId, toRevision } from "../../src/node/service.ts";
+import { parseLeaseId, toRevision } from "../../src/service/service.ts";
 import { checkSchema } from "./contract-recorder.ts";
 import type { Fault } from "./faulty-service.ts";
 import { type Answer, type Method, type RequestOptions, send, sendRaw, startApi, type TestApi } from "./harness.ts";

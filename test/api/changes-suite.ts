@@ -3,7 +3,7 @@
  */
 import { get, type IncomingMessage } from "node:http";
 import { expect, test } from "vitest";
-import { toRevision } from "../../src/node/service.ts";
+import { toRevision } from "../../src/service/service.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
 const put = async (api: TestApi, key: string, value: unknown) =>

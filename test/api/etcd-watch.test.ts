@@ -3,7 +3,7 @@
  */
 import { request } from "node:http";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { toRevision } from "../../src/node/service.ts";
+import { toRevision } from "../../src/service/service.ts";
 import { callEtcd, encoded, listenEtcd, startEtcdApi } from "./etcd-calls.ts";
 import { startGuardedApi } from "./guarded-api.ts";
 import { send, type TestApi, until } from "./harness.ts";

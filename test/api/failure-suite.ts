@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import type { OperationId } from "../../api/contract/contract.ts";
-import { parseLeaseId, toRevision, toTicket } from "../../src/node/service.ts";
+import { parseLeaseId, toRevision, toTicket } from "../../src/service/service.ts";
 import type { Fault } from "./faulty-service.ts";
 import { send, type TestApi } from "./harness.ts";
 import { samples } from "./samples.ts";

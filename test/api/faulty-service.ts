@@ -13,7 +13,7 @@ import type {
   Watch,
   WatchOptions,
   WatchRefusal,
-} from "../../src/node/service.ts";
+} from "../../src/service/service.ts";
 import { testLimits } from "./limits.ts";
 
 /** A failure to be had: an expected one, or the kind that nobody expects. */

@@ -2,8 +2,8 @@
  * This file starts an API that asks its callers who they are, and makes principals with tokens there.
  */
 
-import { digestOf, type Grant, thisNode, tokenText } from "../../src/node/service.ts";
-import { newVerifier } from "../jwt/provider.ts";
+import { digestOf, type Grant, thisNode, tokenText } from "../../src/service/service.ts";
+import { newVerifier } from "../security/jwt/provider.ts";
 import { type Answer, type StartOptions, send, startApi, type TestApi } from "./harness.ts";
 import type { Sample } from "./samples.ts";
 

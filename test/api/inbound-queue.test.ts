@@ -4,7 +4,7 @@
 import { expect, test } from "vitest";
 import { InboundBacklog } from "../../api/watch/inbound-backlog.ts";
 import { InboundQueue } from "../../api/watch/inbound-queue.ts";
-import { realTime } from "../../src/node/real-time.ts";
+import { realTime } from "../../src/server/real-time.ts";
 
 function startQueue() {
   const readings: boolean[] = [];

@@ -6,9 +6,9 @@ import { createServer, type IncomingMessage, type Server } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import express from "express";
 import { afterEach, describe, expect, test } from "vitest";
-import { type AppResponse, createNativeClasses } from "../../api/native-classes.ts";
+import { type AppResponse, createNativeClasses } from "../../api/http/native-classes.ts";
 import { Intake } from "../../src/intake/intake.ts";
-import { realTime } from "../../src/node/real-time.ts";
+import { realTime } from "../../src/server/real-time.ts";
 
 const limits = { turnRequestsMax: 32, turnMsMax: 1_000, heldBytesMax: 64 * 1024 * 1024 };
 const servers: Server[] = [];

@@ -2,8 +2,8 @@
  * This file tests when a node sheds load, and what it still serves then.
  */
 import { expect, onTestFinished, test } from "vitest";
-import { LoadShedding } from "../../api/load-shedding.ts";
-import { anyone } from "../../src/node/service.ts";
+import { LoadShedding } from "../../api/limits/load-shedding.ts";
+import { anyone } from "../../src/service/service.ts";
 import { Scheduler } from "../simulation/world/scheduler.ts";
 import { callEtcd } from "./etcd-calls.ts";
 import { send, startApi, until } from "./harness.ts";

@@ -4,7 +4,7 @@
  */
 import { afterEach, describe, expect, onTestFinished, test } from "vitest";
 import { at } from "../../src/base/at.ts";
-import { type ChangeEnd, type TransferEnd, toNodeId } from "../../src/node/service.ts";
+import { type ChangeEnd, type TransferEnd, toNodeId } from "../../src/service/service.ts";
 import { startStranger } from "../transport/stranger.ts";
 import { type Answer, type Method, send, startApi, type TestApi, until } from "./harness.ts";
 

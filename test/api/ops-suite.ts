@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, test } from "vitest";
 import { document } from "../../openapi/generated/document.ts";
-import { toNodeId } from "../../src/node/service.ts";
+import { toNodeId } from "../../src/service/service.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
 /** Something that answers every question with `status`. */
@@ -76,7 +76,7 @@ export function describeOps(api: () => TestApi): void {
     ]);
   });
 
-  test("a node that lost part of its log is not ready, and says what that means (test/node/readiness.test.ts has the cases)", async () => {
+  test("a node that lost part of its log is not ready, and says what that means (test/service/readiness.test.ts has the cases)", async () => {
     const [only] = api().service.status().members;
     api().service.show({ quarantined: true, role: "follower", leaderId: null, members: only === undefined ? [] : [only] });
     try {

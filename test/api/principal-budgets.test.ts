@@ -3,8 +3,8 @@
  */
 import { Socket } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { PrincipalBudgets } from "../../api/principal-budgets.ts";
-import type { Caller } from "../../src/node/service.ts";
+import { PrincipalBudgets } from "../../api/limits/principal-budgets.ts";
+import type { Caller } from "../../src/service/service.ts";
 import { recordRefusal } from "./contract-recorder.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
 import { until } from "./harness.ts";

@@ -7,9 +7,9 @@ import { connect } from "node:net";
 import express from "express";
 import { expect, test } from "vitest";
 import { createContract } from "../../api/contract/contract.ts";
-import { createNativeClasses } from "../../api/native-classes.ts";
-import { realApiPorts } from "../../src/composition/api-ports.ts";
-import { realTime } from "../../src/node/real-time.ts";
+import { createNativeClasses } from "../../api/http/native-classes.ts";
+import { realApiPorts } from "../../src/server/api-ports.ts";
+import { realTime } from "../../src/server/real-time.ts";
 import { type Answer, send, sendRaw, startApi, type TestApi, until } from "./harness.ts";
 import { testLimits } from "./limits.ts";
 

@@ -3,7 +3,7 @@
  */
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { toRevision } from "../../src/node/service.ts";
+import { toRevision } from "../../src/service/service.ts";
 import { checkSchema } from "./contract-recorder.ts";
 import { send, sendRaw, startApi, type TestApi } from "./harness.ts";
 

@@ -5,8 +5,8 @@
 import { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import { expect, test, vi } from "vitest";
+import { Slices } from "../../api/limits/slices.ts";
 import { Answers } from "../../api/rest/answers.ts";
-import { Slices } from "../../api/slices.ts";
 import { ok } from "../../src/base/result.ts";
 import { testLimits } from "./limits.ts";
 

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { answerAfterMs, timeLimitOf } from "../../api/time-limit.ts";
+import { answerAfterMs, timeLimitOf } from "../../api/http/request-timeout.ts";
 import { ok } from "../../src/base/result.ts";
-import { anyone } from "../../src/node/service.ts";
+import { anyone } from "../../src/service/service.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
 let single: TestApi;

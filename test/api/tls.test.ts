@@ -7,8 +7,8 @@ import { connect as connectPlain } from "node:net";
 import { connect, type SecureVersion } from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
-import { createAuthority, issue } from "../../src/tls/making/certificate.ts";
-import { certificateOf, clientHello, credentialsFrom, expired, foreign, lab, replaceable, valid } from "../tls/lab.ts";
+import { createAuthority, issue } from "../../src/security/tls/making/certificate.ts";
+import { certificateOf, clientHello, credentialsFrom, expired, foreign, lab, replaceable, valid } from "../security/tls/lab.ts";
 import { type GuardedApi, startGuardedApi } from "./guarded-api.ts";
 import { startApi, type TestApi } from "./harness.ts";
 

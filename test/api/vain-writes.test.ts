@@ -2,11 +2,11 @@
  * This file tests that renewals and releases which name nothing of their caller's count against its budget, and that real ones get through.
  */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { executeForHolder } from "../../api/holder-writes.ts";
-import { PrincipalBudgets } from "../../api/principal-budgets.ts";
-import { anyone, type Caller } from "../../src/node/service.ts";
+import { executeForHolder } from "../../api/limits/holder-writes.ts";
+import { PrincipalBudgets } from "../../api/limits/principal-budgets.ts";
+import { anyone, type Caller } from "../../src/service/service.ts";
 import { make } from "../machine/machine-fixture.ts";
-import { NodeCluster } from "../node/node-cluster.ts";
+import { NodeCluster } from "../service/node-cluster.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
 import type { Method } from "./harness.ts";
 import { testLimits } from "./limits.ts";

@@ -2,8 +2,8 @@
  * This file makes every kind of token that must not count, for requests and for sockets alike.
  */
 import { expect } from "vitest";
-import { digestOf, thisNode, tokenText } from "../../src/node/service.ts";
-import { newProvider, provider } from "../jwt/provider.ts";
+import { digestOf, thisNode, tokenText } from "../../src/service/service.ts";
+import { newProvider, provider } from "../security/jwt/provider.ts";
 import { type GuardedApi, sendAs } from "./guarded-api.ts";
 import { samples } from "./samples.ts";
 

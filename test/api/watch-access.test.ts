@@ -6,7 +6,7 @@
 import { connect as connectPlain } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { newProvider, newVerifier, provider } from "../jwt/provider.ts";
+import { newProvider, newVerifier, provider } from "../security/jwt/provider.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
 import { voidTokens } from "./void-tokens.ts";
 import { WatchClient } from "./watch-client.ts";

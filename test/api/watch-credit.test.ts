@@ -2,7 +2,7 @@
  * This file tests how far a watch is sent ahead of what its client acknowledged, and when it is asked to.
  */
 import { expect, test } from "vitest";
-import { SendBudget } from "../../api/send-budget.ts";
+import { SendBudget } from "../../api/limits/send-budget.ts";
 import { SharedTail } from "../../api/watch/shared-message.ts";
 import { SocketOutlet } from "../../api/watch/socket-outlet.ts";
 import { WatchCredit } from "../../api/watch/watch-credit.ts";

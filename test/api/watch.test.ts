@@ -3,7 +3,7 @@
  */
 import { connect } from "node:net";
 import { describe, expect, test } from "vitest";
-import { toRevision } from "../../src/node/service.ts";
+import { toRevision } from "../../src/service/service.ts";
 import { send, startApi, type TestApi, until } from "./harness.ts";
 import { WatchClient } from "./watch-client.ts";
 import { configUnder, handshakeWith, untilOk, useWatchApi } from "./watch-fixture.ts";

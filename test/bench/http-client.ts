@@ -4,7 +4,7 @@
  */
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { lab } from "../tls/lab.ts";
+import { lab } from "../security/tls/lab.ts";
 
 /** The status and body of an answer. */
 export type Answer = { readonly status: number; readonly body: string };

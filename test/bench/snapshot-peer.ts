@@ -7,9 +7,9 @@ import { readFileSync } from "node:fs";
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import type { TableWrite } from "../../src/machine/state/tables.ts";
 import { toRevision } from "../../src/machine/types.ts";
-import { realTime } from "../../src/node/real-time.ts";
-import { SnapshotTransfer } from "../../src/node/snapshots/snapshot-transfer.ts";
 import { type SnapshotMeta, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
+import { SnapshotTransfer } from "../../src/replica/snapshots/snapshot-transfer.ts";
+import { realTime } from "../../src/server/real-time.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { HttpTransport } from "../../src/transport/transport.ts";
 

@@ -2,7 +2,7 @@
  * This file runs the verbs for elections, groups, barriers, rollouts, staged changes and the past against one node.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 import { keyholdMain } from "../cluster/test-node.ts";
 import { endAll, keyhold as run } from "./command.ts";
 

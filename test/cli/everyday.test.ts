@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { parse } from "yaml";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import { verbs } from "../../src/cli/verb-list.ts";
-import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 import { must } from "../client/test-cluster-clients.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "keyhold-everyday-"));

@@ -5,7 +5,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 import { until } from "../cluster/until.ts";
 import { endAll, keyhold, Running } from "./command.ts";
 

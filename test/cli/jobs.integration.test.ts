@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
-import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 import { keyholdMain } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
 import { endAll, Running } from "./command.ts";

@@ -4,7 +4,7 @@
 import { createContext, runInContext } from "node:vm";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {

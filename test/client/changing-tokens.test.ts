@@ -3,9 +3,9 @@
  */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type ClientOptions, createClient } from "../../openapi/client/index.ts";
-import { realTime } from "../../src/node/real-time.ts";
+import { realTime } from "../../src/server/real-time.ts";
 import { type GuardedApi, startGuardedApi } from "../api/guarded-api.ts";
-import { provider } from "../jwt/provider.ts";
+import { provider } from "../security/jwt/provider.ts";
 
 let api: GuardedApi;
 beforeAll(async () => {

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createClient, type KeyholdClient, type LiveCache } from "../../openapi/client/index.ts";
 import { ExactNumber, exactJson } from "../../src/base/exact-json.ts";
-import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 
 let cluster: TestCluster;
 let client: KeyholdClient;

@@ -3,7 +3,7 @@
  */
 import { afterAll, beforeAll } from "vitest";
 import { createClient, type KeyholdClient, type Result } from "../../openapi/client/index.ts";
-import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 
 /** Starts a node before the tests of the file that calls this, and returns what makes a client of it. */
 export function withTestCluster(): () => KeyholdClient {

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/at.ts";
-import { keyringOf, newKey } from "../../src/encryption/keyring.ts";
+import { keyringOf, newKey } from "../../src/security/encryption/keyring.ts";
 import { keyhold } from "../cli/command.ts";
 import { privateValue } from "../logged-secrets.ts";
 import { filesWith } from "../storage/files-with.ts";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { createClient } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/at.ts";
 import { refuseSecretsIn } from "../logged-secrets.ts";
-import { lab } from "../tls/lab.ts";
+import { lab } from "../security/tls/lab.ts";
 import { freePorts } from "./ports.ts";
 import { RotatingCaller } from "./rest.ts";
 import { TestNode } from "./test-node.ts";

@@ -6,8 +6,8 @@ import { request as httpRequest } from "node:http";
 import { request as httpsRequest, Agent as TlsAgent } from "node:https";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
-import type { Issued } from "../../src/tls/making/certificate.ts";
-import { certificateOf, lab } from "../tls/lab.ts";
+import type { Issued } from "../../src/security/tls/making/certificate.ts";
+import { certificateOf, lab } from "../security/tls/lab.ts";
 
 /** Writes the certificate of node `id` into `folder`, and returns the settings that name it. */
 export function tlsSettings(folder: string, id: string): Record<string, string> {

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/at.ts";
-import { certificateOf, expired, foreign, lab } from "../tls/lab.ts";
+import { certificateOf, expired, foreign, lab } from "../security/tls/lab.ts";
 import { TestCluster } from "./test-cluster.ts";
 import type { TestNode } from "./test-node.ts";
 import { get, writeCertificate } from "./tls-files.ts";

@@ -4,7 +4,6 @@
 import { metaKey } from "../../src/machine/state/keys.ts";
 import { initialMeta } from "../../src/machine/state/meta.ts";
 import type { TableWrite } from "../../src/machine/state/tables.ts";
-import type { LogWrite } from "../../src/node/ports.ts";
 import {
   type Entry,
   type Membership,
@@ -14,6 +13,7 @@ import {
   toNodeId,
   toTerm,
 } from "../../src/raft/types.ts";
+import type { LogWrite } from "../../src/replica/ports.ts";
 
 /** In a joint phase: two voters, two that were, a learner and one that is to be, one that left. Each must survive. */
 export const membership: Membership = {

@@ -2,8 +2,9 @@
  * This file is the network without a network: a hub that delivers one message at a time, when told to. Same calls, same
  * order of deliveries.
  */
-import type { Network } from "../../src/node/ports.ts";
+
 import type { MemberAddress, Message, NodeId } from "../../src/raft/types.ts";
+import type { Network } from "../../src/replica/ports.ts";
 
 /** What a node does with a message, and with the news that a peer is unreachable. */
 export type MemoryHandlers = {

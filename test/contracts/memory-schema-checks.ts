@@ -1,5 +1,5 @@
 import { err, ok } from "../../src/base/result.ts";
-import type { SchemaChecks } from "../../src/node/ports.ts";
+import type { SchemaChecks } from "../../src/replica/ports.ts";
 import { compileSchema } from "../../src/schemas/validator.ts";
 
 /** Validates within the call, for tests in virtual time. There is no limit on CPU time or memory. */

@@ -4,7 +4,6 @@
  */
 import { assert } from "../../src/base/assert.ts";
 import { type TableReader, type TableWrite, tableNames } from "../../src/machine/state/tables.ts";
-import type { Disk, LogWrite } from "../../src/node/ports.ts";
 import {
   type Entry,
   entryBytes,
@@ -18,6 +17,7 @@ import {
   toLogIndex,
   toTerm,
 } from "../../src/raft/types.ts";
+import type { Disk, LogWrite } from "../../src/replica/ports.ts";
 import { checkLogWrite } from "../../src/storage/log/log-write.ts";
 import { checkTableWrites } from "../../src/storage/writes.ts";
 import { MemoryTables, writeAll } from "./memory-tables.ts";

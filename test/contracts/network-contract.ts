@@ -2,8 +2,8 @@
  * This file is what every Network must do, in memory and over HTTP alike.
  */
 import { afterEach, describe, expect, test } from "vitest";
-import type { Network } from "../../src/node/ports.ts";
 import { type MemberAddress, type Message, type NodeId, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
+import type { Network } from "../../src/replica/ports.ts";
 
 /** One running node's end of the network, with what reached it. */
 export type Endpoint = {

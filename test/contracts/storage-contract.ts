@@ -5,8 +5,8 @@ import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { TableWrite } from "../../src/machine/state/tables.ts";
 import { compareKeys } from "../../src/machine/state/tables.ts";
-import type { Disk, LogWrite } from "../../src/node/ports.ts";
 import { type Entry, type SnapshotMeta, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
+import type { Disk, LogWrite } from "../../src/replica/ports.ts";
 import { appliedAt, baseAt, command, logWrite, membership, noop } from "./entries.ts";
 
 /** One durable state and its storages, one after the other. */

@@ -11,7 +11,7 @@ import { parse } from "yaml";
 import { commandVariables } from "../../src/config/command-variables.ts";
 import { loadConfig } from "../../src/config/config.ts";
 import { configFileEnv, options } from "../../src/config/options.ts";
-import { checkCredentials } from "../../src/tls/credentials.ts";
+import { checkCredentials } from "../../src/security/tls/credentials.ts";
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
 const variables: ReadonlySet<string> = new Set([

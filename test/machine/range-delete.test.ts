@@ -1,9 +1,9 @@
 import { beforeEach, expect, test } from "vitest";
-import { sentChunkBytesMax } from "../../src/composition/limit-relations.ts";
 import { numbersPerRow } from "../../src/machine/limits.ts";
 import { deletionType } from "../../src/machine/rule-keys.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toRevision } from "../../src/machine/types.ts";
+import { sentChunkBytesMax } from "../../src/server/limit-relations.ts";
 import { chunkBytesMax } from "../../src/transport/chunk.ts";
 import { newestTables } from "./histories.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";

@@ -6,8 +6,8 @@ import { isDeepStrictEqual } from "node:util";
 import { assert } from "../../src/base/assert.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import type { TableWrite } from "../../src/machine/state/tables.ts";
-import type { LogWrite } from "../../src/node/ports.ts";
 import { type Entry, type HardState, toLogIndex, toTerm } from "../../src/raft/types.ts";
+import type { LogWrite } from "../../src/replica/ports.ts";
 import type { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { appliedAt, baseAt, command } from "../contracts/entries.ts";
 

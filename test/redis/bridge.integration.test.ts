@@ -6,7 +6,7 @@ import { type BridgeCounts, type BridgeOptions, runBridge } from "../../src/cli/
 import { connectRedis } from "../../src/cli/redis/connection.ts";
 import { Mirror } from "../../src/cli/redis/mirror.ts";
 import { readRedis } from "../../src/cli/redis/redis-entries.ts";
-import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 import { freePorts } from "../cluster/ports.ts";
 import { until } from "../cluster/until.ts";
 import { hasRedisServer, startRedisServer } from "./redis-server.ts";

@@ -7,7 +7,7 @@ import { createClient, type KeyholdClient } from "../../openapi/client/index.ts"
 import { runBridge } from "../../src/cli/redis/bridge.ts";
 import { connectRedis } from "../../src/cli/redis/connection.ts";
 import { readRedis } from "../../src/cli/redis/redis-entries.ts";
-import { createTestCluster, type TestCluster } from "../../src/composition/test-cluster.ts";
+import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 import { freePorts } from "../cluster/ports.ts";
 import { hasRedisServer, startRedisServer } from "./redis-server.ts";
 

@@ -4,8 +4,8 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type Keyring, keyringOf, newKey } from "../../src/encryption/keyring.ts";
 import { type Entry, toLogIndex } from "../../src/raft/types.ts";
+import { type Keyring, keyringOf, newKey } from "../../src/security/encryption/keyring.ts";
 import { openDataKeys } from "../../src/storage/data-keys.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { ensurePrivate } from "../../src/storage/permissions.ts";

@@ -20,8 +20,8 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import type { TableWrite } from "../../src/machine/state/tables.ts";
-import type { LogWrite } from "../../src/node/ports.ts";
 import { toLogIndex, toNodeId } from "../../src/raft/types.ts";
+import type { LogWrite } from "../../src/replica/ports.ts";
 import type { StorageFailure } from "../../src/storage/errors.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 import { writePeerStarts } from "../../src/storage/peer-starts-file.ts";

@@ -5,7 +5,7 @@
 import type { Message, NodeId } from "../../src/raft/types.ts";
 import { MemoryHub } from "../contracts/memory-network.ts";
 import { type Endpoint, networkContract } from "../contracts/network-contract.ts";
-import { credentialsOf } from "../tls/lab.ts";
+import { credentialsOf } from "../security/tls/lab.ts";
 import { openRecorded, until } from "./http-harness.ts";
 
 networkContract("memory", () => {

@@ -5,11 +5,11 @@ import { connect as connectPlain } from "node:net";
 import { connect as connectTls, createServer, type TLSSocket } from "node:tls";
 import { afterEach, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../src/raft/types.ts";
-import { createAuthority, type Issued, issue } from "../../src/tls/making/certificate.ts";
+import { createAuthority, type Issued, issue } from "../../src/security/tls/making/certificate.ts";
 import { askGenesis } from "../../src/transport/genesis.ts";
 import { PeerAgents } from "../../src/transport/peer-connection.ts";
 import type { HttpTransportOptions } from "../../src/transport/transport.ts";
-import { certificateOf, credentialsFrom, credentialsOf, expired, foreign, lab, replaceable, valid } from "../tls/lab.ts";
+import { certificateOf, credentialsFrom, credentialsOf, expired, foreign, lab, replaceable, valid } from "../security/tls/lab.ts";
 import { connect, numbered, openRecorded, type Recorded, testAccess, until } from "./http-harness.ts";
 import { bareRequest } from "./raw-peer.ts";
 

@@ -5,7 +5,7 @@ import { defineConfig } from "vitest/config";
 export default defineConfig({
   test: {
     include: [
-      "test/{composition,encryption,intake,jwt,storage,tls,transport}/**/*.test.ts",
+      "test/{intake,security,server,storage,transport}/**/*.test.ts",
       "test/api/{etcd-watch,intake,refusals,rest,server,tls,watch}.test.ts",
       "test/client/{cluster,host-fetch,transport,watch}.test.ts",
       "test/cluster/kill.test.ts",

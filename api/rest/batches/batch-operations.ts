@@ -6,7 +6,7 @@
 import { unreachable } from "../../../src/base/assert.ts";
 import { extended } from "../../../src/base/extended.ts";
 import { err, type Result } from "../../../src/base/result.ts";
-import { type CallOptions, type ReadOptions, toRevision, type WriteOptions } from "../../../src/node/service.ts";
+import { type CallOptions, type ReadOptions, toRevision, type WriteOptions } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Contract, Schemas } from "../../contract/contract.ts";
 import { keyFault } from "../../contract/key-path.ts";

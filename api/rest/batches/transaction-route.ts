@@ -3,7 +3,7 @@
  */
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { type Condition, toFence, type Write } from "../../../src/node/service.ts";
+import { type Condition, toFence, type Write } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { parseJson } from "../../contract/json-text.ts";

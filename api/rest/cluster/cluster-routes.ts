@@ -3,8 +3,14 @@
  * service decides what may be changed, and what a repeated request means.
  */
 import { err, ok } from "../../../src/base/result.ts";
-import { type AccessRefusal, type Caller, type MembershipChange, type NodeStatus, toNodeId } from "../../../src/node/service.ts";
-import { credentialsOf } from "../../callers.ts";
+import {
+  type AccessRefusal,
+  type Caller,
+  type MembershipChange,
+  type NodeStatus,
+  toNodeId,
+} from "../../../src/service/service.ts";
+import { credentialsOf } from "../../auth/authenticate.ts";
 import type { ApiContext } from "../../context.ts";
 import { type About, changeProblem, refusalProblem, transferProblem } from "../../contract/membership-problem.ts";
 import { clusterShape, memberShape } from "../../contract/wire-format.ts";

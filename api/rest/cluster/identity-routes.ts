@@ -15,7 +15,7 @@ import {
   type TokenView,
   tokenText,
   type WriteOptions,
-} from "../../../src/node/service.ts";
+} from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";

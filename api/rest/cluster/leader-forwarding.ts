@@ -4,11 +4,11 @@
  */
 import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import type { NodeId } from "../../../src/node/service.ts";
-import { credentialsOf } from "../../callers.ts";
+import type { NodeId } from "../../../src/service/service.ts";
+import { credentialsOf } from "../../auth/authenticate.ts";
 import type { ApiContext } from "../../context.ts";
 import { forwardLoop, noLeaderProblem, outcomeUnknownProblem } from "../../contract/problem.ts";
-import { answerAfterMs, timeLimitOf, timeoutHeader } from "../../time-limit.ts";
+import { answerAfterMs, timeLimitOf, timeoutHeader } from "../../http/request-timeout.ts";
 import { addressOf, forwardedBy, forwardedFor } from "../origin.ts";
 import type { Answer } from "../routing.ts";
 

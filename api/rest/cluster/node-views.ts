@@ -1,7 +1,7 @@
 /**
  * This file asks all members how each sees itself, for people who want to see the cluster and can reach one node of it.
  */
-import type { MemberStatus } from "../../../src/node/service.ts";
+import type { MemberStatus } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { clusterShape } from "../../contract/wire-format.ts";

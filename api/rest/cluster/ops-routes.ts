@@ -2,7 +2,7 @@
  * This file answers operators and tools: probes, metrics, the document.
  */
 import { err, ok } from "../../../src/base/result.ts";
-import { readinessOf } from "../../../src/node/service.ts";
+import { readinessOf } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { notReady } from "../../contract/problem.ts";
 import { json, refuse } from "../exchange-options.ts";

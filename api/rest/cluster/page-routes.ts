@@ -5,7 +5,7 @@ import type { Express, Response } from "express";
 import type { ApiContext } from "../../context.ts";
 import { parseTagList } from "../../contract/entity-tags.ts";
 import type { Reply } from "../../contract/reply.ts";
-import type { AppResponse } from "../../native-classes.ts";
+import type { AppResponse } from "../../http/native-classes.ts";
 
 /** Where people are led who ask for nothing, or for a page with a slash after it. Relative, since a proxy may serve us under a path. */
 const detours = { "/": "ui", "/ui/": "../ui", "/docs/": "../docs" } as const;

@@ -3,7 +3,7 @@
  */
 import { createHash } from "node:crypto";
 import { err, ok } from "../../../src/base/result.ts";
-import type { WatchSnapshot } from "../../../src/node/service.ts";
+import type { WatchSnapshot } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { BodyParts } from "../../contract/reply.ts";
 import { endLine, headLine, pageLines } from "../../contract/snapshot-lines.ts";

@@ -2,7 +2,7 @@
  * This file answers POST /v1/add/{key}: a key whose value is a number, and counts.
  */
 import { err, ok } from "../../../src/base/result.ts";
-import { commentBytesMax, commentFault, type Precondition, type WriteOptions } from "../../../src/node/service.ts";
+import { commentBytesMax, commentFault, type Precondition, type WriteOptions } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";

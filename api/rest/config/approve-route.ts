@@ -2,7 +2,7 @@
  * This file approves a staged change: one transaction makes it and takes it from the stage.
  */
 
-import { type ConfigRecord, deletionType, stagedRoot, type Write } from "../../../src/node/service.ts";
+import { type ConfigRecord, deletionType, stagedRoot, type Write } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { keyOf } from "../../contract/labels.ts";
 import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";

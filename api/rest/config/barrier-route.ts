@@ -3,7 +3,7 @@
  */
 import { at } from "../../../src/base/at.ts";
 import { ok, type Result } from "../../../src/base/result.ts";
-import { arrivalAt, type Change, hasReached, roundOf } from "../../../src/node/service.ts";
+import { arrivalAt, type Change, hasReached, roundOf } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { defaulted, json, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";

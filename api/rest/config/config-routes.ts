@@ -18,7 +18,7 @@ import {
   toFence,
   toRevision,
   type WriteOptions,
-} from "../../../src/node/service.ts";
+} from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { matchesRevision } from "../../contract/entity-tags.ts";

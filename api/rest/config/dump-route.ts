@@ -2,7 +2,7 @@
  * This file answers /v1/dump: the keys under a prefix at one revision, one on each line. Memory holds one page of them.
  */
 import { err, ok } from "../../../src/base/result.ts";
-import type { WatchSnapshot } from "../../../src/node/service.ts";
+import type { WatchSnapshot } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { BodyParts } from "../../contract/reply.ts";
 import { configEntryJson } from "../../contract/wire-format.ts";

@@ -3,7 +3,7 @@
  */
 
 import { ok, type Result } from "../../../src/base/result.ts";
-import { type ConfigRecord, type ReadOptions, toRevision } from "../../../src/node/service.ts";
+import { type ConfigRecord, type ReadOptions, toRevision } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { patchJson } from "../../contract/json-patches.ts";

@@ -2,7 +2,7 @@
  * This file turns values that stand in JSON, in a batch or a transaction, into the bytes that are stored.
  */
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { commentBytesMax, commentFault } from "../../../src/node/service.ts";
+import { commentBytesMax, commentFault } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";

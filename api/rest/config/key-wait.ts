@@ -2,11 +2,11 @@
  * This file holds an answer back until a key changes. Such a wait is a watch: it counts as one, and misses nothing.
  */
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { type Caller, type Change, toRevision, type Watch } from "../../../src/node/service.ts";
+import { type Caller, type Change, toRevision, type Watch } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { tooManyOpen } from "../../contract/refused-request.ts";
-import type { AppResponse } from "../../native-classes.ts";
+import type { AppResponse } from "../../http/native-classes.ts";
 import { refuse } from "../exchange-options.ts";
 
 /** What is waited for: a change of `key` after the revision `after` that `isAwaited` takes, for `waitMs` at most. */

@@ -3,7 +3,7 @@
  */
 
 import { err } from "../../../src/base/result.ts";
-import type { ConfigRecord, Precondition, ReadOptions, WriteOptions } from "../../../src/node/service.ts";
+import type { ConfigRecord, Precondition, ReadOptions, WriteOptions } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { invalidRequest, unsupportedMediaType } from "../../contract/problem.ts";
 import { allKeepSpelling } from "../../contract/spelling.ts";

@@ -4,15 +4,15 @@
  */
 import { exactJson, jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import type { ConfigRecord } from "../../../src/node/service.ts";
+import type { ConfigRecord } from "../../../src/service/service.ts";
 import { mergePatch } from "../../contract/json-patches.ts";
 import { parseJson, parseParts } from "../../contract/json-text.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
 import { spelledBytesMax } from "../../contract/spelling.ts";
 import { valueKindOf } from "../../contract/wire-format.ts";
+import type { BodySize } from "../../http/request-body.ts";
 import { type BulkTurns, plainBytesMax } from "../bulk-turns.ts";
 import type { FewAtOnce } from "../few-at-once.ts";
-import type { BodySize } from "../request-body.ts";
 
 /** The turns that one request takes, and the milliseconds that it has left. */
 export type Pace = { readonly bulkTurns: BulkTurns; readonly largeMerges: FewAtOnce; readonly leftMs: () => number };

@@ -1,4 +1,4 @@
-import { type RangeDelete, toRevision } from "../../../src/node/service.ts";
+import { type RangeDelete, toRevision } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { keyOf } from "../../contract/labels.ts";
 import { heavy, json, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";

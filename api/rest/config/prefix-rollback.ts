@@ -17,7 +17,7 @@ import {
   toRevision,
   transactionWritesMax,
   type Write,
-} from "../../../src/node/service.ts";
+} from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { keyOf } from "../../contract/labels.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";

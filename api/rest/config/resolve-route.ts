@@ -4,7 +4,7 @@
  */
 import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { nameBytesMax, nameFault, type ReadOptions, toRevision } from "../../../src/node/service.ts";
+import { nameBytesMax, nameFault, type ReadOptions, toRevision } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { parseParts } from "../../contract/json-text.ts";
 import { type Problem, referenceBroken } from "../../contract/problem.ts";

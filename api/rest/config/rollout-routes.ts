@@ -10,7 +10,7 @@ import {
   labelFault,
   type Rollout,
   rolloutBytesMax,
-} from "../../../src/node/service.ts";
+} from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { commentOf, keyOf } from "../../contract/labels.ts";

@@ -3,7 +3,7 @@
  */
 
 import { err } from "../../../src/base/result.ts";
-import type { AuditView } from "../../../src/node/service.ts";
+import type { AuditView } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { badCursor, decodeCursor, encodeCursor } from "../../contract/cursor.ts";

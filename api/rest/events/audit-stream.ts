@@ -4,7 +4,7 @@
  */
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import type { Caller, ServiceError } from "../../../src/node/service.ts";
+import type { Caller, ServiceError } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import type { BodyStream } from "../../contract/reply.ts";

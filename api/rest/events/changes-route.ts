@@ -3,7 +3,7 @@
  */
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { type ChangeBatch, type Revision, toRevision, type Watch, type WatchTarget } from "../../../src/node/service.ts";
+import { type ChangeBatch, type Revision, toRevision, type Watch, type WatchTarget } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import { batchJson } from "../../contract/change-json.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
@@ -11,9 +11,9 @@ import { tooManyOpen } from "../../contract/refused-request.ts";
 import type { BodyStream } from "../../contract/reply.ts";
 import { endOf } from "../../contract/watch-end.ts";
 import { targetOf } from "../../contract/watch-target.ts";
-import { openWhenReached } from "../../opened-watch.ts";
-import { openInPlace } from "../../places.ts";
-import type { TargetSet } from "../../target-sets.ts";
+import { openInPlace } from "../../limits/places.ts";
+import { openWhenReached } from "../../watch/opened-watch.ts";
+import type { TargetSet } from "../../watch/target-sets.ts";
 import { refuse, timeLeft } from "../exchange-options.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";
 import { openAuditStream } from "./audit-stream.ts";

@@ -3,7 +3,7 @@
  * value is the owner of the hold. So all that is promised of locks holds for them.
  */
 import type { Result } from "../../../src/base/result.ts";
-import { type LockView, toFence, type WriteOptions, waitMsMax } from "../../../src/node/service.ts";
+import { type LockView, toFence, type WriteOptions, waitMsMax } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { BodyOf, Schemas } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";

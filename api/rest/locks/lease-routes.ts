@@ -5,14 +5,14 @@
 import { at } from "../../../src/base/at.ts";
 import { extended } from "../../../src/base/extended.ts";
 import { ok } from "../../../src/base/result.ts";
-import type { WriteOptions } from "../../../src/node/service.ts";
+import type { WriteOptions } from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { ownerOf } from "../../contract/labels.ts";
 import { allLeaseIds, leaseIdOf } from "../../contract/lease-id.ts";
 import { leaseShape, renewalsShape } from "../../contract/wire-format.ts";
-import { executeForHolder } from "../../holder-writes.ts";
+import { executeForHolder } from "../../limits/holder-writes.ts";
 import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
 import { originOf } from "../origin.ts";
 import type { Answer, Exchange, Router } from "../routing.ts";

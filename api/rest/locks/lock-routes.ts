@@ -16,7 +16,7 @@ import {
   toTicket,
   type WriteOptions,
   waitersShownMax,
-} from "../../../src/node/service.ts";
+} from "../../../src/service/service.ts";
 import type { ApiContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
@@ -25,7 +25,7 @@ import { leaseIdOf } from "../../contract/lease-id.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import { tooManyOpen } from "../../contract/refused-request.ts";
 import { lockShape, remaining } from "../../contract/wire-format.ts";
-import { executeForHolder } from "../../holder-writes.ts";
+import { executeForHolder } from "../../limits/holder-writes.ts";
 import { eachItem } from "../body-items.ts";
 import { defaulted, json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
 import { originOf } from "../origin.ts";

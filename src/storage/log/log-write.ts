@@ -1,5 +1,5 @@
 /**
- * This file declares what one write of the log holds. It repeats the type of the node (`src/node/ports.ts`), because this room may not
+ * This file declares what one write of the log holds. It repeats the type of the node (`src/replica/ports.ts`), because this room may not
  * import that one; a test compares the two.
  */
 import { assert } from "../../base/assert.ts";

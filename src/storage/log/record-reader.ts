@@ -3,7 +3,7 @@
  */
 
 import { MalformedBytes } from "../../codec/byte-cursor.ts";
-import type { Cipher } from "../../encryption/keyring.ts";
+import type { Cipher } from "../../security/encryption/keyring.ts";
 import {
   countBlankSectors,
   isBlank,

@@ -34,7 +34,6 @@ import {
   takeEntries,
   takeMembership,
 } from "../../codec/entry-codec.ts";
-import { type Cipher, encryptionBytes } from "../../encryption/keyring.ts";
 import {
   type Entry,
   type HardState,
@@ -45,6 +44,7 @@ import {
   toLogIndex,
   toTerm,
 } from "../../raft/types.ts";
+import { type Cipher, encryptionBytes } from "../../security/encryption/keyring.ts";
 
 /** The smallest unit that a disk writes completely or not at all. */
 export const sectorBytes = 512;

@@ -3,8 +3,9 @@
  * can be torn, because each waits for the one before it; it was not acknowledged, and is left out. Everything else that is not as it was
  * written is damage.
  */
-import type { Cipher } from "../../encryption/keyring.ts";
+
 import { entryBytes, type HardState, toLogIndex } from "../../raft/types.ts";
+import type { Cipher } from "../../security/encryption/keyring.ts";
 import { CorruptRecord } from "../errors.ts";
 import { HeldLog } from "./held-log.ts";
 import type { Place } from "./record-places.ts";

@@ -5,7 +5,6 @@
 
 import { assert } from "../../base/assert.ts";
 import { extended } from "../../base/extended.ts";
-import type { Cipher } from "../../encryption/keyring.ts";
 import {
   type Entry,
   type HardState,
@@ -16,6 +15,7 @@ import {
   toLogIndex,
   toTerm,
 } from "../../raft/types.ts";
+import type { Cipher } from "../../security/encryption/keyring.ts";
 import type { Identity } from "../records.ts";
 import type { LogChange } from "./held-log.ts";
 import type { LogWrite } from "./log-write.ts";

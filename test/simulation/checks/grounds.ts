@@ -3,8 +3,9 @@
  * once: a read that nobody confirmed is stale only when another leader has just committed. Here the act alone is a finding.
  * Not seen are the reads of a leader itself, which are no messages, and a quarantine that a snapshot ends.
  */
-import type { LogWrite } from "../../../src/node/ports.ts";
+
 import { type Entry, type LostLog, type Message, toLogIndex } from "../../../src/raft/types.ts";
+import type { LogWrite } from "../../../src/replica/ports.ts";
 import type { NodeView } from "../world/node-view.ts";
 import type { CheckName, Report } from "./finding.ts";
 

@@ -4,7 +4,6 @@
 import { describe, expect, test } from "vitest";
 import { at } from "../../../src/base/at.ts";
 import type { TableWrite } from "../../../src/machine/state/tables.ts";
-import type { LogWrite } from "../../../src/node/ports.ts";
 import {
   type Entry,
   type HardState,
@@ -17,6 +16,7 @@ import {
   toNodeId,
   toTerm,
 } from "../../../src/raft/types.ts";
+import type { LogWrite } from "../../../src/replica/ports.ts";
 import type { NodeView } from "../world/node-view.ts";
 import { findingText, type Report } from "./finding.ts";
 import { Invariants } from "./invariants.ts";

@@ -7,8 +7,8 @@
 import { assert, unreachable } from "../../../src/base/assert.ts";
 import { at } from "../../../src/base/at.ts";
 import type { TableWrite } from "../../../src/machine/state/tables.ts";
-import type { LogWrite } from "../../../src/node/ports.ts";
 import type { Entry, HardState, Message, SnapshotMeta } from "../../../src/raft/types.ts";
+import type { LogWrite } from "../../../src/replica/ports.ts";
 import type { InvariantWorld, NodeView } from "../world/node-view.ts";
 import { claimOf } from "./claims.ts";
 import type { CheckName } from "./finding.ts";

@@ -4,7 +4,7 @@
 import { unreachable } from "../../../src/base/assert.ts";
 import type { Result } from "../../../src/base/result.ts";
 import type { Refusal } from "../../../src/machine/command.ts";
-import type { ServiceError } from "../../../src/node/service.ts";
+import type { ServiceError } from "../../../src/service/service.ts";
 
 /** The end of a call, as its client sees it. */
 export type ClientAnswer<Value> =

@@ -7,7 +7,7 @@ import { problems } from "../../../openapi/generated/problems.ts";
 import { assert } from "../../../src/base/assert.ts";
 import type { Answers, CommandBody, Precondition, Refusal } from "../../../src/machine/command.ts";
 import { type LeaseId, parseLeaseId, toFence, toRevision, toTicket } from "../../../src/machine/types.ts";
-import type { StorePosition } from "../../../src/node/service.ts";
+import type { StorePosition } from "../../../src/service/service.ts";
 import type { ClientAnswer } from "./client-answer.ts";
 
 /** A request without its host. */

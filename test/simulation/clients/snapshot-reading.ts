@@ -3,7 +3,7 @@
  * the same snapshot at its side, from whom it takes pages that it need not read itself.
  */
 import type { ConfigEntry, LeaseView, LockView, QueryRefusal } from "../../../src/machine/query.ts";
-import type { WatchSnapshot } from "../../../src/node/service.ts";
+import type { WatchSnapshot } from "../../../src/service/service.ts";
 import type { RandomStream } from "../world/random.ts";
 
 /** All that a snapshot showed. */

@@ -4,7 +4,7 @@
  */
 import { anyone } from "../../../src/machine/caller.ts";
 import type { ChangeBatch, WatchTarget } from "../../../src/machine/change.ts";
-import type { Watch } from "../../../src/node/service.ts";
+import type { Watch } from "../../../src/service/service.ts";
 import type { Report } from "../checks/finding.ts";
 import type { SnapshotRecord } from "../checks/snapshot-checks.ts";
 import type { WatchRecord } from "../checks/watch-checks.ts";

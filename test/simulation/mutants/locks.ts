@@ -6,7 +6,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A stale clock reading lets cluster time run fast, so leases expire early.",
     edits: [
       {
-        file: "src/node/driver.ts",
+        file: "src/replica/driver.ts",
         find: 'inputs.unshift({ kind: "clock", monotonicMs: clock.monotonicMs(), wallTimeMs: clock.wallTimeMs() });',
         replace:
           'const memory = this as { readMs?: number };\n    if (memory.readMs === undefined || inputs.some((input) => input.kind === "tick")) memory.readMs = clock.monotonicMs();\n    inputs.unshift({ kind: "clock", monotonicMs: memory.readMs, wallTimeMs: clock.wallTimeMs() });',

@@ -258,7 +258,7 @@ export const raftMutants: readonly Mutant[] = [
     why: "A read is served before its read index is applied.",
     edits: [
       {
-        file: "src/node/waits/reads.ts",
+        file: "src/replica/read-index.ts",
         find: "if (index <= appliedIndex) for",
         replace: "if (index <= appliedIndex + 1000) for",
       },
@@ -297,7 +297,7 @@ export const raftMutants: readonly Mutant[] = [
     why: "A proposal is repeated while its first copy can still commit.",
     edits: [
       {
-        file: "src/node/writes/proposals.ts",
+        file: "src/replica/proposals.ts",
         find: "pending.placedIn >= term) continue;",
         replace: "pending.placedIn > term) continue;",
       },

@@ -6,7 +6,7 @@ export const storageMutants: readonly Mutant[] = [
     why: "A group commit stores the older of two hard states.",
     edits: [
       {
-        file: "src/node/writes/pending-write.ts",
+        file: "src/replica/pending-write.ts",
         find: "persist.hardState ?? this.#hardState;",
         replace: "this.#hardState ?? persist.hardState;",
       },
@@ -17,7 +17,7 @@ export const storageMutants: readonly Mutant[] = [
     why: "The applied index reaches the disk without the state that it describes.",
     edits: [
       {
-        file: "src/node/writes/state-writer.ts",
+        file: "src/replica/checkpointer.ts",
         find: "this.#disk.writeTables(sealed.writes, () => {",
         replace:
           'const rows = sealed.appliedIndex % 2 === 0 ? sealed.writes : sealed.writes.filter(({ table }) => table !== "meta");\n    this.#disk.writeTables(rows, () => {',
@@ -29,7 +29,7 @@ export const storageMutants: readonly Mutant[] = [
     why: "The state on disk contains entries that the log on disk lacks.",
     edits: [
       {
-        file: "src/node/writes/state-writer.ts",
+        file: "src/replica/checkpointer.ts",
         find: "if (sealed === undefined || this.#disk.log.term(sealed.appliedIndex) !== sealed.appliedTerm) return;",
         replace: "if (sealed === undefined) return;",
       },
@@ -38,10 +38,10 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: "log-compacted-too-far",
     why: "The log no longer covers the loss of the newest LMDB transaction.",
-    caughtBy: "test/node/disk-writer.test.ts",
+    caughtBy: "test/service/disk-writer.test.ts",
     edits: [
       {
-        file: "src/node/writes/state-writer.ts",
+        file: "src/replica/checkpointer.ts",
         find: "this.#cuttableIndex = this.#durableAppliedIndex;\n      this.#durableAppliedIndex = sealed.appliedIndex;",
         replace: "this.#durableAppliedIndex = sealed.appliedIndex;\n      this.#cuttableIndex = this.#durableAppliedIndex;",
       },
@@ -52,7 +52,7 @@ export const storageMutants: readonly Mutant[] = [
     why: "A snapshot of the state on disk claims the index of the state in memory.",
     edits: [
       {
-        file: "src/node/driver.ts",
+        file: "src/replica/driver.ts",
         find: "this.#raft.snapshotMetaAt(this.#writer.durableAppliedIndex);",
         replace: "this.#raft.snapshotMetaAt(this.#appliedIndex);",
       },
@@ -77,10 +77,10 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: "snapshot-mixes-two-transfers",
     why: "A snapshot is assembled from the chunks of two transfers.",
-    caughtBy: "test/node/snapshot-transfer.test.ts",
+    caughtBy: "test/service/snapshot-transfer.test.ts",
     edits: [
       {
-        file: "src/node/snapshots/snapshot-transfer.ts",
+        file: "src/replica/snapshots/snapshot-transfer.ts",
         find: 'if (receiving.kind !== "receiving" || receiving.transferId !== header.transferId) {',
         replace: 'if (receiving.kind !== "receiving") {',
       },

@@ -2,7 +2,7 @@
  * This file is the clocks of one node: a monotonic one that runs at its own rate, and a wall clock that jumps. Both are
  * functions of virtual time, which plays the part of real time in every promise about time.
  */
-import type { Clock } from "../../../src/node/ports.ts";
+import type { Clock } from "../../../src/replica/ports.ts";
 import type { RandomStream } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 

@@ -5,8 +5,8 @@
  */
 import { assert } from "../../../src/base/assert.ts";
 import type { TableReader, TableWrite } from "../../../src/machine/state/tables.ts";
-import type { Disk, LogWrite } from "../../../src/node/ports.ts";
 import { type Entry, type HardState, type LogReader, type SnapshotMeta, toLogIndex, toTerm } from "../../../src/raft/types.ts";
+import type { Disk, LogWrite } from "../../../src/replica/ports.ts";
 import { bytesOf } from "../../contracts/memory-storage.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { ImageLog } from "./image-log.ts";

@@ -1,7 +1,7 @@
 /**
  * This file is a disk as one process sees it: the same disk, but the end of a write reaches that process only.
  */
-import type { Disk } from "../../../src/node/ports.ts";
+import type { Disk } from "../../../src/replica/ports.ts";
 
 /** Begins a write and passes its end on to those who may still hear it. */
 type Guard = (begin: (done: () => void) => void, done: () => void) => void;

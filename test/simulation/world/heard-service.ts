@@ -2,7 +2,7 @@
  * This file is the service as the API of a simulated process sees it: whenever it settles a promise or calls back, something may go on in the
  * streams of the API, which must have ended before the next thing happens.
  */
-import type { KeyholdService } from "../../../src/node/service.ts";
+import type { KeyholdService } from "../../../src/service/service.ts";
 
 /** `service`, which says `touched` before the API hears from it. */
 export function heardService(service: KeyholdService, touched: () => void): KeyholdService {

@@ -5,7 +5,7 @@
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import type { Assembly } from "../../../api/assembly.ts";
-import type { AppResponse } from "../../../api/native-classes.ts";
+import type { AppResponse } from "../../../api/http/native-classes.ts";
 import { assert } from "../../../src/base/assert.ts";
 
 /** A connection whose other end takes everything at once. */

@@ -3,7 +3,6 @@
  */
 import { describe, expect, test } from "vitest";
 import { at } from "../../../src/base/at.ts";
-import type { LogWrite } from "../../../src/node/ports.ts";
 import {
   type Entry,
   type Membership,
@@ -14,6 +13,7 @@ import {
   toNodeId,
   toTerm,
 } from "../../../src/raft/types.ts";
+import type { LogWrite } from "../../../src/replica/ports.ts";
 import { shrink } from "../shrink.ts";
 import { ClockModel } from "./clock-model.ts";
 import { calmDisk, DiskModel, type DiskRates } from "./disk-model.ts";

@@ -4,10 +4,10 @@
 
 import type { CallNode, NodeCall } from "../../../api/ports.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
-import type { ProtocolFault } from "../../../src/node/driver-options.ts";
-import type { KeyholdNode, NodeOptions } from "../../../src/node/node.ts";
-import { type StateWriteLimits, stateWriteLimits } from "../../../src/node/writes/state-writer.ts";
 import type { Membership, NodeId, Role, Term } from "../../../src/raft/types.ts";
+import { type StateWriteLimits, stateWriteLimits } from "../../../src/replica/checkpointer.ts";
+import type { ProtocolFault } from "../../../src/replica/driver-options.ts";
+import type { KeyholdNode, NodeOptions } from "../../../src/service/node.ts";
 import type { FirstMember, GenesisAnswer } from "../../../src/transport/genesis.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Invariants } from "../checks/invariants.ts";

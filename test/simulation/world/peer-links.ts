@@ -3,8 +3,8 @@
  * reported to them, is decided by the production code; here it is given a folder, a clock, and streams.
  */
 import { createStartKeeper, type StartKeeper, type StartKeeperOptions } from "../../../src/bootstrap/start-keeper.ts";
-import type { KeyholdNode } from "../../../src/node/node.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
+import type { KeyholdNode } from "../../../src/service/node.ts";
 import type { Admission, Claim } from "../../../src/transport/claim.ts";
 import { StartExchange } from "../../../src/transport/start-exchange.ts";
 

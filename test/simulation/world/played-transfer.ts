@@ -1,7 +1,9 @@
 /**
  * This file runs the production transfer of states in a simulated process: on its disk, over the simulated network, by its clock.
  */
-import type { Clock, Snapshots, Timers } from "../../../src/node/ports.ts";
+
+import type { NodeId } from "../../../src/raft/types.ts";
+import type { Clock, Snapshots, Timers } from "../../../src/replica/ports.ts";
 import {
   type ChunkAnswer,
   type SnapshotChannel,
@@ -9,8 +11,7 @@ import {
   type SnapshotTransferEvents,
   type SnapshotTransferOptions,
   type TransferEvent,
-} from "../../../src/node/snapshots/snapshot-transfer.ts";
-import type { NodeId } from "../../../src/raft/types.ts";
+} from "../../../src/replica/snapshots/snapshot-transfer.ts";
 import type { RunOptions } from "../faults/plan.ts";
 import type { DiskModel } from "./disk-model.ts";
 import type { Scheduler } from "./scheduler.ts";

@@ -4,7 +4,7 @@
  */
 import type { Established } from "../../../src/bootstrap/establish.ts";
 import type { FolderRecords } from "../../../src/bootstrap/folder-records.ts";
-import type { Timers } from "../../../src/node/ports.ts";
+import type { Timers } from "../../../src/replica/ports.ts";
 import { DiedAtWrite } from "./folder.ts";
 import type { NodeWorld, Process } from "./node-world.ts";
 import { PeerLinks, type SimRun } from "./peer-links.ts";

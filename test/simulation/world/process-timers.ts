@@ -1,7 +1,7 @@
 /**
  * This file is the timers of one simulated process, by the clock of its machine.
  */
-import type { Clock, Timers } from "../../../src/node/ports.ts";
+import type { Clock, Timers } from "../../../src/replica/ports.ts";
 import type { Scheduler, Timer } from "./scheduler.ts";
 
 /** What the timers of a process use of its machine. */

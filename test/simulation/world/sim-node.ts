@@ -5,8 +5,8 @@
 import { assert } from "../../../src/base/assert.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
-import type { KeyholdNode } from "../../../src/node/node.ts";
 import type { Membership, Message, NodeId, Role } from "../../../src/raft/types.ts";
+import type { KeyholdNode } from "../../../src/service/node.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 import type { GenesisAnswer } from "../../../src/transport/genesis.ts";
 import { addressOf } from "../faults/operators.ts";

@@ -4,10 +4,10 @@
  */
 
 import type { Established } from "../../../src/bootstrap/establish.ts";
-import { KeyholdNode, type NodeEvents } from "../../../src/node/node.ts";
-import type { Disk } from "../../../src/node/ports.ts";
 import type { RaftStatus, RaftView } from "../../../src/raft/node.ts";
 import { type Membership, type Message, toLogIndex, toNodeId } from "../../../src/raft/types.ts";
+import type { Disk } from "../../../src/replica/ports.ts";
+import { KeyholdNode, type NodeEvents } from "../../../src/service/node.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 import { faultOf } from "../../../src/storage/tables-and-log.ts";
 import type { GenesisAnswer } from "../../../src/transport/genesis.ts";

@@ -2,8 +2,9 @@
  * This file is the way of whole states between simulated machines, chunk by chunk: requests beside the streams, each of which may be
  * lost, or answered in vain, or come again much later. Now and then all that was sent of a state comes again.
  */
-import type { ChunkAnswer, ChunkHeader } from "../../../src/node/snapshots/snapshot-transfer.ts";
+
 import type { NodeId } from "../../../src/raft/types.ts";
+import type { ChunkAnswer, ChunkHeader } from "../../../src/replica/snapshots/snapshot-transfer.ts";
 import type { CallsWorld } from "./cluster-calls.ts";
 import type { Process } from "./node-world.ts";
 import type { SimNode } from "./sim-node.ts";

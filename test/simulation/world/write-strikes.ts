@@ -2,7 +2,7 @@
  * This file is the disk as one process sees it: calls back into that process only, and may take it along at a write.
  */
 import { assert } from "../../../src/base/assert.ts";
-import type { Disk } from "../../../src/node/ports.ts";
+import type { Disk } from "../../../src/replica/ports.ts";
 import type { DiskModel } from "./disk-model.ts";
 import { GuardedDisk } from "./guarded-disk.ts";
 import type { NodeWorld, Process } from "./node-world.ts";

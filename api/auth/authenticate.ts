@@ -1,0 +1,59 @@
+/**
+ * This file finds out who sends a request: by its token or JWT, or else by the certificate of its connection.
+ */
+import type { IncomingMessage } from "node:http";
+import { err, ok, type Result } from "../../src/base/result.ts";
+import { callerClientOf, callerNodeOf } from "../../src/security/tls/verified-callers.ts";
+import { anyone, type Caller } from "../../src/service/service.ts";
+import type { ApiContext } from "../context.ts";
+import { type Problem, serviceProblem } from "../contract/problem.ts";
+
+/** Whether this node asks its callers who they are. */
+export type Authentication = "off" | "required";
+
+/** The header in which a node names the principal for which it forwards a request, when that came with a certificate. */
+const forwardedPrincipal = "keyhold-forwarded-principal";
+
+/**
+ * The caller that a header or a handshake names, or why it is refused. `credentials` are as in `Authorization`; without any, the certificate
+ * with which `request` came counts. Without identity there is nothing to wait for.
+ */
+export function callerOf(
+  credentials: string | undefined,
+  request: Pick<IncomingMessage, "headers" | "socket"> | null,
+  { auth, service, jwts, resumptions }: Pick<ApiContext, "auth" | "service" | "jwts" | "resumptions">,
+  timeoutMs: number,
+): Result<Caller, Problem> | Promise<Result<Caller, Problem>> {
+  if (auth === "off") return ok(anyone);
+  const token = /^bearer +(\S+)$/i.exec(credentials ?? "")?.[1];
+  const certified = credentials === undefined && request !== null ? certifiedIn(request, service) : undefined;
+  const proof = certified === undefined ? (token ?? "") : { certified };
+  // Our own tokens have no dot.
+  const verified = token?.includes(".") ? jwts?.verify(token, request?.socket) : undefined;
+  const identified =
+    verified?.then((jwt) => (jwt.ok ? service.identify(jwt.value, { timeoutMs }) : jwt)) ??
+    service.identify(proof, { timeoutMs });
+  return resumptions.callers.after(identified).then((found) => (found.ok ? found : err(serviceProblem(found.error, 0))));
+}
+
+/** The headers by which another node recognizes the caller of `request`. */
+export function credentialsOf(
+  request: IncomingMessage,
+  { service }: Pick<ApiContext, "service">,
+): Readonly<Record<string, string>> {
+  const { authorization } = request.headers;
+  if (authorization !== undefined) return { authorization };
+  const certified = certifiedIn(request, service);
+  return certified === undefined ? {} : { [forwardedPrincipal]: certified };
+}
+
+/** The principal named by the client's certificate. Only a member, identified by its certificate, can forward another's. */
+function certifiedIn(
+  { headers, socket }: Pick<IncomingMessage, "headers" | "socket">,
+  service: ApiContext["service"],
+): string | undefined {
+  const forwarded = headers[forwardedPrincipal];
+  const node = typeof forwarded === "string" ? callerNodeOf(socket) : undefined;
+  const isMember = node !== undefined && service.status().members.some(({ id }) => id === node);
+  return isMember ? String(forwarded) : callerClientOf(socket);
+}

@@ -1,0 +1,34 @@
+/**
+ * CORS for the origins that hosts.ts allows. Credentials are never allowed: a page authenticates with a token that it sends
+ * itself, so the browser adds nothing on its behalf.
+ */
+import type { Reply } from "../contract/reply.ts";
+import type { AppRequest } from "./native-classes.ts";
+
+const exposed = [
+  ...["Allow", "ETag", "Location", "Retry-After", "WWW-Authenticate", "Keyhold-Consistency", "Keyhold-Leader"],
+  ...["Keyhold-Position", "Keyhold-Request-Id", "Keyhold-Revision", "Keyhold-Served-By", "Keyhold-Staleness-Ms"],
+  ...["Keyhold-Store", "Keyhold-Term"],
+].join(", ");
+
+/** The header lines that let a page of an allowed origin read the response. Empty for any other request. */
+export function corsLines(request: AppRequest | undefined): string {
+  const origin = request?.allowedOrigin;
+  if (origin === undefined) return "";
+  return `Access-Control-Allow-Origin: ${origin}\r\nAccess-Control-Expose-Headers: ${exposed}\r\nVary: Origin\r\n`;
+}
+
+/** The response to a preflight from an allowed origin, or undefined for any other request. A preflight carries no token. */
+export function preflightReply({ method, headers, allowedOrigin }: AppRequest): Reply | undefined {
+  if (method !== "OPTIONS" || allowedOrigin === undefined || headers["access-control-request-method"] === undefined)
+    return undefined;
+  const requested = headers["access-control-request-headers"] ?? "";
+  return {
+    status: 204,
+    headers: [
+      ...["Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, PATCH, DELETE", "Access-Control-Max-Age", "600"],
+      ...(/^[\w, .-]+$/.test(requested) ? ["Access-Control-Allow-Headers", requested] : []),
+    ],
+    body: "",
+  };
+}

@@ -1,0 +1,75 @@
+/**
+ * Stands in for the API while a node waits to form or join a cluster, so that probes and `keyhold doctor` can see the cause. `/livez` is 200
+ * and `/readyz` is 503 `not_ready`. Everything else is 503 `no_leader`, which makes clients retry on another node.
+ */
+import { createServer, type IncomingMessage } from "node:http";
+import { UnprovenConnections } from "../../src/intake/unproven-connections.ts";
+import { putTlsBefore } from "../../src/security/tls/tls-port.ts";
+import { defaultApiLimits } from "../context.ts";
+import { noLeaderProblem, notReady, problemReply } from "../contract/problem.ts";
+import type { Reply } from "../contract/reply.ts";
+import { jsonHeaders } from "../rest/respond.ts";
+import { type ListenOptions, listen } from "./listen.ts";
+import type { ApiTls } from "./tls-listener.ts";
+
+const connectionsMax = 256;
+
+export type WaitingServer = {
+  /** Sets the cause. The first call opens the port. */
+  show(cause: string): void;
+  /** Resolves when the port is free. */
+  close(): Promise<void>;
+};
+
+export function createWaitingServer(options: {
+  readonly listen: ListenOptions;
+  readonly tls: ApiTls | undefined;
+  readonly onListenFailed: (error: unknown) => void;
+}): WaitingServer {
+  const { handshakes, headersTimeoutMs } = defaultApiLimits;
+  let cause = "";
+  let listening: Promise<unknown> | undefined;
+  const server = createServer((request, response) => {
+    const { status, headers, body } = replyTo(request, cause);
+    response.writeHead(status, [...headers, "Connection", "close"]).end(body);
+  });
+  server.maxConnections = connectionsMax;
+  server.timeout = headersTimeoutMs;
+  const waiting = new UnprovenConnections(handshakes);
+  return {
+    show(next) {
+      cause = next;
+      if (listening !== undefined) return;
+      if (options.tls !== undefined) {
+        putTlsBefore(server, {
+          ...options.tls,
+          versionMin: "TLSv1.2",
+          handshakeMsMax: headersTimeoutMs,
+          waiting,
+          refuse: () => undefined,
+          onPlain: (socket) => socket.destroy(),
+          onWrongCertificate: (socket) => socket.destroy(),
+          onFailed: () => undefined,
+        });
+      }
+      listening = listen(server, options.listen).catch(options.onListenFailed);
+    },
+    async close() {
+      await listening;
+      if (!server.listening) return;
+      await new Promise((resolve) => {
+        server.close(resolve);
+        server.closeAllConnections();
+        waiting.closeAll();
+      });
+    },
+  };
+}
+
+function replyTo({ url = "" }: IncomingMessage, cause: string): Reply {
+  const [path, query] = url.split("?");
+  if (path === "/livez") return { status: 200, headers: jsonHeaders, body: JSON.stringify({ status: "ok" }) };
+  if (path !== "/readyz") return problemReply(noLeaderProblem(cause));
+  const checks = new URLSearchParams(query).has("verbose") ? [{ name: "formation", ok: false, detail: cause }] : undefined;
+  return problemReply(notReady(`formation: ${cause}`, checks));
+}

@@ -1,0 +1,162 @@
+/**
+ * This file writes to disk: one write of the log at a time, and what was ordered while it was under way goes into the next one, up to
+ * some megabytes. The state follows on its own (`state-writer.ts`); a snapshot replaces both, and nothing else is written meanwhile.
+ */
+import { assert } from "../base/assert.ts";
+import type { StagedTables } from "../machine/state/staged-tables.ts";
+import { type Effect, entryBytes, type LogIndex, type SnapshotMeta } from "../raft/types.ts";
+import { type StateEntriesMax, type StateWriteLimits, StateWriter } from "./checkpointer.ts";
+import { PendingWrite } from "./pending-write.ts";
+import type { Disk } from "./ports.ts";
+
+/** What the writer reports, each within the completion of a write. */
+export type DiskWriterEvents = {
+  /** A write ended: what waited for the disk may go on. */
+  readonly onWritten: () => void;
+  /** All orders up to `sequence` are on disk. */
+  readonly onPersisted: (sequence: number) => void;
+  /** A snapshot is the whole state now. Called before its `onPersisted`. */
+  readonly onInstalled: (snapshot: SnapshotMeta) => void;
+};
+
+/** What was written since the start: how much shares a write shows how well a node gathers. */
+export type Written = {
+  readonly logWrites: number;
+  readonly logEntries: number;
+  readonly stateWrites: number;
+  readonly stateRows: number;
+};
+
+type Persist = Extract<Effect, { readonly kind: "persist" }>;
+
+/**
+ * Bytes of the entries that orders may have to share a write. A disk from which nothing comes back for an election timeout costs a leader its place,
+ * so however much is ordered, something must come back sooner.
+ */
+const sharedBytesMax = 2 * 1024 * 1024;
+
+/** Writes log and state to the disk. */
+export class DiskWriter {
+  readonly #disk: Disk;
+  readonly #events: DiskWriterEvents;
+  readonly #state: StateWriter;
+  /** In order. */
+  #orders: Persist[] = [];
+  #cut: SnapshotMeta | undefined;
+  #writing = false;
+  #installing = false;
+  #stopped = false;
+  #logWrites = 0;
+  #logEntries = 0;
+
+  constructor(
+    ports: { readonly disk: Disk; readonly tables: StagedTables },
+    options: { readonly stateWrites: StateWriteLimits & StateEntriesMax; readonly events: DiskWriterEvents },
+  ) {
+    const { stateWrites, events } = options;
+    this.#disk = ports.disk;
+    this.#state = new StateWriter(ports, stateWrites);
+    this.#events = events;
+  }
+
+  /** The applied index of the state on disk. */
+  get durableAppliedIndex(): LogIndex {
+    return this.#state.durableAppliedIndex;
+  }
+
+  /** The log may be cut up to here. */
+  get cuttableIndex(): LogIndex {
+    return this.#state.cuttableIndex;
+  }
+
+  get written(): Written {
+    return { logWrites: this.#logWrites, logEntries: this.#logEntries, ...this.#state.written };
+  }
+
+  /** Takes a persist effect of the core. */
+  order(persist: Persist): void {
+    this.#orders.push(persist);
+    // It replaces the log, which needs no cut then.
+    if (persist.snapshot !== undefined) this.#cut = undefined;
+  }
+
+  /** Orders the log to be cut; the core must not read below any more. */
+  compact(base: SnapshotMeta): void {
+    const { lastIncludedIndex: index } = base;
+    assert(index <= this.cuttableIndex, `a cut at ${index}, but the state may go back to ${this.cuttableIndex}`);
+    this.#cut = base;
+  }
+
+  /** To be called once a tick: changed state is written when it has waited long enough. */
+  tick(nowMs: number): void {
+    this.#state.tick(nowMs);
+  }
+
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  /** Starts what waits and can be written now. */
+  write(): void {
+    if (this.#stopped || this.#installing) return;
+    const snapshot = this.#orders.findLast((order) => order.snapshot !== undefined)?.snapshot;
+    if (snapshot === undefined) this.#state.write(() => this.#ended());
+    if (this.#writing || (this.#orders.length === 0 && this.#cut === undefined)) return;
+    if (snapshot === undefined) this.#writeLog();
+    // Else the end of the state's write comes back here.
+    else if (!this.#state.isWriting) this.#install(snapshot);
+  }
+
+  #writeLog(): void {
+    const pending = this.#take(sharedBytesMax);
+    const { write } = pending;
+    this.#logWrites += 1;
+    this.#logEntries += write.entries.length;
+    this.#disk.writeLog(write, () => {
+      this.#writing = false;
+      if (this.#stopped) return;
+      if (pending.sequence !== undefined) this.#events.onPersisted(pending.sequence);
+      this.#ended();
+    });
+  }
+
+  #install(snapshot: SnapshotMeta): void {
+    const pending = this.#take(Number.POSITIVE_INFINITY);
+    this.#installing = true;
+    const { hardState, entries } = pending.write;
+    this.#disk.installSnapshot({ hardState, entries }, () => {
+      this.#writing = false;
+      this.#installing = false;
+      if (this.#stopped) return;
+      this.#state.replaced(snapshot.lastIncludedIndex);
+      this.#events.onInstalled(snapshot);
+      if (pending.sequence !== undefined) this.#events.onPersisted(pending.sequence);
+      this.#ended();
+    });
+  }
+
+  /** One write of the next orders: the first one, and those that fit into `bytesMax` with it. */
+  #take(bytesMax: number): PendingWrite {
+    const pending = new PendingWrite();
+    let bytes = 0;
+    let taken = 0;
+    for (const order of this.#orders) {
+      bytes += order.entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
+      if (taken > 0 && bytes > bytesMax) break;
+      pending.add(order);
+      taken += 1;
+    }
+    this.#orders = this.#orders.slice(taken);
+    if (this.#cut !== undefined) pending.compact(this.#cut);
+    this.#cut = undefined;
+    this.#writing = true;
+    return pending;
+  }
+
+  #ended(): void {
+    if (this.#stopped) return;
+    this.#events.onWritten();
+    // At once, not with the next turn: the disk should never wait.
+    this.write();
+  }
+}

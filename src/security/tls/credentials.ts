@@ -1,0 +1,123 @@
+/**
+ * This file checks a certificate, its key and a CA before a node uses them, so that a wrong file is reported by the one who has it, and not by all
+ * who are called or call.
+ */
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { err, ok, type Result } from "../../base/result.ts";
+import { nodeIn, urisIn } from "./certificate-names.ts";
+import { trialHandshake } from "./trial-handshake.ts";
+import type { WatchedFiles } from "./watched-files.ts";
+
+/** The contents of the files, in PEM. */
+export type CredentialTexts = {
+  /** The certificate, perhaps followed by those between it and the CA. */
+  readonly cert: string;
+  readonly key: string;
+  /** Who signs the certificates that others show here; several may follow each other while one takes the place of another. */
+  readonly ca?: string;
+};
+
+/** What was checked and can be used, from one moment to the other: milliseconds since 1970. */
+export type Credentials = CredentialTexts & {
+  readonly startsAtMs: number;
+  /** When the certificate, or one that vouches for it, expires first. */
+  readonly endsAtMs: number;
+};
+
+/** Credentials that may be replaced while they are in use. */
+export type ReplaceableCredentials = Pick<WatchedFiles<Credentials>, "current" | "onChange">;
+
+type Validity = Pick<Credentials, "startsAtMs" | "endsAtMs">;
+
+const timeErrors: ReadonlySet<string> = new Set(["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"]);
+const notSigned = "it is not signed by the cluster's CA, or an intermediate certificate is missing from its file";
+const explanations: Readonly<Record<string, string>> = {
+  UNABLE_TO_GET_ISSUER_CERT:
+    "the CA file has an intermediate CA without its root. Mark it as trusted with `openssl x509 -addtrust serverAuth -addtrust clientAuth`, or append the root",
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: notSigned,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: notSigned,
+  SELF_SIGNED_CERT_IN_CHAIN: notSigned,
+  DEPTH_ZERO_SELF_SIGNED_CERT: notSigned,
+  CERT_SIGNATURE_FAILURE: notSigned,
+  INVALID_PURPOSE:
+    "it needs the extended key usage serverAuth, a peer certificate also needs clientAuth, and its issuers must be CAs that allow them",
+};
+
+/**
+ * Resolves with the credentials, or with what is wrong with them. With `nodeId`, the certificate must name this node and pass the mutual TLS
+ * handshake between nodes. Credentials that are expired or not yet valid are returned; `timeFault` reports that.
+ */
+export async function checkCredentials(given: CredentialTexts, nodeId?: string): Promise<Result<Credentials, string>> {
+  // OpenSSL silently skips a certificate after a byte order mark, which concatenated files have in the middle.
+  const clean = (text: string) => text.replaceAll("\uFEFF", "");
+  const texts = { cert: clean(given.cert), key: clean(given.key), ...(given.ca === undefined ? {} : { ca: clean(given.ca) }) };
+  const found = certificatesIn(texts.cert);
+  if (!found.ok) return err(`the certificate cannot be read: ${found.error}`);
+  const [own] = found.value;
+  if (own === undefined) return err("no PEM certificate found (-----BEGIN CERTIFICATE-----)");
+  const authorities = certificatesIn(texts.ca ?? "");
+  if (!authorities.ok) return err(`the CA cannot be read: ${authorities.error}`);
+  if (texts.ca !== undefined && authorities.value.length === 0)
+    return err("no PEM certificate found in the CA file (-----BEGIN CERTIFICATE-----)");
+  const named = nodeIn(urisIn(own.subjectAltName));
+  if (nodeId !== undefined && named !== nodeId) {
+    const whose = named === undefined ? "names no node" : `belongs to node ${named}`;
+    return err(`the certificate ${whose}: its subject alternative names must include URI:keyhold:node/${nodeId}`);
+  }
+  let code: string | undefined;
+  try {
+    if (!own.checkPrivateKey(createPrivateKey(texts.key))) return err("the private key does not match the certificate");
+    code = await (nodeId === undefined ? serverHandshake(texts) : peerHandshake(texts));
+  } catch (error) {
+    return err(`certificate and key cannot be used: ${error instanceof Error ? error.message : String(error)}`);
+  }
+  const credentials = { ...texts, ...validityOf(own, [...found.value, ...authorities.value]) };
+  if (code === undefined || (timeErrors.has(code) && timeFault(credentials, Date.now()) !== undefined)) return ok(credentials);
+  const explanation = explanations[code] ?? "run `openssl verify` on it for details";
+  return err(`a TLS handshake rejects the certificate (${code}): ${explanation}`);
+}
+
+function peerHandshake(texts: CredentialTexts): Promise<string | undefined> {
+  const options = { ...texts, minVersion: "TLSv1.3" } as const;
+  return trialHandshake({ ...options, requestCert: true }, options);
+}
+
+/** The node does not know which CAs its clients trust, so a missing trust anchor is not an error here. */
+async function serverHandshake(texts: CredentialTexts): Promise<string | undefined> {
+  const code = await trialHandshake(texts, { ca: texts.cert, allowPartialTrustChain: true });
+  return code === "INVALID_PURPOSE" || code?.startsWith("ERR_") === true ? code : undefined;
+}
+
+/** Why others refuse the credentials at this moment; undefined when they do not. */
+export function timeFault({ startsAtMs, endsAtMs }: Validity, nowMs: number): string | undefined {
+  if (endsAtMs <= nowMs) return `the certificate or one of its issuers expired on ${new Date(endsAtMs).toISOString()}`;
+  return startsAtMs > nowMs
+    ? `the certificate or one of its issuers is not valid before ${new Date(startsAtMs).toISOString()}`
+    : undefined;
+}
+
+/**
+ * The period in which `own` and its issuers among `known` are all valid. A renewed or cross-signed CA offers several chains. As in OpenSSL,
+ * one that is valid now is preferred.
+ */
+function validityOf(own: X509Certificate, known: readonly X509Certificate[]): Validity {
+  const [startsAtMs, endsAtMs] = [Date.parse(own.validFrom), Date.parse(own.validTo)];
+  const isIssuer = (other: X509Certificate) => own.checkIssued(other) && own.verify(other.publicKey);
+  if (isIssuer(own)) return { startsAtMs, endsAtMs };
+  const others = known.filter((other) => other.subject !== own.subject || !other.publicKey.equals(own.publicKey));
+  const chains = others.filter(isIssuer).map((issuer) => validityOf(issuer, others));
+  const current = chains.filter((chain) => timeFault(chain, Date.now()) === undefined);
+  const [best] = (current.length > 0 ? current : chains).toSorted((a, b) => b.endsAtMs - a.endsAtMs);
+  if (best === undefined) return { startsAtMs, endsAtMs };
+  return { startsAtMs: Math.max(startsAtMs, best.startsAtMs), endsAtMs: Math.min(endsAtMs, best.endsAtMs) };
+}
+
+/** All certificates of a text in PEM; other text between them is left out. */
+export function certificatesIn(text: string): Result<readonly X509Certificate[], string> {
+  try {
+    const parts = text.match(/-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]+-----END \1-----/g) ?? [];
+    return ok(parts.map((part) => new X509Certificate(part)));
+  } catch (error) {
+    return err(error instanceof Error ? error.message : String(error));
+  }
+}

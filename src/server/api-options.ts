@@ -1,0 +1,59 @@
+/**
+ * This file derives the options of a node's API from the node's options.
+ */
+import { type ApiLimits, defaultApiLimits, type Logger } from "../../api/context.ts";
+import type { ApiTls } from "../../api/http/tls-listener.ts";
+import { type Config, urlHost } from "../config/config.ts";
+import { clientConnections, openFilesMax } from "../intake/open-files.ts";
+import type { NodeCertificates } from "./certificates.ts";
+import { assertLimitsFit } from "./limit-relations.ts";
+
+/**
+ * The host names that the API answers to. For a wildcard host that is the address of each connection, never `0.0.0.0` itself.
+ */
+export function hostNamesOf({ apiHost, apiHosts, apiPort }: Config): readonly string[] {
+  const named = apiHosts === "" ? [] : apiHosts.split(",").map((name) => name.trim());
+  return apiHost === "0.0.0.0" || apiHost === "::" ? named : [`${urlHost(apiHost)}:${apiPort}`, ...named];
+}
+
+/** How clients come in by TLS; undefined when the API is plain HTTP. Where there is a CA for clients, each needs a certificate of it. */
+export function apiTlsOf({ apiClientCaFile }: Config, { api }: NodeCertificates): ApiTls | undefined {
+  return api === undefined ? undefined : { credentials: api, certificates: apiClientCaFile === "" ? "unasked" : "required" };
+}
+
+/** The bounds of the API on this node. Logs a warning when the limit of open files allows fewer connections than wanted. */
+export function apiLimits(config: Config, logger: Logger): ApiLimits {
+  const limits = {
+    ...defaultApiLimits,
+    connectionsMax: connectionsMax(logger),
+    addressConnectionsPercent: config.addressConnectionsPercent,
+    shedding: { ...defaultApiLimits.shedding, backlogMax: config.backlogMax },
+    requestTimeoutMs: config.requestTimeoutMs,
+    acquireHoldMsMax: config.acquireHoldMsMax,
+    valueBytesMax: config.bodyBytesMax,
+    principals: {
+      requestsPerSecond: config.principalRequestsPerSecond,
+      bytesPerSecond: config.principalBytesPerSecond,
+      watchesMax: config.principalWatchesMax,
+      waitersMax: config.principalWaitersMax,
+    },
+    watch: {
+      ...defaultApiLimits.watch,
+      watchesMax: config.watchesMax,
+      watchesPerSocketMax: config.watchesPerConnectionMax,
+    },
+  };
+  assertLimitsFit(limits);
+  return limits;
+}
+
+function connectionsMax(logger: Logger): number {
+  const [wanted, filesMax] = [defaultApiLimits.connectionsMax, openFilesMax()];
+  const connections = clientConnections({ wanted, filesMax });
+  if (connections < wanted)
+    logger.warn(
+      { filesMax, connections, wanted },
+      "the open file limit reduces the maximum number of client connections; raise it (ulimit -n)",
+    );
+  return connections;
+}

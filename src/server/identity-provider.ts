@@ -1,0 +1,50 @@
+/**
+ * This file opens the keys of the identity provider, from a file or a URL, and logs why JWTs are refused: their senders are not told.
+ */
+import type { Config } from "../config/config.ts";
+import { Repeats } from "../intake/repeats.ts";
+import { FetchedKeys } from "../security/jwt/fetched-keys.ts";
+import { type KeySource, parseKeySet } from "../security/jwt/key-set.ts";
+import { JwtVerifier } from "../security/jwt/verifier.ts";
+import { WatchedFiles } from "../security/tls/watched-files.ts";
+import type { EventLogger } from "./event-log.ts";
+import type { Followed } from "./node-keys.ts";
+import { realTime } from "./real-time.ts";
+import { UnusableKeys } from "./unusable-keys.ts";
+
+/** The provider whose JWTs count. */
+export type IdentityProvider = Followed & Pick<JwtVerifier, "verify">;
+
+/** Rejects with UnusableKeys when the keys are a file that cannot be used; a URL that does not answer is logged and tried again. */
+export async function openIdentityProvider(config: Config, logger: EventLogger): Promise<IdentityProvider> {
+  const {
+    jwtIssuer: issuer,
+    jwtAudience: audience,
+    jwtPrincipalClaim: principalClaim,
+    jwtPrincipalPrefix: principalPrefix,
+  } = config;
+  const { monotonicMs, wallTimeMs } = realTime.clock;
+  if (config.auth === "off")
+    logger.warn({}, "JWT settings have no effect while authentication is off; set KEYHOLD_AUTH=required");
+  const keys = await openKeySource(config.jwtKeys, logger);
+  const repeats = new Repeats({ quietMs: 10_000, keysMax: 32 });
+  const onRefused = (why: string): void => {
+    const suppressed = repeats.note(why, monotonicMs());
+    if (suppressed !== undefined) logger.warn({ why, suppressed }, "rejected a JWT");
+  };
+  const verifier = new JwtVerifier({ issuer, audience, principalClaim, principalPrefix }, { keys, wallTimeMs, onRefused });
+  return { verify: (token, source) => verifier.verify(token, source), look: () => keys.look(), close: () => keys.close() };
+}
+
+async function openKeySource(source: string, logger: EventLogger): Promise<KeySource & Followed> {
+  const onFailed = (why: string) => logger.error({ why }, "KEYHOLD_JWT_KEYS cannot be read; still using the previous keys");
+  if (/^https?:\/\//.test(source)) return FetchedKeys.open({ url: source, nowMs: realTime.clock.monotonicMs, onFailed });
+  const opened = await WatchedFiles.open({
+    paths: [source],
+    parse: ([text = ""]) => parseKeySet(text),
+    onReplaced: () => logger.info({}, "reloaded the JWT keys"),
+    onRefused: onFailed,
+  });
+  if (opened.ok) return opened.value;
+  throw new UnusableKeys(`KEYHOLD_JWT_KEYS cannot be used: ${opened.error}`);
+}

@@ -1,0 +1,65 @@
+/**
+ * This file follows the file of master keys, and moves the data folder to whichever key is the first in it.
+ */
+
+import { statSync } from "node:fs";
+import { err } from "../base/result.ts";
+import { type Cipher, type Keyring, parseKeyFile } from "../security/encryption/keyring.ts";
+import { WatchedFiles } from "../security/tls/watched-files.ts";
+import { type DataKeys, openDataKeys } from "../storage/data-keys.ts";
+import type { EventLogger } from "./event-log.ts";
+import type { Followed } from "./node-keys.ts";
+import { UnusableKeys } from "./unusable-keys.ts";
+
+/** The master keys of a node, of which it may have none. */
+export type MasterKeys = Followed & {
+  /** The cipher of a folder that the caller owns until `close`; undefined without keys. Rejects with StorageError `wrongKey`. */
+  readonly unlock: (directory: string) => Promise<Cipher | undefined>;
+};
+
+/** Opens the keys in `path`, none when it is empty. Rejects with UnusableKeys. */
+export async function openMasterKeys(path: string, logger: EventLogger): Promise<MasterKeys> {
+  let dataKeys: DataKeys | undefined;
+  const tell = ({ keyId }: Keyring): void => {
+    if (dataKeys !== undefined) logger.info({ keyId }, "encryption key in use; the data directory needs no older key");
+  };
+  /** Why the folder stays with the key that it has. It is tried again at the next look. */
+  const rotate = (keys: Keyring): string | undefined => {
+    try {
+      dataKeys?.rotate(keys);
+      return undefined;
+    } catch (error) {
+      return error instanceof Error ? error.message : String(error);
+    }
+  };
+  const opened =
+    path === ""
+      ? undefined
+      : await WatchedFiles.open({
+          paths: [path],
+          parse: ([text = ""]) =>
+            isPublic(path) ? err(`the file is accessible to all users; run chmod o-rwx ${path}`) : parseKeyFile(text),
+          refuse: rotate,
+          onReplaced: tell,
+          onRefused: (why) =>
+            logger.error({ file: path, why }, "the new encryption key cannot be used; keep the old key, which is still in use"),
+        });
+  if (opened?.ok === false) throw new UnusableKeys(`KEYHOLD_ENCRYPTION_KEY_FILE cannot be used: ${opened.error}`);
+  const file = opened?.value;
+  return {
+    async unlock(directory) {
+      dataKeys = openDataKeys(directory, file?.current);
+      if (file !== undefined) tell(file.current);
+      return dataKeys;
+    },
+    look: async () => file?.look(),
+    close() {
+      dataKeys = undefined;
+      file?.close();
+    },
+  };
+}
+
+function isPublic(path: string): boolean {
+  return process.platform !== "win32" && ((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o007) !== 0;
+}

@@ -1,0 +1,106 @@
+/**
+ * This file derives the options of a node's service, storage and snapshot transfer from its settings.
+ */
+import { randomInt, randomUUID } from "node:crypto";
+import type { Established } from "../bootstrap/establish.ts";
+import { storeIdOf } from "../bootstrap/formation.ts";
+import type { Config } from "../config/config.ts";
+import { leasePromiseMsOf } from "../config/peer-settings.ts";
+import type { MigrationOptions } from "../migration/migrate.ts";
+import { toNodeId } from "../raft/types.ts";
+import type { SnapshotTransferOptions } from "../replica/snapshots/snapshot-transfer.ts";
+import type { NodeOptions } from "../service/node.ts";
+import { renewalsMax } from "../service/service.ts";
+import { planBudget } from "../storage/budget.ts";
+import { forwardBytesMax, messageBytesMax, sentChunkBytesMax } from "./limit-relations.ts";
+
+const MIB = 1024 * 1024;
+
+/** How snapshots are sent and received. */
+export function transferOptions({ mapBytesMax }: Config, peerTimeoutMs: number): SnapshotTransferOptions {
+  return {
+    chunkBytesMax: sentChunkBytesMax,
+    // A chunk waits for the receiver's disk, which may take longer than an election.
+    chunkTimeoutMs: Math.max(5000, 10 * peerTimeoutMs),
+    attemptsMax: 10,
+    retryDelayMs: 500,
+    failureDelayMsMax: 30_000,
+    // At 4 MiB a second, which a full disk still reads, it is 3.5 GiB.
+    transferMsMax: 15 * 60_000,
+    idleMsMax: 60_000,
+    // Rows take more room in the map than in chunks.
+    receivedBytesMax: mapBytesMax,
+    newTransferId: randomUUID,
+  };
+}
+
+/** Settings, and beside them the bounds that only a measurement should change. */
+export function nodeOptions(config: Config, established: Established): NodeOptions {
+  return {
+    clusterId: established.clusterId,
+    instanceId: established.instanceId,
+    stateBytesMax: planBudget(config.mapBytesMax, { isEncrypted: config.encryptionKeyFile !== "" }).stateBytesMax,
+    // A watch that lags a little reads these from memory instead of the disk.
+    recentBatchesMax: 10_000,
+    recentBytesMax: 16 * MIB,
+    driver: {
+      raft: {
+        id: established.nodeId,
+        runId: established.runId,
+        seed: randomInt(2 ** 31),
+        tickMs: config.tickMs,
+        electionTicks: config.electionTicks,
+        heartbeatTicks: config.heartbeatTicks,
+        messageBytesMax,
+        inFlightMessagesMax: 256,
+        // Heartbeats follow what is on its way: a line of 100 Mbit/s carries it in a third of a second.
+        inFlightBytesMax: 4 * MIB,
+        uncommittedBytesMax: config.uncommittedBytesMax,
+        // One turn's worth of apply: at some 100,000 entries a second it is a few milliseconds.
+        applyBytesMax: MIB,
+        applyLagEntriesMax: 100_000,
+        promoteLagEntriesMax: 1000,
+        leasePromiseMs: established.leasePromiseMs,
+        earlierPromiseMs: established.earlierPromiseMs,
+      },
+      // The same on every node, because the state is hashed and compared.
+      genesis: established.genesis,
+      firstInstances: established.first,
+      storeId: storeIdOf(established.clusterId),
+      forwardBytesMax,
+      renewalsPerCommandMax: renewalsMax,
+      pendingProposalsMax: config.pendingProposalsMax,
+      pendingBytesMax: config.pendingBytesMax,
+      pendingReadsMax: config.pendingReadsMax,
+      // Answers to an earlier run of this node must not match reads of this one.
+      firstReadId: randomInt(2 ** 40),
+      readTicksMax: Math.ceil(config.electionTicks / 3),
+      logEntriesMax: config.logEntriesMax,
+      logEntriesKept: Math.floor(config.logEntriesMax / 2),
+      logBytesMax: config.logBytesMax,
+      logBytesCeiling: 2 * config.logBytesMax,
+    },
+  };
+}
+
+/** The options of the storage that are known before the folder is opened. */
+export function storageOptions(config: Config) {
+  return {
+    directory: config.dataDir,
+    mapSizeBytes: config.mapBytesMax,
+    pinnedFileBytesMax: planBudget(config.mapBytesMax).pinnedFileBytesMax,
+    logCacheBytesMax: config.logCacheBytesMax,
+    logSegmentBytes: config.logSegmentBytes,
+  };
+}
+
+/** What the migration of an old data directory takes from the settings. */
+export function migrationOptions(config: Config): Omit<MigrationOptions, "unlock" | "log"> {
+  return {
+    ...storageOptions(config),
+    nodeId: toNodeId(config.nodeId),
+    stateBytesMax: planBudget(config.mapBytesMax, { isEncrypted: config.encryptionKeyFile !== "" }).stateBytesMax,
+    leasePromiseMs: leasePromiseMsOf(config),
+    storeIdOf,
+  };
+}

@@ -1,0 +1,156 @@
+/**
+ * This file answers clients that wait in a lock's queue through this node when their wait ends, and renews the leases that
+ * began with their waits, as long as the client waits here.
+ */
+
+import { err, ok } from "../../base/result.ts";
+import { thisNode } from "../../machine/caller.ts";
+import type { Change, ChangeBatch } from "../../machine/change.ts";
+import type { OutcomeOf } from "../../machine/command.ts";
+import { leaseTtlMsMin, renewalsMax } from "../../machine/limits.ts";
+import type { LeaseId, Ticket } from "../../machine/types.ts";
+import type { Driver } from "../../replica/driver.ts";
+
+/** A place in a lock's queue for which a client waits here. */
+export type Wait = {
+  readonly name: string;
+  readonly ticket: Ticket;
+  readonly leaseId: LeaseId;
+  /** The TTL of a lease that began with the wait; null for a lease that its owner renews. */
+  readonly ownTtlMs: number | null;
+  /** Whether its caller may still acquire the lock. Default: always. */
+  readonly isAllowed?: () => boolean;
+};
+/** How a wait ended. */
+export type TicketEnd = OutcomeOf<"lockAcquire">;
+type Settle = (end: TicketEnd) => void;
+type Waiter = {
+  readonly wait: Wait;
+  readonly settle: Settle;
+  readonly lost: () => void;
+  /** Monotonic; undefined until the first call of `renewDue`. */
+  renewAtMs: number | undefined;
+};
+
+/** Renewals within one TTL: all but one may be lost. */
+const renewalsPerTtl = 4;
+/** Milliseconds between two looks at all waiters, of which there may be tens of thousands: a small part of the shortest TTL. */
+const lookMs = leaseTtlMsMin / 16;
+
+/** Renews leases, as many as one command holds; that is of no use after `deadlineMs`, on the monotonic clock. */
+type Renew = (leaseIds: readonly LeaseId[], deadlineMs: number) => void;
+
+/** Renewals in the name of this node. One that fails is followed by another within the TTL. */
+export function renewalsBy(driver: Pick<Driver, "propose">): Renew {
+  return (leaseIds, deadlineMs) =>
+    driver.propose({
+      body: { kind: "leaseRenew", leaseIds },
+      caller: thisNode,
+      request: null,
+      deadlineMs,
+      settle: () => undefined,
+    });
+}
+
+/** The clients that wait in queues through this node. */
+export class TicketWaits {
+  readonly #waits = new Map<string, Set<Waiter>>();
+  #lookAtMs = Number.NEGATIVE_INFINITY;
+
+  get count(): number {
+    return this.#waits.size;
+  }
+
+  /**
+   * Calls `settle` when the wait ends, or `lost` when its end may have been missed, or may not be told any more. Must be called before the changes that
+   * follow the enqueueing are published.
+   */
+  add(wait: Wait, settle: Settle, lost: () => void = () => undefined): { cancel(): void } {
+    const key = keyOf(wait.name, wait.ticket);
+    const waiter: Waiter = { wait, settle, lost, renewAtMs: undefined };
+    const waiters = this.#waits.get(key) ?? new Set<Waiter>();
+    waiters.add(waiter);
+    this.#waits.set(key, waiters);
+    return {
+      cancel: () => {
+        waiters.delete(waiter);
+        if (waiters.size === 0 && this.#waits.get(key) === waiters) this.#waits.delete(key);
+      },
+    };
+  }
+
+  /** Renews the leases that are due for it at `nowMs`. To be called once a tick. */
+  renewDue(nowMs: number, renew: Renew): void {
+    if (this.#waits.size === 0 || nowMs < this.#lookAtMs) return;
+    this.#lookAtMs = nowMs + lookMs;
+    const due = new Map<LeaseId, number>();
+    for (const waiters of this.#waits.values()) {
+      for (const waiter of waiters) {
+        const { leaseId, ownTtlMs } = waiter.wait;
+        if (ownTtlMs === null) continue;
+        const everyMs = ownTtlMs / renewalsPerTtl;
+        if (waiter.renewAtMs === undefined) waiter.renewAtMs = nowMs + everyMs / 2;
+        if (waiter.renewAtMs > nowMs) continue;
+        waiter.renewAtMs = nowMs + everyMs;
+        if (waiter.wait.isAllowed?.() === false) waiter.lost();
+        else due.set(leaseId, nowMs + ownTtlMs);
+      }
+    }
+    const leaseIds = [...due.keys()];
+    const deadlineMs = [...due.values()].reduce((latest, ms) => Math.max(latest, ms), 0);
+    for (let from = 0; from < leaseIds.length; from += renewalsMax) renew(leaseIds.slice(from, from + renewalsMax), deadlineMs);
+  }
+
+  publish(batches: readonly ChangeBatch[]): void {
+    if (this.#waits.size === 0) return;
+    for (const { changes } of batches) for (const change of changes) this.#tell(change);
+  }
+
+  /** A snapshot replaced the state, so grants may have been missed: all waits end as `lost`. */
+  stateReplaced(): void {
+    this.#loseAll();
+  }
+
+  /** The node stops: clients that wait here may go on waiting at another node. */
+  close(): void {
+    this.#loseAll();
+  }
+
+  #loseAll(): void {
+    const all = [...this.#waits.values()].flatMap((waiters) => [...waiters]);
+    this.#waits.clear();
+    for (const { lost } of all) lost();
+  }
+
+  #tell(change: Change): void {
+    if (change.kind !== "lockGranted" && change.kind !== "lockDequeued") return;
+    if (change.ticket === null) return;
+    const key = keyOf(change.name, change.ticket);
+    const waiters = this.#waits.get(key);
+    if (waiters === undefined) return;
+    this.#waits.delete(key);
+    for (const { wait, settle, lost } of waiters) {
+      if (wait.isAllowed?.() === false) lost();
+      else settle(outcomeOf(change, wait));
+    }
+  }
+}
+
+function outcomeOf(change: Extract<Change, { kind: "lockGranted" | "lockDequeued" }>, wait: Wait): TicketEnd {
+  if (change.kind === "lockGranted") {
+    const { fence, leaseId, ttlMs, ticket } = change;
+    return ok({ kind: "granted", fence, leaseId, ttlMs, ticket });
+  }
+  switch (change.reason) {
+    case "cancelled":
+      return err({ kind: "waitCancelled", ticket: wait.ticket });
+    case "waitTimeout":
+      return err({ kind: "waitTimeout", ticket: wait.ticket });
+    case "leaseEnded":
+      return err({ kind: "leaseGone", leaseId: wait.leaseId });
+  }
+}
+
+function keyOf(name: string, ticket: Ticket): string {
+  return `${name}\u0001${ticket}`;
+}

@@ -1,0 +1,91 @@
+/**
+ * This file answers queries from the newest state of a node, and tells the answer queue what each cost.
+ */
+
+import { ok, type Result } from "../../base/result.ts";
+import { isTrusted } from "../../machine/caller.ts";
+import type { ChangeBatch } from "../../machine/change.ts";
+import type { Guard } from "../../machine/command.ts";
+import { queryTouches } from "../../machine/identity/touches.ts";
+import type { ConfigEntry, Query, QueryAnswers, QueryRefusal } from "../../machine/query.ts";
+import { measuredAnswer } from "../../machine/reads/answer.ts";
+import { leaseLeftMs } from "../../machine/reads/lookups.ts";
+import { readMeta } from "../../machine/state/meta.ts";
+import type { MetaRecord } from "../../machine/state/records.ts";
+import type { TableReader } from "../../machine/state/tables.ts";
+import type { LeaseId } from "../../machine/types.ts";
+import type { LogIndex } from "../../raft/types.ts";
+import type { Clock } from "../../replica/ports.ts";
+import type { AnswerQueue } from "../answer-queue.ts";
+import type { Access } from "../authorization.ts";
+import type { ReadOptions } from "../service.ts";
+import { HotEntries } from "./entry-cache.ts";
+
+/** The newest state, its last entry, and when that was applied, on the monotonic clock. */
+type Newest = { readonly tables: TableReader; readonly appliedIndex: LogIndex; readonly appliedAtMs: number };
+
+type PresentPorts = {
+  readonly clock: Clock;
+  readonly answers: Pick<AnswerQueue, "charge">;
+  readonly access: Pick<Access, "rights">;
+};
+
+/** What is asked of the present of one node. It must be told of every change. */
+export class PresentState {
+  readonly #newest: Newest;
+  readonly #ports: PresentPorts;
+  readonly #hot = new HotEntries();
+  /** The counters at `appliedIndex`: every answer shows some of them. */
+  #counters: { readonly appliedIndex: LogIndex; readonly meta: MetaRecord } | undefined;
+
+  constructor(newest: Newest, ports: PresentPorts) {
+    this.#newest = newest;
+    this.#ports = ports;
+  }
+
+  /** The counters of the state. */
+  get meta(): MetaRecord {
+    const { tables, appliedIndex } = this.#newest;
+    if (this.#counters?.appliedIndex !== appliedIndex) this.#counters = { appliedIndex, meta: readMeta(tables) };
+    return this.#counters.meta;
+  }
+
+  /** Answers, and charges the answer queue for the work that will follow. */
+  answer<Kind extends Query["kind"]>(
+    query: Extract<Query, { readonly kind: Kind }>,
+    { caller, onMade }: Pick<ReadOptions, "caller" | "onMade">,
+  ): Result<QueryAnswers[Kind], QueryRefusal> {
+    onMade?.(this.meta.revision);
+    const asked: Query = query;
+    const key = asked.kind === "config" && asked.revision === null ? asked.key : null;
+    const hot = key === null ? undefined : this.#hot.get(key);
+    const { clock, answers, access } = this.#ports;
+    // What is remembered may have been read for others. A query with a key asks for an entry; tsc cannot carry that through.
+    if (hot !== undefined && (isTrusted(caller) || access.rights(caller, queryTouches(asked)).ok))
+      return ok(hot as QueryAnswers[Kind]);
+    const elapsedMs = Math.max(0, clock.monotonicMs() - this.#newest.appliedAtMs);
+    const { result, cost } = measuredAnswer<Kind>(this.#newest.tables, query, {
+      caller,
+      elapsedMs,
+      wallTimeMs: clock.wallTimeMs(),
+    });
+    answers.charge(cost);
+    if (key !== null && result.ok && result.value !== null) this.#hot.keep(result.value as ConfigEntry);
+    return result;
+  }
+
+  /** See `KeyholdService.remainingMs`. */
+  remainingMs(leaseId: LeaseId, holds: readonly Guard[]): number {
+    const { tables, appliedAtMs } = this.#newest;
+    return Math.max(0, Math.floor(leaseLeftMs(tables, leaseId, holds) - (this.#ports.clock.monotonicMs() - appliedAtMs)));
+  }
+
+  publish(batches: readonly ChangeBatch[]): void {
+    this.#hot.publish(batches);
+  }
+
+  stateReplaced(): void {
+    this.#hot.stateReplaced();
+    this.#counters = undefined;
+  }
+}

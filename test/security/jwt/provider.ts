@@ -1,0 +1,52 @@
+/**
+ * This file is an identity provider for tests. It signs with Node's own functions, and not with the library that verifies.
+ */
+import { generateKeyPairSync, sign } from "node:crypto";
+import { assert } from "../../../src/base/assert.ts";
+import { type KeySet, parseKeySet } from "../../../src/security/jwt/key-set.ts";
+import { type JwtPorts, type JwtRules, JwtVerifier } from "../../../src/security/jwt/verifier.ts";
+
+/** What the tokens of all providers here satisfy, unless a test says otherwise. */
+export const rules: JwtRules = {
+  issuer: "https://id.example.org",
+  audience: "keyhold",
+  principalClaim: "sub",
+  principalPrefix: "jwt:",
+};
+
+/** One part of a token. */
+export const encoded = (part: object): string => Buffer.from(JSON.stringify(part)).toString("base64url");
+
+/** A provider with one new key. Its tokens are of `ann`, until the year 2100. */
+export function newProvider(kid: string, alg: "ES256" | "RS256" | "EdDSA" = "ES256") {
+  const pairs = {
+    ES256: () => generateKeyPairSync("ec", { namedCurve: "P-256" }),
+    RS256: () => generateKeyPairSync("rsa", { modulusLength: 2048 }),
+    EdDSA: () => generateKeyPairSync("ed25519"),
+  };
+  const { publicKey, privateKey: key } = pairs[alg]();
+  const jwk = { ...publicKey.export({ format: "jwk" }), kid };
+  const jwks = JSON.stringify({ keys: [jwk] });
+  const tokenOf = (claims: object = {}, header: object = {}): string => {
+    const said = `${encoded({ alg, kid, ...header })}.${encoded({ iss: rules.issuer, aud: rules.audience, sub: "ann", exp: 4_102_444_800, ...claims })}`;
+    return `${said}.${sign(alg === "EdDSA" ? null : "sha256", Buffer.from(said), { key, dsaEncoding: "ieee-p1363" }).toString("base64url")}`;
+  };
+  return { jwk, jwks, keys: keysIn(jwks), tokenOf };
+}
+
+/** The provider that APIs of tests trust. */
+export const provider = newProvider("one");
+
+/** A verifier that trusts `provider`, by the real clock. */
+export function newVerifier(ports: Partial<JwtPorts> = {}, other: Partial<JwtRules> = {}): JwtVerifier {
+  return new JwtVerifier(
+    { ...rules, ...other },
+    { keys: { current: provider.keys }, wallTimeMs: Date.now, onRefused: () => undefined, ...ports },
+  );
+}
+
+function keysIn(jwks: string): KeySet {
+  const keys = parseKeySet(jwks);
+  assert(keys.ok, "the keys of a test are refused");
+  return keys.value;
+}

@@ -1,0 +1,42 @@
+/**
+ * This file tests that the metrics of a real node show how much shares a write.
+ */
+import { expect, test } from "vitest";
+import { metricSpecs } from "../../api/metrics/definitions.ts";
+import { createTestCluster } from "../../src/server/test-cluster.ts";
+
+test("the metrics show that the operations of a batch share writes of the log", async () => {
+  await using cluster = await createTestCluster();
+  const [url] = cluster.endpoints;
+  const counts = async () => {
+    const text = await (await fetch(`${url}/metrics`)).text();
+    const count = (name: string) => Number(new RegExp(`^keyhold_log_${name} (\\d+)$`, "m").exec(text)?.[1]);
+    return { entries: count("entries"), writes: count("writes") };
+  };
+  const before = await counts();
+  const operations = Array.from({ length: 100 }, (_, i) => ({ operation: "putConfig", key: `${i}`, value: i }));
+  const batch = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ operations }) };
+  expect((await fetch(`${url}/v1/batch`, batch)).status).toBe(200);
+  const after = await counts();
+  expect(after.entries - before.entries).toBeGreaterThanOrEqual(100);
+  expect(after.writes - before.writes).toBeGreaterThan(0);
+  expect(after.writes - before.writes).toBeLessThan(10);
+});
+
+test("a node exports every metric in the table, and each counter under both names", async () => {
+  await using cluster = await createTestCluster();
+  const [url] = cluster.endpoints;
+  const batch = { method: "POST", headers: { "content-type": "application/json" } };
+  const body = JSON.stringify({ operations: ["a", "b"].map((key) => ({ operation: "putConfig", key, value: 1 })) });
+  let text = "";
+  for (const operations of [2, 4]) {
+    await fetch(`${url}/v1/batch`, { ...batch, body });
+    text = await (await fetch(`${url}/metrics`)).text();
+    expect(text).toContain(`\nkeyhold_batch_operations ${operations}\n`);
+    expect(text).toContain(`\nkeyhold_batch_operations_total ${operations}\n`);
+  }
+  const types = Object.entries(metricSpecs).flatMap(([name, { type }]) =>
+    type === "counter" ? [`${name} gauge`, `${name}_total counter`] : [`${name} gauge`],
+  );
+  expect(types.filter((type) => !text.includes(`# TYPE ${type}\n`))).toEqual([]);
+});

@@ -1,0 +1,85 @@
+/**
+ * This file tests who a token belongs to on a node that remembers whom it has seen: what is remembered counts as long as it is true.
+ */
+
+import { expect, test } from "vitest";
+import { ok } from "../../src/base/result.ts";
+import { StagedTables } from "../../src/machine/state/staged-tables.ts";
+import type { Driver } from "../../src/replica/driver.ts";
+import { Access, digestOf, tokenText } from "../../src/service/authorization.ts";
+import { MemoryTables } from "../contracts/memory-tables.ts";
+import { MachineFixture, make } from "../machine/machine-fixture.ts";
+
+const [first, second] = ["a".repeat(43), "b".repeat(43)];
+const none = { label: null, expiresAtMs: null };
+
+function start() {
+  const tables = new StagedTables(new MemoryTables());
+  const machine = new MachineFixture(tables);
+  let wallTimeMs = 1_000;
+  const clock = { monotonicMs: () => wallTimeMs, wallTimeMs: () => wallTimeMs };
+  const asked: Parameters<Driver["readIndex"]>[0][] = [];
+  const access = new Access({ tables, readIndex: (read) => void asked.push(read) }, clock);
+  machine.do({ kind: "rolePut", name: "reader", grants: [{ kind: "config", verbs: ["read"], prefix: "" }] });
+  machine.do({ kind: "principalPut", name: "ada", roles: ["reader"] });
+  const setTime = (ms: number) => {
+    wallTimeMs = ms;
+  };
+  return { machine, access, asked, setTime, isKnown: (token: string) => access.callerOf(token).ok };
+}
+
+test("a revoked token does not count, also when its id was given again with another secret", () => {
+  const { machine, isKnown } = start();
+  machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(first), ...none });
+  expect([isKnown(tokenText("t", first)), isKnown(tokenText("t", first)), isKnown(tokenText("t", second))]).toEqual([
+    true,
+    true,
+    false,
+  ]);
+  machine.do({ kind: "tokenRevoke", id: "t" });
+  expect(isKnown(tokenText("t", first))).toBe(false);
+  machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(second), ...none });
+  expect([isKnown(tokenText("t", first)), isKnown(tokenText("t", second))]).toEqual([false, true]);
+});
+
+test("a token ends at its time, between two requests", () => {
+  const { machine, isKnown, setTime } = start();
+  machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(first), label: null, expiresAtMs: 2_000 });
+  setTime(1_999);
+  expect(isKnown(tokenText("t", first))).toBe(true);
+  setTime(2_000);
+  expect(isKnown(tokenText("t", first))).toBe(false);
+});
+
+test("a right that was taken away is gone for a caller that is remembered", () => {
+  const { machine, access } = start();
+  machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(first), ...none });
+  const caller = access.callerOf(tokenText("t", first));
+  if (!caller.ok) return expect.unreachable();
+  const touches = [{ kind: "config", verb: "read", exact: "k" }] as const;
+  expect(access.rights(caller.value, touches).ok).toBe(true);
+  machine.do({ kind: "rolePut", name: "reader", grants: [] });
+  expect(access.rights(caller.value, touches)).toMatchObject({ ok: false, error: { kind: "permissionDenied" } });
+  machine.do({ kind: "principalDelete", name: "ada" });
+  expect(access.rights(caller.value, [])).toMatchObject({ ok: false, error: { kind: "unauthenticated" } });
+});
+
+test("tokens that nobody knows make the node ask the leader for a bounded number at a time", async () => {
+  const { access, asked } = start();
+  const answers = Array.from({ length: 300 }, (_, i) => access.identify(tokenText(`t${i}`, first), { timeoutMs: 1_000 }));
+  expect(asked).toHaveLength(256);
+  expect(await answers.at(-1)).toMatchObject({ ok: false, error: { kind: "overloaded", max: 256 } });
+});
+
+test.each([
+  [1_300, { ok: true, value: 200 }],
+  [1_500, { ok: false, error: { kind: "noLeader" } }],
+])("a write with 500 ms from 1000 on, whose right becomes known at %i, has only the rest of its time", async (knownAtMs, end) => {
+  const { machine, access, asked, setTime } = start();
+  const caller = { kind: "principal", name: "new", credential: { kind: "certificate" } } as const;
+  const answer = access.whenAllowed(make.put("k", "1"), { caller, timeoutMs: 500 }, async ({ timeoutMs }) => ok(timeoutMs));
+  machine.do({ kind: "principalPut", name: "new", roles: ["admin"] });
+  setTime(knownAtMs);
+  asked[0]?.settle({ kind: "ready" });
+  expect(await answer).toEqual(end);
+});

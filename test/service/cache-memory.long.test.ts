@@ -1,0 +1,37 @@
+import { expect, test } from "vitest";
+import { anyone } from "../../src/machine/caller.ts";
+import { StagedTables } from "../../src/machine/state/staged-tables.ts";
+import { toLogIndex } from "../../src/raft/types.ts";
+import { Access } from "../../src/service/authorization.ts";
+import { PresentState } from "../../src/service/reads/state-reader.ts";
+import { MemoryTables } from "../contracts/memory-tables.ts";
+import { cutFromHead, heapKeptBy } from "../kept-memory.ts";
+import { MachineFixture, make } from "../machine/machine-fixture.ts";
+
+test("a key that is remembered does not keep the request that it was cut out of", () => {
+  const staged = new StagedTables(new MemoryTables());
+  const bytes = heapKeptBy(() => {
+    for (let i = 0; i < 2_000; i++) staged.get("tokens", cutFromHead(`a-token-that-nobody-has-${i}`));
+  });
+  // With their requests they would take 32 MiB.
+  expect(bytes).toBeLessThan(8 * 1024 * 1024);
+  expect(staged.dirty).toBe(false);
+});
+
+test("an entry that is remembered does not keep the request that its key was cut out of", () => {
+  const tables = new StagedTables(new MemoryTables());
+  const machine = new MachineFixture(tables);
+  const keys = Array.from({ length: 2_000 }, (_, i) => `a-key-that-is-read-${i}`);
+  for (const key of keys) machine.do(make.put(key, "1"));
+  const clock = { monotonicMs: () => 0, wallTimeMs: () => 0 };
+  const access = new Access({ tables, readIndex: () => undefined }, clock);
+  const answers = { charge: () => undefined };
+  const present = new PresentState({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, answers, access });
+  const read = (key: string) => present.answer<"config">({ kind: "config", key, revision: null }, { caller: anyone });
+  const bytes = heapKeptBy(() => {
+    for (const key of keys) read(cutFromHead(key));
+  });
+  // With their requests they would take 32 MiB.
+  expect(bytes).toBeLessThan(8 * 1024 * 1024);
+  expect(read("a-key-that-is-read-0")).toMatchObject({ ok: true, value: { key: "a-key-that-is-read-0" } });
+});

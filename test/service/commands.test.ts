@@ -1,0 +1,121 @@
+/**
+ * This file proves that no bytes of another node reach the log, or apply, that apply could not read; and that what stands in
+ * a log all the same stops nobody.
+ */
+import { describe, expect, test } from "vitest";
+import { encodeCommand } from "../../src/codec/command-codec.ts";
+import type { CommandBody } from "../../src/machine/command.ts";
+import { type Entry, type Message, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
+import { softwareVersion, VersionGate } from "../../src/replica/version-check.ts";
+import { Commands, proposalsPerMessageMax } from "../../src/service/writes/commands.ts";
+import { make } from "../machine/machine-fixture.ts";
+
+const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];
+const commands = () => new Commands(new VersionGate(n1, softwareVersion));
+
+const put = make.put("app/colour/ü", "123", { lease: "l7", precondition: make.modRevision(2 ** 52) });
+const acquire = make.acquire("n", { owner: "me" });
+const samples = [put, make.renew("l1", "l2"), acquire, make.release("n", "l9007199254740991", 2 ** 32)];
+const encode = (body: CommandBody) => encodeCommand({ caller: null, request: null, body });
+
+function hello(id: string): CommandBody {
+  return { kind: "memberHello", id: toNodeId(id), instanceId: "f", version: 1, stateBytesMax: 2 ** 30 };
+}
+
+const propose = (bytes: readonly Uint8Array[]): Message => ({
+  kind: "proposeRequest",
+  from: n2,
+  to: n1,
+  term: toTerm(3),
+  epoch: 0,
+  proposals: bytes.map((command, position) => ({ id: { runId: "run", sequence: position }, command })),
+});
+
+function entry(index: number, command: Uint8Array): Entry {
+  const place = { index: toLogIndex(index), term: toTerm(3), clusterTimeMs: toClusterTimeMs(1), wallTimeMs: 1 };
+  return { ...place, payload: { kind: "command", id: { runId: "run", sequence: index }, command } };
+}
+
+const append = (entries: readonly Entry[], leaderCommit: number): Message => ({
+  kind: "appendEntries",
+  from: n2,
+  to: n1,
+  term: toTerm(3),
+  prevLogIndex: toLogIndex((entries[0]?.index ?? 1) - 1),
+  prevLogTerm: toTerm(3),
+  leaderCommit: toLogIndex(leaderCommit),
+  entries,
+});
+
+describe("bytes that hold no command", () => {
+  const cases = {
+    "no bytes": new Uint8Array(0),
+    garbage: Buffer.from("garbage"),
+    "a later layout": Uint8Array.of(6, 8, 1, 97, 0),
+  };
+  for (const [name, bytes] of Object.entries(cases)) {
+    test(`${name} are refused, whatever message they come in`, () => {
+      expect(commands().faultIn(propose([encode(put), bytes]))).toMatch(/^proposeRequest: /);
+      expect(commands().faultIn(append([entry(5, encode(put)), entry(6, bytes)], 5))).toMatch(/^appendEntries: /);
+    });
+  }
+});
+
+describe("what another node sends", () => {
+  test("is taken when all of it are commands", () => {
+    expect(commands().faultIn(propose(samples.map(encode)))).toBe(null);
+    expect(commands().faultIn(append([entry(5, encode(put))], 4))).toBe(null);
+  });
+
+  test("speaks of the data folder of its sender only", () => {
+    expect(commands().faultIn(propose([encode(hello("n2"))]))).toBe(null);
+    expect(commands().faultIn(propose([encode(hello("n3"))]))).toBe("proposeRequest: body.id is not the sender's own id");
+    const approval = {
+      kind: "identityRecover",
+      member: toNodeId("n3"),
+      principal: "p",
+      id: "t",
+      digest: "x".repeat(43),
+    } as const;
+    expect(commands().faultIn(propose([encode(approval)]))).toBe("proposeRequest: body.member is not the sender's own id");
+  });
+
+  test("is refused by its layout in clear words", () => {
+    expect(commands().faultIn(propose([Uint8Array.of(10, 8, 1, 97, 0)]))).toBe(
+      "proposeRequest: the layout of a command is not 2 to 9, which this software reads",
+    );
+  });
+
+  test("is bounded in number", () => {
+    const one = encode(acquire);
+    expect(commands().faultIn(propose(Array(proposalsPerMessageMax).fill(one)))).toBe(null);
+    expect(commands().faultIn(propose(Array(proposalsPerMessageMax + 1).fill(one)))).toMatch("proposals");
+  });
+
+  test("is refused in words that hold none of its values", () => {
+    const fault = commands().faultIn(propose([Buffer.from("\u0002\u0008\u000bsecret\u0001name\u0000")]));
+    expect(fault).toBe("proposeRequest: body.name is not free of control characters");
+  });
+});
+
+describe("an entry that is applied", () => {
+  test("is decoded once: what was checked is what is applied", () => {
+    const known = commands();
+    const sent = encode(acquire);
+    expect(known.faultIn(append([entry(6, sent)], 5))).toBe(null);
+    sent.fill(0);
+    expect(known.open(entry(6, sent)).payload).toEqual({
+      kind: "command",
+      command: { request: null, caller: null, body: acquire },
+    });
+    // And it is not kept any longer.
+    expect(known.open(entry(6, sent)).payload).toEqual({ kind: "noop" });
+  });
+
+  test("and holds no command is passed over and counted, and committed ones are taken from a leader", () => {
+    const node = commands();
+    const garbage = entry(6, Buffer.from("garbage"));
+    expect(node.faultIn(append([garbage], 6))).toBe(null);
+    expect([node.open(garbage).payload, node.skipped]).toEqual([{ kind: "noop" }, 1]);
+  });
+});

@@ -1,0 +1,61 @@
+/**
+ * This file tests what is held against schemas for one command, where that needs no cluster.
+ */
+import { beforeEach, expect, test } from "vitest";
+import { SchemaExamination } from "../../src/service/writes/schema-examination.ts";
+import { memorySchemaChecks } from "../contracts/memory-schema-checks.ts";
+import { MachineFixture, make } from "../machine/machine-fixture.ts";
+
+const checks = memorySchemaChecks();
+const numbers = '{"type":"number"}';
+let machine: MachineFixture;
+beforeEach(() => {
+  machine = new MachineFixture();
+  machine.apply({ kind: "clusterVersion", version: 3 });
+});
+
+test("each list of a transaction has its own schema for what is there", async () => {
+  machine.do(make.put("p/a", '"text"'));
+  const { writes: otherwise } = make.transaction([], { "_schemas/p/": numbers });
+  const body = { ...make.transaction([], { "_schemas/p/": '{"type":"string"}' }), otherwise };
+  const examination = new SchemaExamination(machine.tables, checks);
+  const examined = await examination.examine(body, { force: false, isWanted: () => true });
+  expect(examined).toMatchObject({ violations: [{ key: "p/a", message: "must be number" }] });
+});
+
+test("values that were not checked break nothing, and one that took too long is refused with those after it", async () => {
+  machine.do(make.put("_schemas/p/", numbers));
+  const slow = '"slow"';
+  let isResting = false;
+  const resting: typeof checks = {
+    async check(_, [value]) {
+      if (isResting) return { ok: false, error: { kind: "putOff", retryMs: 9_000.5 } };
+      isResting = Buffer.from(value ?? []).toString() === slow;
+      return isResting ? { ok: false, error: { kind: "unusable", why: "too slow" } } : { ok: true, value: [null] };
+    },
+  };
+  const examination = new SchemaExamination(machine.tables, resting);
+  const examine = (writes: Record<string, string>) =>
+    examination.examine(make.transaction([], writes), { force: false, isWanted: () => true });
+  expect(await examine({ "p/a": "1", "p/b": slow, "p/c": "1" })).toMatchObject({
+    checked: { finding: "broken" },
+    violations: [{ key: "p/b", message: "cannot be validated: too slow" }],
+  });
+  expect(await examine({ "p/a": "1" })).toEqual({ kind: "overloaded", limit: "schemaRestMs", max: 9_001, retryMs: 9_001 });
+});
+
+test("a schema is not held for ever against values that change, once its client has gone", async () => {
+  machine.do(make.put("p/a", "1"));
+  let begun = 0;
+  const busy: typeof checks = {
+    check: (...asked) => {
+      begun += 1;
+      // Others write as fast as values are checked.
+      if (begun < 100) machine.do(make.put("p/a", "1"));
+      return checks.check(...asked);
+    },
+  };
+  const examination = new SchemaExamination(machine.tables, busy);
+  await examination.examine(make.put("_schemas/p/", numbers), { force: false, isWanted: () => begun < 5 });
+  expect(begun).toBe(5);
+});
