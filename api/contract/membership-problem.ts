@@ -3,7 +3,7 @@
  * was not made, and what to do then.
  */
 import { unreachable } from "../../src/base/assert.ts";
-import type { ChangeEnd, ChangeRefusal, TransferEnd } from "../../src/service/service.ts";
+import type { LeadershipTransferResult, MembershipError, MembershipResult } from "../../src/service/service.ts";
 import {
   invalidRequest,
   noLeaderProblem,
@@ -15,7 +15,7 @@ import {
 } from "./problem.ts";
 
 /** The refusals of a leader. Another node does not refuse a change; it forwards the request to the leader. */
-type AtLeader = Exclude<ChangeRefusal, { readonly kind: "notLeader" }>;
+type AtLeader = Exclude<MembershipError, { readonly kind: "notLeader" }>;
 
 /** The error code for each reason why the leader refused a change. */
 export const codeByMembershipRefusal = {
@@ -43,7 +43,7 @@ const retryMs = 1_000;
 export type About = { readonly id: string /** The learner of a replacement. */; readonly by?: string };
 
 /** The problem for a change that was begun and lost, or whose outcome is unknown. */
-export function changeProblem(end: Exclude<ChangeEnd, { readonly kind: "made" | "unchanged" | "refused" }>): Problem {
+export function changeProblem(end: Exclude<MembershipResult, { readonly kind: "made" | "unchanged" | "refused" }>): Problem {
   switch (end.kind) {
     case "lost":
       return noLeaderProblem("The leader changed before the change was committed. Nothing was changed.");
@@ -135,7 +135,7 @@ export function refusalProblem(refusal: AtLeader, { id, by }: About): Problem {
 
 /** The problem for a leadership transfer that failed; `to` is null when no successor was named. */
 export function transferProblem(
-  end: Exclude<TransferEnd, { readonly kind: "transferred" | "notLeader" }>,
+  end: Exclude<LeadershipTransferResult, { readonly kind: "transferred" | "notLeader" }>,
   to: string | null,
 ): Problem {
   switch (end.kind) {

@@ -15,7 +15,7 @@ export const versions = { etcdserver: version, etcdcluster: version };
 
 /** Answers `/maintenance/status`. */
 export async function status(_request: unknown, call: Call): Promise<Result<object, Fault>> {
-  const seen = call.context.service.look(call);
+  const seen = call.context.service.statusFor(call);
   if (!seen.ok) return refused(seen.error, call);
   const { leaderId, commitIndex, appliedIndex, term, stateBytes, members, nodeId } = seen.value;
   return ok({
@@ -33,7 +33,7 @@ export async function status(_request: unknown, call: Call): Promise<Result<obje
 
 /** Answers `/cluster/member/list`. */
 export async function memberList(_request: unknown, call: Call): Promise<Result<object, Fault>> {
-  const seen = call.context.service.look(call);
+  const seen = call.context.service.statusFor(call);
   if (!seen.ok) return refused(seen.error, call);
   const members = seen.value.members.map(({ id, address, kind }) => ({
     ID: idOf(id),

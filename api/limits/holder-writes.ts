@@ -29,14 +29,14 @@ async function withinBudget<Kind extends HolderCommand["kind"]>(
 ): Executed<Kind> {
   const { service, budgets, ports } = context;
   const { caller } = options;
-  if (!service.isInVain(command, caller)) return unpaid<Kind>(command, options, context);
+  if (!service.isNoOp(command, caller)) return unpaid<Kind>(command, options, context);
   const usedUp = budgets.take(caller, {});
   if (usedUp === undefined) return service.execute<Kind>(command, options);
   // The lease may have been granted a moment ago, through another node.
   const endsAtMs = ports.clock.monotonicMs() + options.timeoutMs;
   const caughtUp = await service.catchUp(options);
   if (!caughtUp.ok) return caughtUp;
-  if (service.isInVain(command, caller)) return err({ kind: "rateLimited", ...usedUp });
+  if (service.isNoOp(command, caller)) return err({ kind: "rateLimited", ...usedUp });
   return unpaid<Kind>(command, { ...options, timeoutMs: Math.max(1, endsAtMs - ports.clock.monotonicMs()) }, context);
 }
 

@@ -25,7 +25,7 @@ const batchesPerRead = 256;
 const bytesPerRead = 1024 * 1024;
 
 /** Notices for the sockets of one node. */
-export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "position" | "rightsOf">): LockNotices {
+export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "position" | "permissionsOf">): LockNotices {
   const sinksByLease = new Map<string, Set<NoticeSink>>();
   const leasesBySink = new Map<NoticeSink, Set<string>>();
   let watch: Watch | null = null;
@@ -111,8 +111,8 @@ export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "p
   };
 }
 
-function mayHear(service: Pick<KeyholdService, "rightsOf">, caller: Caller, change: Change): boolean {
-  const rights = service.rightsOf(caller);
+function mayHear(service: Pick<KeyholdService, "permissionsOf">, caller: Caller, change: Change): boolean {
+  const rights = service.permissionsOf(caller);
   return rights.ok && "name" in change && mayKnow(rights.value, "lock", change.name);
 }
 

@@ -160,7 +160,7 @@ function createClient(pipe: ClientPipe, host: SessionHost, locks: LockMessages):
     outlet,
     failed,
     endIfUnknown(nowMs) {
-      unknownSinceMs = context.service.rightsOf(pipe.caller).ok ? undefined : (unknownSinceMs ?? nowMs);
+      unknownSinceMs = context.service.permissionsOf(pipe.caller).ok ? undefined : (unknownSinceMs ?? nowMs);
       if (nowMs - (unknownSinceMs ?? nowMs) >= context.limits.watch.unknownCallerMs) pipe.destroy();
     },
     cutOff(why) {

@@ -5,10 +5,10 @@ import type { ChangeBatch } from "../machine/change.ts";
 import type { RaftOptions } from "../raft/index.ts";
 import type { Effect, Membership, NodeId, RefusalReason, Role, Term } from "../raft/types.ts";
 import type { PendingLimits } from "../service/gate.ts";
+import type { SoftwareVersion } from "../service/version-check.ts";
 import type { StateWriteLimits } from "./checkpointer.ts";
 import type { Clock, Disk, Network, Snapshots, Turns } from "./ports.ts";
 import type { CompactionLimits } from "./snapshots/compaction.ts";
-import type { SoftwareVersion } from "./version-check.ts";
 
 /** The bounds and the identity of one driver. Times are in ms or, where the name says so, in ticks. */
 export type DriverOptions = PendingLimits &
@@ -49,7 +49,7 @@ export type DriverPorts = {
 };
 
 /** What was wrong with a message, or why this node may not go on; see the effects of these names in the raft room's types. */
-export type ProtocolFault = Extract<Effect, { readonly kind: "messageRefused" | "logConflict" | "ceilingReached" }>;
+export type ProtocolError = Extract<Effect, { readonly kind: "messageRefused" | "logConflict" | "ceilingReached" }>;
 
 /** What a driver reports. Called within a turn; a listener must not call back into the driver and must not throw. */
 export type DriverEvents = {
@@ -64,7 +64,7 @@ export type DriverEvents = {
    * A message was refused, or this node may not take part any more (`logConflict`, reported once: it must stop), or cannot stand
    * for election any more. Never within `start`.
    */
-  readonly onProtocolFault: (fault: ProtocolFault) => void;
+  readonly onProtocolError: (fault: ProtocolError) => void;
   /** An invariant was violated or a write failed; the node has stopped, and the process should end. */
   readonly onFatal: (error: unknown) => void;
 };

@@ -12,6 +12,7 @@ import { pastRowsMaxDefault, StagedTables } from "../machine/state/staged-tables
 import { createRaftNode, type RaftNode, type RaftView } from "../raft/index.ts";
 import type { Effect, Entry, Input, LogIndex, Message, NodeId, SnapshotMeta, Term } from "../raft/types.ts";
 import { type RevisionWait, RevisionWaits } from "../service/reads/revision-waits.ts";
+import { softwareVersion, VersionGate } from "../service/version-check.ts";
 import type { SnapshotTables } from "../service/watches/watch-snapshot.ts";
 import { urgencyOf } from "../service/write-gates.ts";
 import { Commands } from "../service/writes/commands.ts";
@@ -20,15 +21,14 @@ import { Renewals } from "../service/writes/renewals.ts";
 import { Applier } from "./applier.ts";
 import { stateWriteLimits } from "./checkpointer.ts";
 import { type DriverEvents, type DriverOptions, type DriverPorts, refusalMax } from "./driver-options.ts";
-import { DiskWriter, type Written } from "./log-writer.ts";
-import { type ChangeRequest, MembershipChanges } from "./members/membership-changes.ts";
-import { peersOf } from "./members/peers.ts";
-import { type TransferRequest, Transfers } from "./members/transfers.ts";
+import { type TransferRequest, Transfers } from "./leadership-transfers.ts";
+import { LogWriter, type Written } from "./log-writer.ts";
+import { type ChangeRequest, MembershipChanges } from "./membership-changes.ts";
+import { peersOf } from "./peers.ts";
 import { barrierTicks, followedTerm, type ProposalRequest, Proposals } from "./proposals.ts";
-import { type ReadEnd, Reads } from "./read-index.ts";
-import { compactionIndex, LogWeight } from "./snapshots/compaction.ts";
+import { ReadIndexQueue, type ReadIndexResult } from "./read-index.ts";
+import { compactionIndex, LogSize } from "./snapshots/compaction.ts";
 import { SnapshotSends } from "./snapshots/snapshot-sends.ts";
-import { softwareVersion, VersionGate } from "./version-check.ts";
 import { WaitList } from "./wait-list.ts";
 
 /** Runs the core of one node on its ports. Everything happens within turns, one after the other; nothing here is asynchronous. */
@@ -42,7 +42,7 @@ export class Driver {
   readonly #waits = new WaitList();
   readonly #renewals: Renewals;
   readonly #proposals: Proposals;
-  readonly #reads: Reads;
+  readonly #reads: ReadIndexQueue;
   readonly #revisionWaits: RevisionWaits;
   readonly #changes: MembershipChanges;
   readonly #transfers: Transfers;
@@ -50,10 +50,10 @@ export class Driver {
   #inputs: Input[] = [];
   #turnComing = false;
   #stopped = false;
-  readonly #writer: DiskWriter;
+  readonly #writer: LogWriter;
   readonly #sends = new SnapshotSends();
   readonly #gate: VersionGate;
-  readonly #logWeight: LogWeight;
+  readonly #logWeight: LogSize;
   #appliedIndex: LogIndex;
   #appliedTerm: Term;
   readonly commands: Commands;
@@ -76,20 +76,20 @@ export class Driver {
     this.commands = new Commands(this.#gate);
     const { appliedIndex, appliedTerm } = readMeta(this.#tables);
     [this.#appliedIndex, this.#appliedTerm] = [appliedIndex, appliedTerm];
-    this.#logWeight = new LogWeight({ index: appliedIndex, bytes: disk.logBytes });
+    this.#logWeight = new LogSize({ index: appliedIndex, bytes: disk.logBytes });
     const events = {
       onWritten: () => void (this.#applier.pending && this.#turnSoon()),
       onPersisted: (sequence: number) => this.#input({ kind: "persisted", sequence }),
       onInstalled: (snapshot: SnapshotMeta) => this.#installed(snapshot),
     };
     const stateWrites = { ...(options.stateWrites ?? stateWriteLimits), entriesMax: options.logEntriesMax / 2 };
-    this.#writer = new DiskWriter({ disk, tables: this.#tables }, { stateWrites, events });
+    this.#writer = new LogWriter({ disk, tables: this.#tables }, { stateWrites, events });
     this.#raft = createRaftNode(options.raft, { hardState: disk.hardState, log: disk.log, appliedIndex });
     this.#applier = new Applier(this.#tables, this.commands);
     // First: a renewal whose command ends at the stop must not be put into another one.
     this.#renewals = this.#waits.add(new Renewals({ leaseIdsMax: options.renewalsPerCommandMax }));
     this.#proposals = this.#waits.add(new Proposals(options.raft.runId));
-    this.#reads = this.#waits.add(new Reads(options));
+    this.#reads = this.#waits.add(new ReadIndexQueue(options));
     this.#revisionWaits = this.#waits.add(new RevisionWaits());
     this.#changes = this.#waits.add(new MembershipChanges());
     this.#transfers = this.#waits.add(new Transfers(this.#raft));
@@ -173,7 +173,7 @@ export class Driver {
   }
 
   /** Calls `settle` when `tables` is fit for a linearizable read, within the call. */
-  readIndex(read: { readonly deadlineMs: number; readonly settle: (end: ReadEnd) => void }): void {
+  readIndex(read: { readonly deadlineMs: number; readonly settle: (end: ReadIndexResult) => void }): void {
     if (this.#stopped) read.settle({ kind: "shuttingDown" });
     else this.#reads.add(read);
     this.#turnSoon();
@@ -319,7 +319,7 @@ export class Driver {
       case "messageRefused":
       case "logConflict":
       case "ceilingReached":
-        this.#events.onProtocolFault(effect);
+        this.#events.onProtocolError(effect);
         return;
       default:
         unreachable(effect);

@@ -10,7 +10,7 @@ import { PendingWrite } from "./pending-write.ts";
 import type { Disk } from "./ports.ts";
 
 /** What the writer reports, each within the completion of a write. */
-export type DiskWriterEvents = {
+export type LogWriterEvents = {
   /** A write ended: what waited for the disk may go on. */
   readonly onWritten: () => void;
   /** All orders up to `sequence` are on disk. */
@@ -36,9 +36,9 @@ type Persist = Extract<Effect, { readonly kind: "persist" }>;
 const sharedBytesMax = 2 * 1024 * 1024;
 
 /** Writes log and state to the disk. */
-export class DiskWriter {
+export class LogWriter {
   readonly #disk: Disk;
-  readonly #events: DiskWriterEvents;
+  readonly #events: LogWriterEvents;
   readonly #state: StateWriter;
   /** In order. */
   #orders: Persist[] = [];
@@ -51,7 +51,7 @@ export class DiskWriter {
 
   constructor(
     ports: { readonly disk: Disk; readonly tables: StagedTables },
-    options: { readonly stateWrites: StateWriteLimits & StateEntriesMax; readonly events: DiskWriterEvents },
+    options: { readonly stateWrites: StateWriteLimits & StateEntriesMax; readonly events: LogWriterEvents },
   ) {
     const { stateWrites, events } = options;
     this.#disk = ports.disk;

@@ -20,7 +20,7 @@ import type { OverloadLimit } from "../service/overload-limit.ts";
 import type { Urgency } from "../service/write-gates.ts";
 
 /** How a proposal ended; all but `applied` and `outcomeUnknown` mean that it was definitely not carried out. */
-export type ProposalEnd =
+export type CommandResult =
   | { readonly kind: "applied"; readonly outcome: Outcome }
   | { readonly kind: "noLeader" }
   | { readonly kind: "outcomeUnknown" }
@@ -39,14 +39,14 @@ export type ProposalRequest = {
   /** What came out when its values were checked against their schemas, if that was needed. */
   readonly checked?: Checked | undefined;
   readonly deadlineMs: number;
-  readonly settle: (end: ProposalEnd) => void;
+  readonly settle: (end: CommandResult) => void;
 };
 
 type Pending = {
   readonly urgency: Urgency;
   readonly command: Uint8Array;
   readonly deadlineMs: number;
-  readonly settle: (end: ProposalEnd) => void;
+  readonly settle: (end: CommandResult) => void;
   /** The term in whose log it may be; null while it is nowhere. */
   placedIn: Term | null;
   /** Of its latest placement, and the tick of it. */
@@ -55,7 +55,7 @@ type Pending = {
 };
 
 /** The outcome of apply, or why there is none. */
-export function resultOf(end: ProposalEnd): Outcome | Result<never, Exclude<ProposalEnd, { readonly kind: "applied" }>> {
+export function resultOf(end: CommandResult): Outcome | Result<never, Exclude<CommandResult, { readonly kind: "applied" }>> {
   return end.kind === "applied" ? end.outcome : err(end);
 }
 
@@ -315,7 +315,7 @@ export class Proposals {
     this.#waiting.push(pending);
   }
 
-  #end(pending: Pending, end: ProposalEnd): void {
+  #end(pending: Pending, end: CommandResult): void {
     pending.settle(end);
   }
 }

@@ -5,12 +5,12 @@
 import type { LogIndex, NodeId } from "../raft/types.ts";
 
 /** How the wait of a linearizable read ended; `ready` means that the state may be read in the same call. */
-export type ReadEnd = { readonly kind: "ready" } | { readonly kind: "noLeader" } | { readonly kind: "shuttingDown" };
+export type ReadIndexResult = { readonly kind: "ready" } | { readonly kind: "noLeader" } | { readonly kind: "shuttingDown" };
 
-type Pending = { readonly deadlineMs: number; readonly settle: (end: ReadEnd) => void };
+type Pending = { readonly deadlineMs: number; readonly settle: (end: ReadIndexResult) => void };
 
 /** Linearizable reads of this node that still wait. */
-export class Reads {
+export class ReadIndexQueue {
   /** Wait for the next request. */
   #next: Pending[] = [];
   /** Were refused: they wait for the next tick, or for a leader, before they are asked again. */

@@ -4,7 +4,7 @@
  */
 import { unreachable } from "../base/assert.ts";
 import { Repeats } from "../intake/repeats.ts";
-import type { ProtocolFault } from "../replica/driver-options.ts";
+import type { ProtocolError } from "../replica/driver-options.ts";
 import type { NodeLogger } from "./start-node.ts";
 
 /** Milliseconds in which the same refusal of the same sender is logged once; all are counted. */
@@ -15,7 +15,7 @@ const keysMax = 256;
 /** Logs and counts what the core refuses. */
 export type ProtocolFaults = {
   /** Logs and counts `fault`; `nowMs` is of any clock that never falls. */
-  readonly note: (fault: ProtocolFault, nowMs: number) => void;
+  readonly note: (fault: ProtocolError, nowMs: number) => void;
   /** Messages refused since the start. */
   readonly refusedCount: () => number;
 };

@@ -16,7 +16,7 @@ import { refusedStartAdvice, type StartRefusalCode } from "../bootstrap/starts.t
 import { addressWatch, adviceFor, reachAdvice } from "../config/address-advice.ts";
 import type { Config } from "../config/config.ts";
 import { migrateDataDirectory } from "../migration/migrate.ts";
-import { lostForGoodAdvice } from "../replica/members/lost-for-good.ts";
+import { unrecoverableLogAdvice } from "../replica/members/lost-for-good.ts";
 import type { Network } from "../replica/ports.ts";
 import { type SnapshotChannel, SnapshotTransfer } from "../replica/snapshots/snapshot-transfer.ts";
 import { SchemaProcess } from "../schemas/schema-process.ts";
@@ -132,7 +132,7 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
   });
   for (const gauge of [...gauges, daysLeftGauge(certificates)]) api.metrics.add(gauge);
   logger.info({ apiUrl: api.url, dataDir: config.dataDir, clusterId: established.clusterId }, "started");
-  const lostForGood = lostForGoodAdvice(service.status());
+  const lostForGood = unrecoverableLogAdvice(service.status());
   if (lostForGood !== undefined) logger.error({ dataDir: config.dataDir }, lostForGood);
   const stopping = new AbortController();
   const start = { service, nodeId: established.nodeId, dataDir: config.dataDir, logger, signal: stopping.signal };
@@ -221,7 +221,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
       },
       onRemoved: () => retire("removed"),
       onForeignInstance: () => retire("dataLost"),
-      onProtocolFault: (fault) => faults.note(fault, performance.now()),
+      onProtocolError: (fault) => faults.note(fault, performance.now()),
       onRequestFailed: (error) => logger.error({ err: error }, "a request failed without a response to its client"),
       onFatal: host.onFatal,
     },

@@ -13,7 +13,7 @@ import { readMeta } from "../machine/state/meta.ts";
 import type { TableReader } from "../machine/state/tables.ts";
 import type { Driver } from "../replica/driver.ts";
 import type { Clock } from "../replica/ports.ts";
-import type { ReadEnd } from "../replica/read-index.ts";
+import type { ReadIndexResult } from "../replica/read-index.ts";
 import { contained } from "./contained.ts";
 import { Gate, leaving } from "./gate.ts";
 import type { CallOptions, Proof, ServiceError, Unavailable } from "./service.ts";
@@ -54,7 +54,7 @@ type Doubt = Extract<Unavailable, { readonly kind: "noLeader" | "shuttingDown" |
 type NotBegun = AccessRefusal | { readonly kind: "shuttingDown" } | { readonly kind: "notLeader"; readonly leaderId: null };
 
 /** The rights of callers on one node. */
-export class Access {
+export class Authorizer {
   /** By their tokens, as they were at `#callersIndex`, so that a request of somebody known costs next to nothing. */
   readonly #callers = new Map<string, PrincipalCaller>();
   #callersIndex = 0;
@@ -136,8 +136,8 @@ export class Access {
     return this.#afterReadIndex(this.#catchingUp, options, () => ok(null));
   }
 
-  /** See `KeyholdService.isInVain`. */
-  isInVain(command: HolderCommand, caller: Caller): boolean {
+  /** See `KeyholdService.isNoOp`. */
+  isNoOp(command: HolderCommand, caller: Caller): boolean {
     const rights = this.rights(caller, []);
     return rights.ok && !namesUsable(this.#tables, command, rights.value);
   }
@@ -151,7 +151,7 @@ export class Access {
     if (!entered.ok) return Promise.resolve(entered);
     return new Promise((settled, failed) => {
       const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];
-      const settle = contained((end: ReadEnd) => resolve(end.kind === "ready" ? look() : err(end)), reject);
+      const settle = contained((end: ReadIndexResult) => resolve(end.kind === "ready" ? look() : err(end)), reject);
       this.#driver.readIndex({ deadlineMs: this.#clock.monotonicMs() + timeoutMs, settle });
     });
   }

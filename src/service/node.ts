@@ -15,26 +15,26 @@ import type { Revision } from "../machine/types.ts";
 import { membersOf } from "../raft/index.ts";
 import type { MemberAddress, Membership, MembershipChange, Message, NodeId, Role, SnapshotMeta, Term } from "../raft/types.ts";
 import { Driver } from "../replica/driver.ts";
-import type { DriverEvents, DriverOptions, DriverPorts, ProtocolFault } from "../replica/driver-options.ts";
-import { type GenesisView, genesisOf, instanceOf, isRemoved } from "../replica/members/genesis.ts";
+import type { DriverEvents, DriverOptions, DriverPorts, ProtocolError } from "../replica/driver-options.ts";
+import type { LeadershipTransferResult } from "../replica/leadership-transfers.ts";
 import { loggedInstances } from "../replica/members/logged-instances.ts";
-import type { ChangeEnd } from "../replica/members/membership-changes.ts";
 import { publicationOf } from "../replica/members/publication.ts";
-import type { SelfPublication } from "../replica/members/self-publication.ts";
-import type { TransferEnd } from "../replica/members/transfers.ts";
+import type { MembershipResult } from "../replica/membership-changes.ts";
 import type { SchemaChecks, Snapshots, Timers } from "../replica/ports.ts";
-import { type ProposalEnd, resultOf } from "../replica/proposals.ts";
-import type { ReadEnd } from "../replica/read-index.ts";
+import { type CommandResult, resultOf } from "../replica/proposals.ts";
+import type { ReadIndexResult } from "../replica/read-index.ts";
 import type { SnapshotTransfer } from "../replica/snapshots/snapshot-transfer.ts";
-import { startTicks } from "../replica/ticker.ts";
 import { AnswerQueue, answerWeightOf, type NotMade, readKindOf, refusalOf } from "./answer-queue.ts";
-import { Access } from "./authorization.ts";
-import { ClusterChanges } from "./cluster-changes.ts";
+import { Authorizer } from "./authorization.ts";
+import { ClusterChanges } from "./cluster/cluster-changes.ts";
+import { type GenesisView, genesisOf, instanceOf, isRemoved } from "./cluster/instances.ts";
+import type { SelfPublication } from "./cluster/self-publication.ts";
+import { otherLeaderUrl, stalenessMs, statusOf } from "./cluster/status.ts";
 import { contained } from "./contained.ts";
 import { type Gate, leaving, readGateOf } from "./gate.ts";
+import { LockWaits, renewalsBy } from "./lock-waits.ts";
 import { awaitTicket } from "./locks/long-poll-acquire.ts";
-import { renewalsBy, TicketWaits } from "./locks/ticket-waits.ts";
-import { PresentState } from "./reads/state-reader.ts";
+import { StateReader } from "./reads/state-reader.ts";
 import type {
   CallOptions,
   KeyholdService,
@@ -48,14 +48,14 @@ import type {
   WatchSnapshot,
   WriteOptions,
 } from "./service.ts";
-import { otherLeaderUrl, stalenessMs, statusOf } from "./status.ts";
-import { changeLogOf } from "./watches/change-log-of.ts";
-import { GuardedWatches } from "./watches/guarded-watches.ts";
+import { startTicks } from "./ticker.ts";
+import { AuthorizedWatches } from "./watches/authorized-watches.ts";
+import { changeLogOf } from "./watches/change-log.ts";
 import { historyPins } from "./watches/history-pins.ts";
 import { WatchHub } from "./watches/watch-hub.ts";
 import { openSnapshot } from "./watches/watch-snapshot.ts";
 import { WriteGates } from "./write-gates.ts";
-import { ExaminedProposals } from "./writes/examined-proposals.ts";
+import { ValidatingProposer } from "./writes/validating-proposer.ts";
 
 /** Often enough that an upgrade goes on at once, rarely enough to cost nothing. */
 const ticksPerPublication = 10;
@@ -86,7 +86,7 @@ export type NodeEvents = {
   /** This node's id belongs to another data folder, so this one replaced one that was lost. It must stop. */
   readonly onForeignInstance: () => void;
   /** A message was refused; see `DriverEvents`. */
-  readonly onProtocolFault: (fault: ProtocolFault) => void;
+  readonly onProtocolError: (fault: ProtocolError) => void;
   /** The work for one client threw: it gets no answer, and the node goes on. This is an error of ours, to be logged. */
   readonly onRequestFailed: (error: unknown) => void;
   /** The node has stopped after a violated invariant or a failed write; the process should end. */
@@ -103,12 +103,12 @@ export class KeyholdNode implements KeyholdService {
   readonly #driver: Driver;
   readonly #hub: WatchHub;
   readonly #ports: NodePorts;
-  readonly #tickets = new TicketWaits();
+  readonly #tickets = new LockWaits();
   readonly #answers: AnswerQueue;
-  readonly #present: PresentState;
-  readonly #access: Access;
-  readonly #proposals: ExaminedProposals;
-  readonly #guarded: GuardedWatches;
+  readonly #present: StateReader;
+  readonly #access: Authorizer;
+  readonly #proposals: ValidatingProposer;
+  readonly #guarded: AuthorizedWatches;
   readonly #changes: ClusterChanges;
   /** Writes without an end, and reads without an answer, whatever each waits for. */
   readonly #writes: WriteGates;
@@ -140,10 +140,10 @@ export class KeyholdNode implements KeyholdService {
     };
     this.#driver = new Driver(options.driver, ports, driverEvents);
     const [{ tables }, { clock }] = [this.#driver, ports];
-    this.#access = new Access(this.#driver, clock);
-    this.#proposals = new ExaminedProposals(this.#driver, { ...ports, gate: this.#writes.usual });
-    this.#present = new PresentState(this.#driver, { clock, answers: this.#answers, access: this.#access });
-    this.#guarded = new GuardedWatches(this.#access);
+    this.#access = new Authorizer(this.#driver, clock);
+    this.#proposals = new ValidatingProposer(this.#driver, { ...ports, gate: this.#writes.usual });
+    this.#present = new StateReader(this.#driver, { clock, answers: this.#answers, access: this.#access });
+    this.#guarded = new AuthorizedWatches(this.#access);
     const execute: KeyholdService["execute"] = (command, asked) => this.execute(command, asked);
     this.#changes = new ClusterChanges({ access: this.#access, driver: this.#driver, clock, execute });
     this.#hub = new WatchHub({ ...options, changeLog: changeLogOf(tables), soon: (task) => ports.turns.soon(task) });
@@ -203,7 +203,7 @@ export class KeyholdNode implements KeyholdService {
     return new Promise((settled, failed) => {
       const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];
       // Apply answers each command with the outcome of its own kind.
-      const settle = (end: ProposalEnd) =>
+      const settle = (end: CommandResult) =>
         this.#answers.give(
           contained(() => resolve(resultOf(end) as Result<Answers[Kind], ServiceError>), reject),
           answerWeightOf(command),
@@ -226,7 +226,7 @@ export class KeyholdNode implements KeyholdService {
     if (!entered.ok) return Promise.resolve(entered);
     return new Promise((settled, failed) => {
       const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];
-      const settle = (end: ProposalEnd) => {
+      const settle = (end: CommandResult) => {
         const result = resultOf(end) as OutcomeOf<"lockAcquire"> | Result<never, ServiceError>;
         const give = (given: Result<Answers["lockAcquire"], ServiceError>) => this.#answers.give(() => resolve(given));
         if (!result.ok || result.value.kind === "granted" || options.holdMs === 0) return give(result);
@@ -265,7 +265,7 @@ export class KeyholdNode implements KeyholdService {
         const answerStale = () => (this.#isRecovering ? resolve(err({ kind: "recovering" })) : answer());
         if (options.consistency === "stale") return serve(answerStale);
         // The read may be served from any later state, too.
-        const settle = (end: ReadEnd) => (end.kind === "ready" ? serve(answer) : give(() => resolve(err(end))));
+        const settle = (end: ReadIndexResult) => (end.kind === "ready" ? serve(answer) : give(() => resolve(err(end))));
         this.#driver.readIndex({ deadlineMs, settle });
       }, reject);
       const { minRevision } = options;
@@ -277,11 +277,11 @@ export class KeyholdNode implements KeyholdService {
     });
   }
 
-  changeMembership(change: MembershipChange, options: CallOptions): Promise<ChangeEnd | AccessRefusal> {
+  changeMembership(change: MembershipChange, options: CallOptions): Promise<MembershipResult | AccessRefusal> {
     return this.#changes.changeMembership(change, options);
   }
 
-  transferLeadership(to: NodeId | null, options: CallOptions): Promise<TransferEnd | AccessRefusal> {
+  transferLeadership(to: NodeId | null, options: CallOptions): Promise<LeadershipTransferResult | AccessRefusal> {
     return this.#changes.transferLeadership(to, options);
   }
 
@@ -310,13 +310,13 @@ export class KeyholdNode implements KeyholdService {
 
   readonly identify: KeyholdService["identify"] = (proof, options) => this.#access.identify(proof, options);
 
-  readonly rightsOf: KeyholdService["rightsOf"] = (caller) => this.#access.rights(caller, []);
+  readonly permissionsOf: KeyholdService["permissionsOf"] = (caller) => this.#access.rights(caller, []);
 
-  readonly isInVain: KeyholdService["isInVain"] = (command, caller) => this.#access.isInVain(command, caller);
+  readonly isNoOp: KeyholdService["isNoOp"] = (command, caller) => this.#access.isNoOp(command, caller);
 
   readonly catchUp: KeyholdService["catchUp"] = (options) => this.#access.catchUp(options);
 
-  look({ caller }: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal> {
+  statusFor({ caller }: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal> {
     const rights = this.#access.rights(caller, clusterTouches("look"));
     return rights.ok ? ok(this.status()) : rights;
   }

@@ -11,8 +11,8 @@ import type { Answers, CommandBody, Guard, HolderCommand, Refusal, StorePosition
 import type { ConfigEntry, LeaseView, LockView, Query, QueryAnswers, QueryRefusal } from "../machine/query.ts";
 import type { LeaseId, Revision } from "../machine/types.ts";
 import type { LogIndex, MemberAddress, MembershipChange, NodeId, Role, Term } from "../raft/types.ts";
-import type { ChangeEnd } from "../replica/members/membership-changes.ts";
-import type { TransferEnd } from "../replica/members/transfers.ts";
+import type { LeadershipTransferResult } from "../replica/leadership-transfers.ts";
+import type { MembershipResult } from "../replica/membership-changes.ts";
 import type { TransferProgress } from "../replica/snapshots/snapshot-transfer.ts";
 import type { OverloadLimit } from "./overload-limit.ts";
 
@@ -71,11 +71,11 @@ export { parseLeaseId, termsOf, toFence, toRevision, toTicket } from "../machine
 export { spellingsSinceVersion } from "../machine/versions.ts";
 export type { MembershipChange, NodeId, Role } from "../raft/types.ts";
 export { isNodeId, toLogIndex, toNodeId } from "../raft/types.ts";
-export type { ChangeEnd, ChangeRefusal } from "../replica/members/membership-changes.ts";
-export type { TransferEnd } from "../replica/members/transfers.ts";
+export type { LeadershipTransferResult } from "../replica/leadership-transfers.ts";
+export type { MembershipError, MembershipResult } from "../replica/membership-changes.ts";
 export type { TransferProgress } from "../replica/snapshots/snapshot-transfer.ts";
 export { digestOf, partsOfToken, tokenText } from "./authorization.ts";
-export { readinessOf } from "./readiness.ts";
+export { readinessOf } from "./cluster/readiness.ts";
 export { bytesOfChange } from "./watches/batch-bytes.ts";
 
 /** Why the cluster, not the state machine, could not answer. */
@@ -296,12 +296,12 @@ export interface KeyholdService {
    * change, and a majority has agreed on that since, so that the same request twice has the same end. Only a leader makes one: another
    * node refuses it with `notLeader`, and says who may be asked; nothing was changed then.
    */
-  changeMembership(change: MembershipChange, options: CallOptions): Promise<ChangeEnd | AccessRefusal>;
+  changeMembership(change: MembershipChange, options: CallOptions): Promise<MembershipResult | AccessRefusal>;
   /**
    * Hands leadership to `to`, or when null to the voter with the longest log of those heard lately. Only a leader can; others say who
    * leads.
    */
-  transferLeadership(to: NodeId | null, options: CallOptions): Promise<TransferEnd | AccessRefusal>;
+  transferLeadership(to: NodeId | null, options: CallOptions): Promise<LeadershipTransferResult | AccessRefusal>;
   /** The caller must be allowed to read whole targets (`visibleTargets`). The watch fails once it is not any more. */
   openWatch(options: WatchOptions): Result<Watch, WatchRefusal>;
   /** The present of `targets` on this node. A watch from the revision after it, opened in the same call, has no gap to it. */
@@ -317,16 +317,16 @@ export interface KeyholdService {
    */
   identify(proof: Proof, options: { readonly timeoutMs: number }): Promise<Result<Caller, ServiceError>>;
   /** What a caller may do by this node's state, for connections that stay open. */
-  rightsOf(caller: Caller): Result<Rights, AccessRefusal>;
+  permissionsOf(caller: Caller): Result<Rights, AccessRefusal>;
   /**
    * Whether a command names no lease, hold or wait that the caller may use, by this node's state. False for a caller whose credential has ended:
    * it is refused before the log.
    */
-  isInVain(command: HolderCommand, caller: Caller): boolean;
+  isNoOp(command: HolderCommand, caller: Caller): boolean;
   /** Settles once this node has everything that was committed before the call. Few may wait at a time. */
   catchUp(options: { readonly timeoutMs: number }): Promise<Result<null, ServiceError>>;
   /** What the node knows of itself and its cluster, for a caller that asks. */
-  look(options: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal>;
+  statusFor(options: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal>;
   /**
    * Settles with true once this node has reached `revision`: at once, or as soon as it catches up, for example after a client came here
    * from a node that is ahead. With false after `timeoutMs`, when the node stops, or when too many reads wait already.
@@ -339,6 +339,6 @@ export interface KeyholdService {
    * answer to a command that has just named that lease.
    */
   remainingMs(leaseId: LeaseId, holds?: readonly Guard[]): number;
-  /** As `look`, for the API's own decisions. What of it is shown to a caller comes from `look`. */
+  /** As `statusFor`, for the API's own decisions. What of it is shown to a caller comes from `statusFor`. */
   status(): NodeStatus;
 }

@@ -4,7 +4,7 @@
  */
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { NodeId } from "../raft/types.ts";
-import { answerBytesMax, type ChunkAnswer, type ChunkHeader, chunkHeaders, parseAnswer, snapshotPath } from "./chunk.ts";
+import { answerBytesMax, type ChunkHeader, type ChunkResponse, chunkHeaders, parseAnswer, snapshotPath } from "./chunk.ts";
 import { callerHeaders, checkAnswerer, type Identity } from "./handshake.ts";
 import { openCall, type PeerCall, readText, unproven } from "./peer-call.ts";
 import { accessTo, PeerAgents } from "./peer-connection.ts";
@@ -40,7 +40,7 @@ export class ChunkClient {
   }
 
   /** Resolves with the peer's answer; rejects when no proven answer came in time, or at `close`. */
-  send(call: ChunkCall): Promise<ChunkAnswer> {
+  send(call: ChunkCall): Promise<ChunkResponse> {
     return new Promise((resolve, reject) => {
       if (this.#closed) throw new Error("the transport is closed");
       const { to, header, timeoutMs } = call;
@@ -110,7 +110,7 @@ export class ChunkClient {
     response: IncomingMessage,
     { to, peerUrl }: ChunkCall,
     { nonce, body }: { readonly nonce: string; readonly body: string },
-  ): ChunkAnswer | string {
+  ): ChunkResponse | string {
     if (response.statusCode !== 200) return `refused with ${response.statusCode}: ${body}`;
     if (body.length >= answerBytesMax) return "the response is too long";
     const fault = unproven(accessTo(peerUrl, this.#identity.access), response, { nonce, body });

@@ -6,10 +6,10 @@ import { Buffer } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { err, type Result } from "../base/result.ts";
 import type { NodeId } from "../raft/types.ts";
-import { type AnnouncedChunk, type ChunkAnswer, type ChunkHeader, formatAnswer, parseChunkHeaders } from "./chunk.ts";
+import { type AnnouncedChunk, type ChunkHeader, type ChunkResponse, formatAnswer, parseChunkHeaders } from "./chunk.ts";
 
 /** Takes a chunk and resolves with the answer. Rejects when the chunk could not be handled; the sender may repeat it then. */
-export type OnSnapshotChunk = (from: NodeId, header: ChunkHeader, chunk: Uint8Array) => Promise<ChunkAnswer>;
+export type OnSnapshotChunk = (from: NodeId, header: ChunkHeader, chunk: Uint8Array) => Promise<ChunkResponse>;
 
 /** Why a chunk is refused, ready to be answered as a problem document. */
 export type ChunkRefused = { readonly status: number; readonly code: string; readonly detail: string };

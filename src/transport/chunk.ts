@@ -26,7 +26,7 @@ export type ChunkHeader = { readonly transferId: string; readonly term: Term; re
 export type AnnouncedChunk = ChunkHeader & { readonly bytes: number };
 
 /** The receiver's answer to a chunk: which one it wants next, or that it refuses the transfer. */
-export type ChunkAnswer =
+export type ChunkResponse =
   | { readonly kind: "next"; readonly sequence: number; readonly complete: boolean }
   | { readonly kind: "refused"; readonly reason: string };
 
@@ -76,13 +76,13 @@ export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<Announce
 }
 
 /** The body of an answer. */
-export function formatAnswer(answer: ChunkAnswer): string {
+export function formatAnswer(answer: ChunkResponse): string {
   if (answer.kind === "next") return JSON.stringify(answer);
-  return JSON.stringify({ kind: "refused", reason: answer.reason.slice(0, reasonLengthMax) } satisfies ChunkAnswer);
+  return JSON.stringify({ kind: "refused", reason: answer.reason.slice(0, reasonLengthMax) } satisfies ChunkResponse);
 }
 
 /** The answer in a body; undefined when there is none. */
-export function parseAnswer(body: string): ChunkAnswer | undefined {
+export function parseAnswer(body: string): ChunkResponse | undefined {
   const found = fieldsIn(body);
   if (found === undefined) return undefined;
   const { kind, sequence, complete, reason } = found;

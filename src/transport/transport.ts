@@ -5,7 +5,7 @@
  */
 import { Repeats } from "../intake/repeats.ts";
 import type { MemberAddress, Message, NodeId } from "../raft/types.ts";
-import type { ChunkAnswer, ChunkHeader } from "./chunk.ts";
+import type { ChunkHeader, ChunkResponse } from "./chunk.ts";
 import { ChunkClient } from "./chunk-client.ts";
 import type { OnSnapshotChunk } from "./chunk-route.ts";
 import { type Admission, type Admit, admitAll, type Claim, type SelfClaim, type Situation, type StartNews } from "./claim.ts";
@@ -177,7 +177,7 @@ export class HttpTransport implements AsyncDisposable {
    * Sends one chunk of a snapshot and resolves with the peer's answer. Rejects when no answer of that peer came within
    * `timeoutMs`; the chunk may have arrived all the same.
    */
-  async sendChunk(to: NodeId, header: ChunkHeader, chunk: Uint8Array, timeoutMs: number): Promise<ChunkAnswer> {
+  async sendChunk(to: NodeId, header: ChunkHeader, chunk: Uint8Array, timeoutMs: number): Promise<ChunkResponse> {
     const peerUrl = this.#outgoing.get(to)?.peerUrl;
     if (peerUrl === undefined) throw new Error(`${to} is not among the peers`);
     return this.#chunks.send({ to, peerUrl, header, chunk, timeoutMs });

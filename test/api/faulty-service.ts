@@ -4,12 +4,12 @@
  */
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type {
-  ChangeEnd,
   KeyholdService,
+  LeadershipTransferResult,
+  MembershipResult,
   NodeId,
   NodeStatus,
   ServiceError,
-  TransferEnd,
   Watch,
   WatchOptions,
   WatchRefusal,
@@ -25,8 +25,8 @@ export class FaultyService implements KeyholdService {
   #faults: Fault[] = [];
   #watchFaults: WatchRefusal[] = [];
   #readFaults: Error[] = [];
-  #changeEnds: ChangeEnd[] = [];
-  #transferEnds: TransferEnd[] = [];
+  #changeEnds: MembershipResult[] = [];
+  #transferEnds: LeadershipTransferResult[] = [];
   #shown: Partial<NodeStatus> = {};
   #given: { readonly timeoutMs?: number } = {};
 
@@ -50,12 +50,12 @@ export class FaultyService implements KeyholdService {
   }
 
   /** The next change of the membership is not made, but ends so. */
-  endNextChange(end: ChangeEnd): void {
+  endNextChange(end: MembershipResult): void {
     this.#changeEnds.push(end);
   }
 
   /** The next transfer of leadership is not made, but ends so. */
-  endNextTransfer(end: TransferEnd): void {
+  endNextTransfer(end: LeadershipTransferResult): void {
     this.#transferEnds.push(end);
   }
 
@@ -98,14 +98,14 @@ export class FaultyService implements KeyholdService {
   changeMembership: KeyholdService["changeMembership"] = (change, options) => {
     const fault = this.#unexpected();
     if (fault !== undefined) return Promise.reject(fault);
-    const end = this.#changeEnds.shift() ?? this.#shownNotLeader<ChangeEnd>((refusal) => ({ kind: "refused", refusal }));
+    const end = this.#changeEnds.shift() ?? this.#shownNotLeader<MembershipResult>((refusal) => ({ kind: "refused", refusal }));
     return end === undefined ? this.#service.changeMembership(change, options) : Promise.resolve(end);
   };
 
   transferLeadership: KeyholdService["transferLeadership"] = (to, options) => {
     const fault = this.#unexpected();
     if (fault !== undefined) return Promise.reject(fault);
-    const end = this.#transferEnds.shift() ?? this.#shownNotLeader<TransferEnd>((told) => told);
+    const end = this.#transferEnds.shift() ?? this.#shownNotLeader<LeadershipTransferResult>((told) => told);
     return end === undefined ? this.#service.transferLeadership(to, options) : Promise.resolve(end);
   };
 
@@ -124,14 +124,14 @@ export class FaultyService implements KeyholdService {
 
   identify: KeyholdService["identify"] = (token, options) => this.#service.identify(token, options);
 
-  rightsOf: KeyholdService["rightsOf"] = (caller) => this.#service.rightsOf(caller);
+  permissionsOf: KeyholdService["permissionsOf"] = (caller) => this.#service.permissionsOf(caller);
 
-  isInVain: KeyholdService["isInVain"] = (command, caller) => this.#service.isInVain(command, caller);
+  isNoOp: KeyholdService["isNoOp"] = (command, caller) => this.#service.isNoOp(command, caller);
 
   catchUp: KeyholdService["catchUp"] = (options) => this.#service.catchUp(options);
 
-  look: KeyholdService["look"] = (options) => {
-    const seen = this.#service.look(options);
+  statusFor: KeyholdService["statusFor"] = (options) => {
+    const seen = this.#service.statusFor(options);
     return seen.ok ? ok(this.status()) : seen;
   };
 

@@ -4,7 +4,7 @@
  */
 import { afterEach, describe, expect, onTestFinished, test } from "vitest";
 import { at } from "../../src/base/at.ts";
-import { type ChangeEnd, type TransferEnd, toNodeId } from "../../src/service/service.ts";
+import { type LeadershipTransferResult, type MembershipResult, toNodeId } from "../../src/service/service.ts";
 import { startStranger } from "../transport/stranger.ts";
 import { type Answer, type Method, send, startApi, type TestApi, until } from "./harness.ts";
 
@@ -121,7 +121,7 @@ export function describeMembers(api: () => TestApi): void {
 
   describe("an end that a healthy node does not have", () => {
     const held = { id: toNodeId("held"), address, kind: "learner" as const, matchIndex: null, lagEntries: null, version: null };
-    const ends: readonly (readonly [end: ChangeEnd, status: number, code: string, samples: readonly Sample[]])[] = [
+    const ends: readonly (readonly [end: MembershipResult, status: number, code: string, samples: readonly Sample[]])[] = [
       [{ kind: "refused", refusal: { kind: "changeInProgress" } }, 409, "change_in_progress", changes],
       [{ kind: "refused", refusal: { kind: "leadershipTransfer" } }, 409, "transfer_in_progress", changes],
       [{ kind: "refused", refusal: { kind: "notLeader", leaderId: null } }, 503, "no_leader", changes],
@@ -177,7 +177,7 @@ export function describeMembers(api: () => TestApi): void {
       }
     });
 
-    const transferEnds: readonly (readonly [end: TransferEnd, status: number, code: string])[] = [
+    const transferEnds: readonly (readonly [end: LeadershipTransferResult, status: number, code: string])[] = [
       [{ kind: "notLeader", leaderId: null }, 503, "no_leader"],
       [{ kind: "inProgress" }, 409, "transfer_in_progress"],
       [{ kind: "timedOut" }, 409, "transfer_timed_out"],

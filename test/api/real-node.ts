@@ -77,7 +77,7 @@ export async function startRealNode(
       onRoleChanged: () => undefined,
       onRemoved: () => undefined,
       onForeignInstance: () => undefined,
-      onProtocolFault: () => undefined,
+      onProtocolError: () => undefined,
       onRequestFailed: (error) => void failures.push(error),
       onFatal,
     },

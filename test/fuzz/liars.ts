@@ -8,7 +8,7 @@ import { MalformedBytes } from "../../src/codec/byte-cursor.ts";
 import { type Message, type NodeId, toNodeId } from "../../src/raft/types.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";
 import { decodeMessage, encodeMessage } from "../../src/transport/wire.ts";
-import { DriverCluster, type Machine } from "../service/driver-cluster.ts";
+import { DriverCluster, type Machine } from "../replica/driver-cluster.ts";
 import { lied, mutated, seededRandom } from "./frames.ts";
 
 /** What became of the mutated frames. */

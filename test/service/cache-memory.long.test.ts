@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
-import { Access } from "../../src/service/authorization.ts";
-import { PresentState } from "../../src/service/reads/state-reader.ts";
+import { Authorizer } from "../../src/service/authorization.ts";
+import { StateReader } from "../../src/service/reads/state-reader.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 import { cutFromHead, heapKeptBy } from "../kept-memory.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
@@ -24,9 +24,9 @@ test("an entry that is remembered does not keep the request that its key was cut
   const keys = Array.from({ length: 2_000 }, (_, i) => `a-key-that-is-read-${i}`);
   for (const key of keys) machine.do(make.put(key, "1"));
   const clock = { monotonicMs: () => 0, wallTimeMs: () => 0 };
-  const access = new Access({ tables, readIndex: () => undefined }, clock);
+  const access = new Authorizer({ tables, readIndex: () => undefined }, clock);
   const answers = { charge: () => undefined };
-  const present = new PresentState({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, answers, access });
+  const present = new StateReader({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, answers, access });
   const read = (key: string) => present.answer<"config">({ kind: "config", key, revision: null }, { caller: anyone });
   const bytes = heapKeptBy(() => {
     for (const key of keys) read(cutFromHead(key));

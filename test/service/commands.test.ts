@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { encodeCommand } from "../../src/codec/command-codec.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { type Entry, type Message, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { softwareVersion, VersionGate } from "../../src/replica/version-check.ts";
+import { softwareVersion, VersionGate } from "../../src/service/version-check.ts";
 import { Commands, proposalsPerMessageMax } from "../../src/service/writes/commands.ts";
 import { make } from "../machine/machine-fixture.ts";
 

@@ -5,10 +5,10 @@
 import { describe, expect, test } from "vitest";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { type MembershipChange, toNodeId } from "../../src/raft/types.ts";
-import { genesisOf, isRemoved } from "../../src/replica/members/genesis.ts";
-import { softwareVersion } from "../../src/replica/version-check.ts";
+import { genesisOf, isRemoved } from "../../src/service/cluster/instances.ts";
+import { softwareVersion } from "../../src/service/version-check.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
-import { DriverCluster, type Machine } from "./driver-cluster.ts";
+import { DriverCluster, type Machine } from "../replica/driver-cluster.ts";
 
 const n9 = toNodeId("n9");
 

@@ -8,7 +8,7 @@ import { KeyholdNode } from "../../src/service/node.ts";
 import { MemoryHub } from "../contracts/memory-network.ts";
 import { memorySchemaChecks } from "../contracts/memory-schema-checks.ts";
 import { emptyImage, type MemorySnapshot, MemoryStorage } from "../contracts/memory-storage.ts";
-import { driverOptions } from "./driver-cluster.ts";
+import { driverOptions } from "../replica/driver-cluster.ts";
 
 const tickMs = 10;
 
@@ -124,7 +124,7 @@ export class NodeCluster {
         onRoleChanged: () => undefined,
         onRemoved: () => undefined,
         onForeignInstance: () => undefined,
-        onProtocolFault: unexpected,
+        onProtocolError: unexpected,
         onRequestFailed: unexpected,
         onFatal: unexpected,
       },

@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import type { Input } from "../../src/raft/types.ts";
-import { stalenessMs } from "../../src/service/status.ts";
+import { stalenessMs } from "../../src/service/cluster/status.ts";
 import { createNodeFixture, hears, index, n2 } from "../raft/node-fixture.ts";
 
 describe("the staleness of a node", () => {

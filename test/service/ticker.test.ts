@@ -5,8 +5,8 @@ import { expect, test } from "vitest";
 import { options as settings } from "../../src/config/options.ts";
 import type { RaftOptions, RaftStatus } from "../../src/raft/index.ts";
 import { toClusterTimeMs } from "../../src/raft/types.ts";
-import { restingTicks, startTicks } from "../../src/replica/ticker.ts";
-import { TicketWaits, type Wait } from "../../src/service/locks/ticket-waits.ts";
+import { LockWaits, type Wait } from "../../src/service/lock-waits.ts";
+import { restingTicks, startTicks } from "../../src/service/ticker.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
@@ -89,7 +89,7 @@ test("a rest is short enough for the first renewal of a waiter's lease, however 
 test("with every tick that can be set, a waiter's shortest lease is renewed when half of it is left", () => {
   for (let tickMs: number = settings.tickMs.min; tickMs <= settings.tickMs.max; tickMs++) {
     const timing = { tickMs, heartbeatTicks: settings.heartbeatTicks.max, electionTicks: settings.electionTicks.max };
-    const waits = new TicketWaits();
+    const waits = new LockWaits();
     // At time 0, when a rest has just begun.
     waits.add({ name: "l", ticket: 1, leaseId: "l1", ownTtlMs: 500 } as Wait, () => undefined);
     let renewedAtMs = 0;

@@ -10,9 +10,9 @@ import { readMeta } from "../../src/machine/state/meta.ts";
 import { toFence } from "../../src/machine/types.ts";
 import { commandSinceVersion } from "../../src/machine/versions.ts";
 import { toNodeId } from "../../src/raft/types.ts";
-import { type SoftwareVersion, softwareVersion, VersionGate } from "../../src/replica/version-check.ts";
+import { type SoftwareVersion, softwareVersion, VersionGate } from "../../src/service/version-check.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
-import { DriverCluster, type Machine } from "./driver-cluster.ts";
+import { DriverCluster, type Machine } from "../replica/driver-cluster.ts";
 
 const older: SoftwareVersion = { supported: 1, commandSince: commandSinceVersion };
 const newer: SoftwareVersion = { supported: 2, commandSince: { ...commandSinceVersion, lockBreak: 2 } };

@@ -8,8 +8,8 @@ import type { LeaseId, Ticket } from "../../src/machine/types.ts";
 import { toFence, toRevision, toTicket } from "../../src/machine/types.ts";
 import { type Entry, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { PendingWrite } from "../../src/replica/pending-write.ts";
-import type { ProposalEnd } from "../../src/replica/proposals.ts";
-import { type TicketEnd, TicketWaits } from "../../src/service/locks/ticket-waits.ts";
+import type { CommandResult } from "../../src/replica/proposals.ts";
+import { type LockWaitResult, LockWaits } from "../../src/service/lock-waits.ts";
 import { Renewals } from "../../src/service/writes/renewals.ts";
 
 const l1 = "l1" as LeaseId;
@@ -30,7 +30,7 @@ describe("a wait in a queue", () => {
     ticket,
     reason,
   });
-  const cases: { title: string; change: Change; end: TicketEnd | undefined }[] = [
+  const cases: { title: string; change: Change; end: LockWaitResult | undefined }[] = [
     {
       title: "its grant",
       change: granted,
@@ -43,8 +43,8 @@ describe("a wait in a queue", () => {
     { title: "nothing of another ticket", change: { ...granted, ticket: toTicket(8) }, end: undefined },
   ];
   test.each(cases)("ends with $title", ({ change, end }) => {
-    const waits = new TicketWaits();
-    const ends: TicketEnd[] = [];
+    const waits = new LockWaits();
+    const ends: LockWaitResult[] = [];
     waits.add(wait, (told) => ends.push(told));
     waits.publish(batch(change));
     waits.publish(batch(change));
@@ -52,8 +52,8 @@ describe("a wait in a queue", () => {
   });
 
   test("that was cancelled is not answered", () => {
-    const waits = new TicketWaits();
-    const ends: TicketEnd[] = [];
+    const waits = new LockWaits();
+    const ends: LockWaitResult[] = [];
     waits.add(wait, (told) => ends.push(told)).cancel();
     waits.publish(batch(granted));
     expect(ends).toEqual([]);
@@ -61,7 +61,7 @@ describe("a wait in a queue", () => {
   });
 
   test("keeps a lease of its own alive for as long as somebody waits here, once for all", () => {
-    const waits = new TicketWaits();
+    const waits = new LockWaits();
     const renewed: [number, readonly LeaseId[]][] = [];
     const look = (nowMs: number) => waits.renewDue(nowMs, (leaseIds) => renewed.push([nowMs, leaseIds]));
     const waiters = [1, 2].map(() => waits.add(wait, () => undefined));
@@ -77,7 +77,7 @@ describe("a wait in a queue", () => {
 describe("renewals", () => {
   test("of one turn are one command, and each request is answered with its own leases", () => {
     const renewals = new Renewals({ leaseIdsMax: 10 });
-    const ends: ProposalEnd[] = [];
+    const ends: CommandResult[] = [];
     renewals.add({ caller: null, leaseIds: [l1, l2], deadlineMs: 5, settle: (end) => ends.push(end) });
     renewals.add({ caller: null, leaseIds: [l2], deadlineMs: 9, settle: (end) => ends.push(end) });
     const [shared, ...more] = renewals.take(0);

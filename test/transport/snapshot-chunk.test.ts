@@ -5,7 +5,7 @@ import { type ClientRequest, createServer, type IncomingMessage, request } from 
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../src/raft/types.ts";
-import { type ChunkAnswer, type ChunkHeader, chunkHeaders, parseAnswer, snapshotPath } from "../../src/transport/chunk.ts";
+import { type ChunkHeader, type ChunkResponse, chunkHeaders, parseAnswer, snapshotPath } from "../../src/transport/chunk.ts";
 import type { OnSnapshotChunk } from "../../src/transport/chunk-route.ts";
 import { streamPath } from "../../src/transport/handshake.ts";
 import { challengePath } from "../../src/transport/peer-call.ts";
@@ -17,7 +17,7 @@ const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];
 const opened: Recorded[] = [];
 const closables: Closable[] = [];
 const chunkName: ChunkHeader = { transferId: "t-1", term: toTerm(7), sequence: 3 };
-const next = (sequence: number): ChunkAnswer => ({ kind: "next", sequence, complete: false });
+const next = (sequence: number): ChunkResponse => ({ kind: "next", sequence, complete: false });
 
 type Taken = ChunkHeader & { readonly from: string; readonly chunk: Uint8Array };
 
@@ -280,7 +280,7 @@ describe("the chunk route", () => {
   });
 
   test("takes four chunks at a time and turns the fifth away", async () => {
-    const answers: ((answer: ChunkAnswer) => void)[] = [];
+    const answers: ((answer: ChunkResponse) => void)[] = [];
     const b = await openReceiver(() => new Promise((resolve) => answers.push(resolve)));
     const calls = await Promise.all([0, 1, 2, 3].map(() => post(b.address.peerUrl, good, new Uint8Array(4))));
     await until(() => answers.length === 4);
@@ -292,7 +292,7 @@ describe("the chunk route", () => {
   });
 
   test("turns a large chunk away without reading it, and the sender's next one comes through", async () => {
-    const answers: ((answer: ChunkAnswer) => void)[] = [];
+    const answers: ((answer: ChunkResponse) => void)[] = [];
     const b = await openReceiver(() => new Promise((resolve) => answers.push(resolve)));
     const calls = await Promise.all([0, 1, 2, 3].map(() => post(b.address.peerUrl, good, new Uint8Array(4))));
     await until(() => answers.length === 4);
@@ -320,7 +320,7 @@ describe("the chunk route", () => {
 });
 
 describe("the answer to a chunk", () => {
-  const bodies: readonly { body: string; answer: ChunkAnswer | undefined }[] = [
+  const bodies: readonly { body: string; answer: ChunkResponse | undefined }[] = [
     { body: '{"kind":"next","sequence":5,"complete":false}', answer: { kind: "next", sequence: 5, complete: false } },
     { body: '{"kind":"refused","reason":"no"}', answer: { kind: "refused", reason: "no" } },
     { body: '{"kind":"next","sequence":"5","complete":false}', answer: undefined },

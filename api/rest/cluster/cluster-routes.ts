@@ -23,7 +23,7 @@ import { createNodeViews } from "./node-views.ts";
 /** Binds the operations on the cluster. */
 export function bindClusterRoutes(router: Router, context: ApiContext): void {
   const look = (caller: Caller) => {
-    const status = context.service.look({ caller });
+    const status = context.service.statusFor({ caller });
     return status.ok ? status : refuse(status.error, context);
   };
   router.bind(

@@ -41,7 +41,7 @@ export function bindOpsRoutes(router: Router, context: ApiContext): void {
   router.bind(
     "getMetrics",
     async ({ caller }) => {
-      const allowed = context.service.look({ caller });
+      const allowed = context.service.statusFor({ caller });
       if (!allowed.ok) return refuse(allowed.error, context);
       const { contentType, text } = await context.metrics.render();
       return ok({ status: 200, headers: ["Content-Type", contentType], body: text });

@@ -14,7 +14,7 @@ type Standing = {
  * Advice for the operator: what it means, and the way out. Undefined as long as another member may bring back what was lost. A node that
  * lost its log knows the members that its cluster began with; of later ones it learns when it hears one as leader.
  */
-export function lostForGoodAdvice({ nodeId, quarantined, leaderId, members }: Standing): string | undefined {
+export function unrecoverableLogAdvice({ nodeId, quarantined, leaderId, members }: Standing): string | undefined {
   const voters = members.filter(({ kind }) => kind !== "learner");
   // A node that joined begins without any member: the cluster that added it calls it again.
   const isOnlyVoter = voters.length > 0 && voters.every(({ id }) => id === nodeId);

@@ -3,11 +3,11 @@
  */
 import { thisNode } from "../../machine/caller.ts";
 import type { CommandBody } from "../../machine/command.ts";
+import { SelfPublication } from "../../service/cluster/self-publication.ts";
 import type { NodeEvents, NodeOptions } from "../../service/node.ts";
+import { softwareVersion } from "../../service/version-check.ts";
 import type { Driver } from "../driver.ts";
 import type { Clock } from "../ports.ts";
-import { softwareVersion } from "../version-check.ts";
-import { SelfPublication } from "./self-publication.ts";
 
 /** Deadline of one publication; after it the node publishes again. */
 const publicationMsMax = 5000;

@@ -18,12 +18,12 @@ export type CompactionLimits = {
 };
 
 /** What compaction reads of a leader's view of a member. */
-export type FollowerPlace = Pick<MemberProgress, "id" | "recentActive" | "matchIndex" | "nextIndex" | "flow">;
+export type FollowerProgress = Pick<MemberProgress, "id" | "recentActive" | "matchIndex" | "nextIndex" | "flow">;
 
 /** What is asked of the core. */
 export type CompactedCore = {
   readonly status: Pick<RaftStatus, "id" | "appliedIndex" | "baseIndex">;
-  progress(): readonly FollowerPlace[];
+  progress(): readonly FollowerProgress[];
 };
 
 /**
@@ -37,7 +37,7 @@ const patience = 10;
 export function compactionIndex(
   raft: CompactedCore,
   limits: CompactionLimits,
-  state: { readonly cuttableIndex: LogIndex; readonly weight: LogWeight; readonly sending: Iterable<LogIndex> },
+  state: { readonly cuttableIndex: LogIndex; readonly weight: LogSize; readonly sending: Iterable<LogIndex> },
 ): LogIndex | undefined {
   const { cuttableIndex, weight, sending } = state;
   const { logEntriesMax, logEntriesKept, logBytesMax, logBytesCeiling } = limits;
@@ -69,7 +69,7 @@ function* neededByFollowers(raft: CompactedCore): Iterable<LogIndex> {
 const markBytes = 256 * 1024;
 
 /** The bytes of the applied entries of the log, by index. */
-export class LogWeight {
+export class LogSize {
   /** `bytes` are those of all entries up to `index`; both rise. */
   #marks: { index: LogIndex; bytes: number }[] = [];
   #total = 0;

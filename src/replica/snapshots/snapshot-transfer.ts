@@ -27,14 +27,14 @@ export interface SnapshotStore {
 /** Names a chunk; `transferId` names one reading of one state by one sender. */
 export type ChunkHeader = { readonly transferId: string; readonly term: Term; readonly sequence: number };
 /** The receiver's answer to a chunk: which one it wants next, or that it refuses the transfer. */
-export type ChunkAnswer =
+export type ChunkResponse =
   | { readonly kind: "next"; readonly sequence: number; readonly complete: boolean }
   | { readonly kind: "refused"; readonly reason: string };
 
 /** Sends one chunk to another node and brings its answer. */
 export interface SnapshotChannel {
   /** Resolves with the receiver's answer; rejects when it cannot be reached within `timeoutMs`. */
-  sendChunk(to: NodeId, header: ChunkHeader, chunk: Uint8Array, timeoutMs: number): Promise<ChunkAnswer>;
+  sendChunk(to: NodeId, header: ChunkHeader, chunk: Uint8Array, timeoutMs: number): Promise<ChunkResponse>;
 }
 
 /** What a transfer uses of the world. */
@@ -175,7 +175,7 @@ export class SnapshotTransfer implements Snapshots {
   }
 
   /** Takes a chunk from `from` and says what should come next. Never rejects: what cannot be used is refused. */
-  receiveChunk(from: NodeId, header: ChunkHeader, chunk: Uint8Array): Promise<ChunkAnswer> {
+  receiveChunk(from: NodeId, header: ChunkHeader, chunk: Uint8Array): Promise<ChunkResponse> {
     const answer = this.#lastChunk
       .then(() => this.#takeChunk(from, header, chunk))
       .catch((error: unknown) => this.#giveUp(error));
@@ -251,7 +251,7 @@ export class SnapshotTransfer implements Snapshots {
   }
 
   /** Tries until there is an answer; rejects when there is none, or the transfer was ended. */
-  async #deliver({ to, ended }: Sending, header: ChunkHeader, chunk: Uint8Array): Promise<ChunkAnswer> {
+  async #deliver({ to, ended }: Sending, header: ChunkHeader, chunk: Uint8Array): Promise<ChunkResponse> {
     const { attemptsMax, chunkTimeoutMs, retryDelayMs } = this.#options;
     const { signal } = ended;
     for (let attempt = 1; ; attempt++) {
@@ -266,7 +266,7 @@ export class SnapshotTransfer implements Snapshots {
     }
   }
 
-  async #takeChunk(from: NodeId, header: ChunkHeader, chunk: Uint8Array): Promise<ChunkAnswer> {
+  async #takeChunk(from: NodeId, header: ChunkHeader, chunk: Uint8Array): Promise<ChunkResponse> {
     await this.#discardOutdated();
     const refusal = this.#refusal(from, header);
     if (refusal !== null) return { kind: "refused", reason: refusal };
@@ -314,7 +314,7 @@ export class SnapshotTransfer implements Snapshots {
     this.#events.onEvent?.({ kind: "receivingStarted", peer: from });
   }
 
-  async #write(from: NodeId, { transferId, term, sequence }: ChunkHeader, chunk: Uint8Array): Promise<ChunkAnswer> {
+  async #write(from: NodeId, { transferId, term, sequence }: ChunkHeader, chunk: Uint8Array): Promise<ChunkResponse> {
     const receiving = this.#receiving;
     if (receiving.kind !== "receiving") return { kind: "next", sequence: 0, complete: false };
     const { sink } = receiving;
@@ -338,7 +338,7 @@ export class SnapshotTransfer implements Snapshots {
   }
 
   /** This node's disk or the sent data is bad: gives up what was received. */
-  async #giveUp(error: unknown): Promise<ChunkAnswer> {
+  async #giveUp(error: unknown): Promise<ChunkResponse> {
     const reason = textOf(error);
     if (this.#receiving.kind === "receiving") {
       this.#noteEnd(reason);

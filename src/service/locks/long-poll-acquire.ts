@@ -5,14 +5,14 @@ import { ok, type Result } from "../../base/result.ts";
 import type { Caller } from "../../machine/caller.ts";
 import type { Answers, CommandBody } from "../../machine/command.ts";
 import type { Clock, Timers } from "../../replica/ports.ts";
-import type { Access } from "../authorization.ts";
+import type { Authorizer } from "../authorization.ts";
+import type { LockWaitResult, LockWaits } from "../lock-waits.ts";
 import type { ServiceError } from "../service.ts";
-import type { TicketEnd, TicketWaits } from "./ticket-waits.ts";
 
 /** What is needed of the node. */
 type Held = {
-  readonly tickets: TicketWaits;
-  readonly access: Pick<Access, "allows">;
+  readonly tickets: LockWaits;
+  readonly access: Pick<Authorizer, "allows">;
   readonly clock: Clock;
   readonly timers: Timers;
 };
@@ -35,7 +35,7 @@ export function awaitTicket(
   const holdMs = Math.max(0, Math.min(wait.holdMs, wait.endsByMs - clock.monotonicMs()));
   const { ticket, leaseId } = queued;
   const ownTtlMs = command.lease.kind === "own" ? queued.ttlMs : null;
-  const end = (result: TicketEnd) => {
+  const end = (result: LockWaitResult) => {
     cancelTimer();
     signal.removeEventListener("abort", giveUp);
     pending.cancel();

@@ -20,7 +20,7 @@ const newcomersForAPlace = 16;
 const overheadBytes = 1024;
 
 /** The entries of one node that were read lately, as they are now. */
-export class HotEntries {
+export class EntryCache {
   /** The oldest first. */
   readonly #entries = new Map<string, ConfigEntry>();
   #bytes = 0;

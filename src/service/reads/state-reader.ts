@@ -17,9 +17,9 @@ import type { LeaseId } from "../../machine/types.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { Clock } from "../../replica/ports.ts";
 import type { AnswerQueue } from "../answer-queue.ts";
-import type { Access } from "../authorization.ts";
+import type { Authorizer } from "../authorization.ts";
 import type { ReadOptions } from "../service.ts";
-import { HotEntries } from "./entry-cache.ts";
+import { EntryCache } from "./entry-cache.ts";
 
 /** The newest state, its last entry, and when that was applied, on the monotonic clock. */
 type Newest = { readonly tables: TableReader; readonly appliedIndex: LogIndex; readonly appliedAtMs: number };
@@ -27,14 +27,14 @@ type Newest = { readonly tables: TableReader; readonly appliedIndex: LogIndex; r
 type PresentPorts = {
   readonly clock: Clock;
   readonly answers: Pick<AnswerQueue, "charge">;
-  readonly access: Pick<Access, "rights">;
+  readonly access: Pick<Authorizer, "rights">;
 };
 
 /** What is asked of the present of one node. It must be told of every change. */
-export class PresentState {
+export class StateReader {
   readonly #newest: Newest;
   readonly #ports: PresentPorts;
-  readonly #hot = new HotEntries();
+  readonly #hot = new EntryCache();
   /** The counters at `appliedIndex`: every answer shows some of them. */
   #counters: { readonly appliedIndex: LogIndex; readonly meta: MetaRecord } | undefined;
 

@@ -8,7 +8,7 @@ import { decodeTableWrites } from "../../codec/table-writes-codec.ts";
 import type { AppliedEntry } from "../../machine/apply.ts";
 import type { Command } from "../../machine/command.ts";
 import type { Entry, Message, NodeId } from "../../raft/types.ts";
-import type { VersionGate } from "../../replica/version-check.ts";
+import type { VersionGate } from "../version-check.ts";
 
 /** Proposals that one message may hold: more than a node forwards in one, which is 1 MiB of the smallest commands. */
 export const proposalsPerMessageMax = 32_768;

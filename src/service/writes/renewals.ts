@@ -8,14 +8,14 @@ import { err, ok } from "../../base/result.ts";
 import type { PrincipalCaller } from "../../machine/caller.ts";
 import type { Answers, LeaseRenewal, OutcomeOf } from "../../machine/command.ts";
 import type { LeaseId } from "../../machine/types.ts";
-import type { ProposalEnd } from "../../replica/proposals.ts";
+import type { CommandResult } from "../../replica/proposals.ts";
 
 type Renewal = {
   /** Whose rights it takes; null: everybody's. */
   readonly caller: PrincipalCaller | null;
   readonly leaseIds: readonly LeaseId[];
   readonly deadlineMs: number;
-  readonly settle: (end: ProposalEnd) => void;
+  readonly settle: (end: CommandResult) => void;
 };
 
 /** What `take` returns: the leases of one command, and a callback for its end. */
@@ -23,7 +23,7 @@ export type RenewalBatch = {
   readonly caller: PrincipalCaller | null;
   readonly leaseIds: readonly LeaseId[];
   readonly deadlineMs: number;
-  readonly settle: (end: ProposalEnd) => void;
+  readonly settle: (end: CommandResult) => void;
 };
 
 /** Renewal commands under way: enough to keep the round trip to the leader filled; each delays the others while it is applied. */
@@ -155,7 +155,7 @@ type Group = {
 };
 
 /** Whether a command ended without an answer, as at its deadline. */
-function isEndOfTime(end: ProposalEnd): boolean {
+function isEndOfTime(end: CommandResult): boolean {
   return end.kind === "noLeader" || end.kind === "outcomeUnknown";
 }
 
@@ -167,14 +167,14 @@ function asUnknown(renewal: Renewal): Renewal {
 type Renewed = ReadonlyMap<LeaseId, LeaseRenewal>;
 
 /** The answer for each lease of a batch, computed once for all callers. */
-function renewalsIn(end: ProposalEnd): Renewed {
+function renewalsIn(end: CommandResult): Renewed {
   if (end.kind !== "applied") return new Map();
   const outcome = end.outcome as OutcomeOf<"leaseRenew">;
   return new Map(outcome.ok ? outcome.value.renewals.map((renewal) => [renewal.leaseId, renewal]) : []);
 }
 
 /** The part of a batch's end that belongs to one request. */
-function shareOf(end: ProposalEnd, leaseIds: readonly LeaseId[], renewed: Renewed): ProposalEnd {
+function shareOf(end: CommandResult, leaseIds: readonly LeaseId[], renewed: Renewed): CommandResult {
   if (end.kind !== "applied") return end;
   if (!end.outcome.ok) return { kind: "applied", outcome: err(end.outcome.error) };
   const renewals = leaseIds.map((leaseId) => {

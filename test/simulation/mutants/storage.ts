@@ -38,7 +38,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: "log-compacted-too-far",
     why: "The log no longer covers the loss of the newest LMDB transaction.",
-    caughtBy: "test/service/disk-writer.test.ts",
+    caughtBy: "test/replica/log-writer.test.ts",
     edits: [
       {
         file: "src/replica/checkpointer.ts",
@@ -77,7 +77,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: "snapshot-mixes-two-transfers",
     why: "A snapshot is assembled from the chunks of two transfers.",
-    caughtBy: "test/service/snapshot-transfer.test.ts",
+    caughtBy: "test/replica/snapshot-transfer.test.ts",
     edits: [
       {
         file: "src/replica/snapshots/snapshot-transfer.ts",

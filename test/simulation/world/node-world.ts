@@ -6,7 +6,7 @@ import type { CallNode, NodeCall } from "../../../api/ports.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
 import type { Membership, NodeId, Role, Term } from "../../../src/raft/types.ts";
 import { type StateWriteLimits, stateWriteLimits } from "../../../src/replica/checkpointer.ts";
-import type { ProtocolFault } from "../../../src/replica/driver-options.ts";
+import type { ProtocolError } from "../../../src/replica/driver-options.ts";
 import type { KeyholdNode, NodeOptions } from "../../../src/service/node.ts";
 import type { FirstMember, GenesisAnswer } from "../../../src/transport/genesis.ts";
 import type { Report } from "../checks/finding.ts";
@@ -203,7 +203,7 @@ export function messageOf(error: unknown): string {
 }
 
 /** Among honest nodes only those are not heard that are no members yet, or no more; the rest is what strangers say. */
-export function reportFault(world: Pick<NodeWorld<never>, "report" | "hasLiars">, id: NodeId, fault: ProtocolFault): void {
+export function reportFault(world: Pick<NodeWorld<never>, "report" | "hasLiars">, id: NodeId, fault: ProtocolError): void {
   if (fault.kind === "messageRefused" && ["notMember", "removed", "notForThisNode"].includes(fault.reason)) return;
   const ofLiars = ["secondLeader", "notLeader", "beyondOwnLog", "fallingTime"];
   if (fault.kind === "messageRefused" && ofLiars.includes(fault.reason) && world.hasLiars()) return;

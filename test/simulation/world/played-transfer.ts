@@ -5,7 +5,7 @@
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { Clock, Snapshots, Timers } from "../../../src/replica/ports.ts";
 import {
-  type ChunkAnswer,
+  type ChunkResponse,
   type SnapshotChannel,
   SnapshotTransfer,
   type SnapshotTransferEvents,
@@ -22,7 +22,7 @@ type TransferWorld = {
   readonly scheduler: Scheduler;
   readonly runId: string;
   readonly disk: DiskModel;
-  readonly send: (call: Omit<ChunkCall, "from" | "sender">) => Promise<ChunkAnswer>;
+  readonly send: (call: Omit<ChunkCall, "from" | "sender">) => Promise<ChunkResponse>;
   readonly clock: Clock;
   readonly timers: Timers;
   /** Runs something in the process; never once it is gone. */
@@ -88,7 +88,7 @@ export class PlayedTransfer {
   }
 
   /** Called in the process. */
-  receive(from: NodeId, { header, chunk }: Pick<ChunkCall, "header" | "chunk">, answered: (answer: ChunkAnswer) => void): void {
+  receive(from: NodeId, { header, chunk }: Pick<ChunkCall, "header" | "chunk">, answered: (answer: ChunkResponse) => void): void {
     this.#world.scheduler.promised();
     void this.#transfer.receiveChunk(from, header, chunk).then(answered);
   }

@@ -219,7 +219,7 @@ export class SimNode implements NodeView {
         onRoleChanged: (told) => this.#onRoleChanged(told),
         onRemoved: () => this.#onRemoved(),
         onForeignInstance: () => void scheduler.after(0, () => this.refused("the cluster knows another folder")),
-        onProtocolFault: (fault) => reportFault(this.#world, this.id, fault),
+        onProtocolError: (fault) => reportFault(this.#world, this.id, fault),
         onRequestFailed: (error) =>
           this.#world.report("every call ends", `${this.id} could not answer a request: ${String(error)}`),
         onFatal: (error) => this.#onFatal(error),

@@ -4,7 +4,7 @@
  */
 
 import type { NodeId } from "../../../src/raft/types.ts";
-import type { ChunkAnswer, ChunkHeader } from "../../../src/replica/snapshots/snapshot-transfer.ts";
+import type { ChunkHeader, ChunkResponse } from "../../../src/replica/snapshots/snapshot-transfer.ts";
 import type { CallsWorld } from "./cluster-calls.ts";
 import type { Process } from "./node-world.ts";
 import type { SimNode } from "./sim-node.ts";
@@ -49,7 +49,7 @@ export class SnapshotLink {
   }
 
   /** As the channel of the production transport: rejects when there is no answer within the time. */
-  send(call: ChunkCall): Promise<ChunkAnswer> {
+  send(call: ChunkCall): Promise<ChunkResponse> {
     return new Promise((resolve, reject) => {
       const { scheduler, streams, isCalm } = this.#world;
       const random = streams.net;
@@ -102,12 +102,12 @@ export class SnapshotLink {
   }
 
   /** The chunk reaches whoever is at the address, if that one hears the sender; `answered` with what it says, and who it is. */
-  #arrive(parcel: Parcel, answered: (answer: ChunkAnswer, by: SimNode) => void): void {
+  #arrive(parcel: Parcel, answered: (answer: ChunkResponse, by: SimNode) => void): void {
     const { from, header } = parcel;
     const to = this.#world.machineOf(parcel.to);
     const { process } = to;
     if (process === null || to.deaf || this.#world.network().isBlocked(from.index, to.index)) return;
-    const answer = (answer: ChunkAnswer): void => {
+    const answer = (answer: ChunkResponse): void => {
       if (!process.alive) return;
       if (answer.kind === "refused") this.counts.chunksRefused++;
       else if (answer.sequence === 0 && header.sequence > 0) this.counts.transfersBegunAnew++;

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { ok } from "../../src/base/result.ts";
 import { toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { type ProposalEnd, Proposals } from "../../src/replica/proposals.ts";
+import { type CommandResult, Proposals } from "../../src/replica/proposals.ts";
 
 const outcome = ok({ revision: 7 as never });
 
@@ -15,7 +15,7 @@ function setUp() {
     proposals.add({
       command: new Uint8Array(options.bytes ?? 10),
       deadlineMs: options.deadlineMs ?? 1000,
-      settle: (end: ProposalEnd) => ends.push(`${name}: ${end.kind}`),
+      settle: (end: CommandResult) => ends.push(`${name}: ${end.kind}`),
     });
   const take = () =>
     proposals

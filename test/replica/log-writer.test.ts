@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { readMeta, writeInitialState } from "../../src/machine/state/meta.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { type Effect, type HardState, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { DiskWriter } from "../../src/replica/log-writer.ts";
+import { LogWriter } from "../../src/replica/log-writer.ts";
 import type { Disk, LogWrite } from "../../src/replica/ports.ts";
 import { baseAt, command, membership, noop } from "../contracts/entries.ts";
 import { emptyImage, MemoryStorage } from "../contracts/memory-storage.ts";
@@ -51,7 +51,7 @@ function setUp() {
   const tables = new StagedTables(storage.tables);
   writeInitialState(tables, { storeId: "test", membership });
   const persisted: number[] = [];
-  const writer = new DiskWriter(
+  const writer = new LogWriter(
     { disk, tables },
     {
       stateWrites: { changeAgeMsMax: 200, rowsMax: 4_000, valueBytesMax: 1_000_000, entriesMax: 100_000 },

@@ -3,13 +3,13 @@
  * began with their waits, as long as the client waits here.
  */
 
-import { err, ok } from "../../base/result.ts";
-import { thisNode } from "../../machine/caller.ts";
-import type { Change, ChangeBatch } from "../../machine/change.ts";
-import type { OutcomeOf } from "../../machine/command.ts";
-import { leaseTtlMsMin, renewalsMax } from "../../machine/limits.ts";
-import type { LeaseId, Ticket } from "../../machine/types.ts";
-import type { Driver } from "../../replica/driver.ts";
+import { err, ok } from "../base/result.ts";
+import { thisNode } from "../machine/caller.ts";
+import type { Change, ChangeBatch } from "../machine/change.ts";
+import type { OutcomeOf } from "../machine/command.ts";
+import { leaseTtlMsMin, renewalsMax } from "../machine/limits.ts";
+import type { LeaseId, Ticket } from "../machine/types.ts";
+import type { Driver } from "../replica/driver.ts";
 
 /** A place in a lock's queue for which a client waits here. */
 export type Wait = {
@@ -22,8 +22,8 @@ export type Wait = {
   readonly isAllowed?: () => boolean;
 };
 /** How a wait ended. */
-export type TicketEnd = OutcomeOf<"lockAcquire">;
-type Settle = (end: TicketEnd) => void;
+export type LockWaitResult = OutcomeOf<"lockAcquire">;
+type Settle = (end: LockWaitResult) => void;
 type Waiter = {
   readonly wait: Wait;
   readonly settle: Settle;
@@ -53,7 +53,7 @@ export function renewalsBy(driver: Pick<Driver, "propose">): Renew {
 }
 
 /** The clients that wait in queues through this node. */
-export class TicketWaits {
+export class LockWaits {
   readonly #waits = new Map<string, Set<Waiter>>();
   #lookAtMs = Number.NEGATIVE_INFINITY;
 
@@ -136,7 +136,7 @@ export class TicketWaits {
   }
 }
 
-function outcomeOf(change: Extract<Change, { kind: "lockGranted" | "lockDequeued" }>, wait: Wait): TicketEnd {
+function outcomeOf(change: Extract<Change, { kind: "lockGranted" | "lockDequeued" }>, wait: Wait): LockWaitResult {
   if (change.kind === "lockGranted") {
     const { fence, leaseId, ttlMs, ticket } = change;
     return ok({ kind: "granted", fence, leaseId, ttlMs, ticket });

@@ -1,14 +1,14 @@
 /**
  * This file makes the status of a node.
  */
-import { own } from "../base/own.ts";
-import { readMeta } from "../machine/state/meta.ts";
-import type { TableReader } from "../machine/state/tables.ts";
-import { membersOf, type RaftStatus } from "../raft/index.ts";
-import { type LogIndex, type Membership, type NodeId, toLogIndex } from "../raft/types.ts";
-import type { Driver } from "../replica/driver.ts";
-import { withheldVoteText } from "../replica/members/withheld-vote.ts";
-import type { MemberStatus, NodeStatus } from "./service.ts";
+import { own } from "../../base/own.ts";
+import { readMeta } from "../../machine/state/meta.ts";
+import type { TableReader } from "../../machine/state/tables.ts";
+import { membersOf, type RaftStatus } from "../../raft/index.ts";
+import { type LogIndex, type Membership, type NodeId, toLogIndex } from "../../raft/types.ts";
+import type { Driver } from "../../replica/driver.ts";
+import { withheldVoteText } from "../../replica/members/withheld-vote.ts";
+import type { MemberStatus, NodeStatus } from "../service.ts";
 
 type Waiting = "pendingProposals" | "pendingReads" | "watches";
 type Rest = Pick<NodeStatus, "clusterId" | Waiting | "snapshotsSending" | "snapshotReceiving">;

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { ok } from "../../src/base/result.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import type { Driver } from "../../src/replica/driver.ts";
-import { Access, digestOf, tokenText } from "../../src/service/authorization.ts";
+import { Authorizer, digestOf, tokenText } from "../../src/service/authorization.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
@@ -19,7 +19,7 @@ function start() {
   let wallTimeMs = 1_000;
   const clock = { monotonicMs: () => wallTimeMs, wallTimeMs: () => wallTimeMs };
   const asked: Parameters<Driver["readIndex"]>[0][] = [];
-  const access = new Access({ tables, readIndex: (read) => void asked.push(read) }, clock);
+  const access = new Authorizer({ tables, readIndex: (read) => void asked.push(read) }, clock);
   machine.do({ kind: "rolePut", name: "reader", grants: [{ kind: "config", verbs: ["read"], prefix: "" }] });
   machine.do({ kind: "principalPut", name: "ada", roles: ["reader"] });
   const setTime = (ms: number) => {

@@ -1,11 +1,11 @@
 /**
  * This file transfers leadership (§3.10): it picks the successor, and reports when it leads.
  */
-import type { RaftView } from "../../raft/index.ts";
-import type { NodeId, Term } from "../../raft/types.ts";
+import type { RaftView } from "../raft/index.ts";
+import type { NodeId, Term } from "../raft/types.ts";
 
 /** How a requested transfer of leadership ended. */
-export type TransferEnd =
+export type LeadershipTransferResult =
   /** This one leads now. A transfer to the node that leads already changes nothing. */
   | { readonly kind: "transferred"; readonly leaderId: NodeId; readonly term: Term }
   | { readonly kind: "notLeader"; readonly leaderId: NodeId | null }
@@ -23,7 +23,7 @@ export type TransferRequest = {
   /** Null picks the voter with the longest log. */
   readonly to: NodeId | null;
   readonly deadlineMs: number;
-  readonly settle: (end: TransferEnd) => void;
+  readonly settle: (end: LeadershipTransferResult) => void;
 };
 
 /** The transfer that is under way, one at most. */
@@ -80,7 +80,7 @@ export class Transfers {
     if (this.#pending !== undefined) this.#end({ kind: "shuttingDown" });
   }
 
-  #end(end: TransferEnd): void {
+  #end(end: LeadershipTransferResult): void {
     const pending = this.#pending;
     this.#pending = undefined;
     pending?.settle(end);

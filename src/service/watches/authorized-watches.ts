@@ -7,7 +7,7 @@ import { type AccessRefusal, allRights, type Caller, isTrusted, type Rights, thi
 import type { WatchTarget } from "../../machine/change.ts";
 import { visibleTargets } from "../../machine/identity/authorize.ts";
 import { targetTouches } from "../../machine/identity/touches.ts";
-import type { Access, Checked } from "../authorization.ts";
+import type { Authorizer, Checked } from "../authorization.ts";
 import type { NarrowingOptions, Watch, WatchSnapshot } from "../service.ts";
 
 /** What a caller reads for as long as it may. */
@@ -19,15 +19,15 @@ const comparisonsPerTick = 100_000;
 const lookComparisons = 50;
 
 /** The open watches of principals. */
-export class GuardedWatches {
-  readonly #access: Access;
+export class AuthorizedWatches {
+  readonly #access: Authorizer;
   readonly #open = new Set<Guard>();
   /** Those that the next ticks look at, in this order. */
   readonly #due = new Set<Guard>();
   /** While it counts, so does the last look at each one that is not due. */
   #checked: Checked = { identityIndex: -1, untilMs: 0 };
 
-  constructor(access: Access) {
+  constructor(access: Authorizer) {
     this.#access = access;
   }
 
@@ -101,13 +101,13 @@ export class GuardedWatches {
 }
 
 class Guard {
-  readonly #watches: GuardedWatches;
-  readonly #access: Access;
+  readonly #watches: AuthorizedWatches;
+  readonly #access: Authorizer;
   readonly #guarded: Guarded;
   #checked: Checked;
   #isTold = false;
 
-  constructor(watches: GuardedWatches, access: Access, guarded: Guarded) {
+  constructor(watches: AuthorizedWatches, access: Authorizer, guarded: Guarded) {
     this.#watches = watches;
     this.#access = access;
     this.#guarded = guarded;

@@ -3,8 +3,8 @@
  */
 import { describe, expect, test } from "vitest";
 import { type Membership, type MembershipChange, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { type ChangeEnd, MembershipChanges } from "../../src/replica/members/membership-changes.ts";
-import type { TransferEnd } from "../../src/replica/members/transfers.ts";
+import type { LeadershipTransferResult } from "../../src/replica/leadership-transfers.ts";
+import { MembershipChanges, type MembershipResult } from "../../src/replica/membership-changes.ts";
 import { DriverCluster, type Machine } from "./driver-cluster.ts";
 
 const [n1, n2, n3, n4] = [toNodeId("n1"), toNodeId("n2"), toNodeId("n3"), toNodeId("n4")];
@@ -25,9 +25,9 @@ const holding = (membership: Membership) => ({ kind: "membership", membership })
 
 describe("a membership change", () => {
   /** One change, accepted at index 5 in term 2 unless told otherwise. */
-  function begin({ accepted = true, changed = true } = {}): { changes: MembershipChanges; ends: ChangeEnd[]; id: number } {
+  function begin({ accepted = true, changed = true } = {}): { changes: MembershipChanges; ends: MembershipResult[]; id: number } {
     const changes = new MembershipChanges();
-    const ends: ChangeEnd[] = [];
+    const ends: MembershipResult[] = [];
     const id = changes.add({ change: remove, deadlineMs: 100, settle: (end) => ends.push(end) });
     if (accepted) changes.answered({ kind: "membershipAccepted", changeId: id, ...at(5, 2), changed });
     return { changes, ends, id };
@@ -119,14 +119,14 @@ describe("a membership change", () => {
 });
 
 describe("on a cluster of drivers", () => {
-  function change(cluster: DriverCluster, machine: Machine, what: MembershipChange): ChangeEnd[] {
-    const ends: ChangeEnd[] = [];
+  function change(cluster: DriverCluster, machine: Machine, what: MembershipChange): MembershipResult[] {
+    const ends: MembershipResult[] = [];
     machine.driver.changeMembership({ change: what, deadlineMs: machine.nowMs + 10_000, settle: (end) => ends.push(end) });
     cluster.tick(5);
     return ends;
   }
-  function transfer(machine: Machine, to: typeof n1 | null, timeoutMs = 10_000): TransferEnd[] {
-    const ends: TransferEnd[] = [];
+  function transfer(machine: Machine, to: typeof n1 | null, timeoutMs = 10_000): LeadershipTransferResult[] {
+    const ends: LeadershipTransferResult[] = [];
     machine.driver.transferLeadership({ to, deadlineMs: machine.nowMs + timeoutMs, settle: (end) => ends.push(end) });
     return ends;
   }

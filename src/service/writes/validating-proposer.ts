@@ -8,11 +8,11 @@ import type { CommandBody } from "../../machine/command.ts";
 import { keysPut, policyRoot, policyScope, schemaRoot, schemaScope, writesOf } from "../../machine/rule-keys.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { Clock, SchemaChecks, Timers } from "../../replica/ports.ts";
-import type { ProposalEnd, ProposalRequest } from "../../replica/proposals.ts";
-import type { ReadEnd } from "../../replica/read-index.ts";
+import type { CommandResult, ProposalRequest } from "../../replica/proposals.ts";
+import type { ReadIndexResult } from "../../replica/read-index.ts";
 import { type Gate, weightOf } from "../gate.ts";
 import type { CallOptions, ServiceError, WriteOptions } from "../service.ts";
-import { type Examined, type Late, SchemaExamination } from "./schema-examination.ts";
+import { type Examined, type Late, SchemaValidator } from "./schema-validator.ts";
 import { Turns } from "./turns.ts";
 
 /** How often a command is examined and proposed. */
@@ -30,28 +30,33 @@ type Ports = {
 type Asked = Omit<ProposalRequest, "checked" | "settle">;
 
 /** The commands that this node proposes for clients. */
-export class ExaminedProposals {
+export class ValidatingProposer {
   readonly #driver: Pick<Driver, "propose" | "readIndex">;
   readonly #ports: Ports;
-  readonly #examination: SchemaExamination;
+  readonly #examination: SchemaValidator;
   readonly #turns: Turns;
 
   constructor(driver: Pick<Driver, "propose" | "readIndex" | "tables">, ports: Ports) {
     this.#driver = driver;
     this.#ports = ports;
     this.#turns = new Turns(ports.timers);
-    this.#examination = new SchemaExamination(driver.tables, ports.schemas);
+    this.#examination = new SchemaValidator(driver.tables, ports.schemas);
   }
 
   /** Calls `settle` once with the end of the command, or `failed` with an error of ours. Throws MalformedCommand, as `Driver.propose` does. */
-  propose(body: CommandBody, options: WriteOptions, settle: (end: ProposalEnd) => void, failed: (error: unknown) => void): void {
+  propose(
+    body: CommandBody,
+    options: WriteOptions,
+    settle: (end: CommandResult) => void,
+    failed: (error: unknown) => void,
+  ): void {
     const { caller, origin, requestId, timeoutMs, since = null, force = false } = options;
     const request = requestId === null ? null : { id: requestId, since };
     const from = origin === undefined ? {} : { origin };
     const asked = { body, caller, ...from, request, deadlineMs: this.#ports.clock.monotonicMs() + timeoutMs };
     const examine = () => void this.#whenExamined(asked, force).then(settle, failed);
     // The first schema may have come meanwhile, or not have reached this node yet.
-    const ended = (end: ProposalEnd) => (refusalOf(end) === "checkOutdated" ? examine() : settle(end));
+    const ended = (end: CommandResult) => (refusalOf(end) === "checkOutdated" ? examine() : settle(end));
     if (this.#examination.concerns(body)) examine();
     else this.#driver.propose(extended(asked, { settle: ended }));
   }
@@ -64,7 +69,7 @@ export class ExaminedProposals {
 
   async #check(body: CommandBody, { timeoutMs }: CallOptions): Promise<Result<null, ServiceError>> {
     const deadlineMs = this.#ports.clock.monotonicMs() + timeoutMs;
-    const end = await new Promise<ReadEnd>((settle) => this.#driver.readIndex({ deadlineMs, settle }));
+    const end = await new Promise<ReadIndexResult>((settle) => this.#driver.readIndex({ deadlineMs, settle }));
     if (end.kind !== "ready") return err(end);
     const examined = await this.#examined({ body, deadlineMs }, false);
     if ("kind" in examined) return err(examined);
@@ -72,7 +77,7 @@ export class ExaminedProposals {
     return violations.length === 0 ? ok(null) : err({ kind: "schemaViolation", violations });
   }
 
-  async #whenExamined(asked: Asked, force: boolean): Promise<ProposalEnd> {
+  async #whenExamined(asked: Asked, force: boolean): Promise<CommandResult> {
     const contested = this.#contestedBy(asked.body);
     if (contested === undefined) return this.#examineAndPropose(asked, force);
     const leftMs = this.#leftMs(asked);
@@ -88,12 +93,12 @@ export class ExaminedProposals {
     return keysPut(body).some((key) => policyScope(key) !== undefined) ? policyRoot : undefined;
   }
 
-  async #examineAndPropose(asked: Asked, force: boolean): Promise<ProposalEnd> {
+  async #examineAndPropose(asked: Asked, force: boolean): Promise<CommandResult> {
     for (let round = 0; round < roundsMax; round++) {
       const examined = await this.#examined(asked, force);
       if ("kind" in examined) return examined;
       const { checked, violations } = examined;
-      const end = await new Promise<ProposalEnd>((settle) => this.#driver.propose({ ...asked, checked, settle }));
+      const end = await new Promise<CommandResult>((settle) => this.#driver.propose({ ...asked, checked, settle }));
       const refusal = refusalOf(end);
       // Apply knows that there are violations, and not which.
       if (refusal === "schemaViolation") return { kind: "applied", outcome: err({ kind: "schemaViolation", violations }) };
@@ -133,6 +138,6 @@ function lateAfter(ms: number): Late {
 }
 
 /** Why apply refused a command; undefined when it did not. */
-function refusalOf(end: ProposalEnd) {
+function refusalOf(end: CommandResult) {
   return end.kind === "applied" && !end.outcome.ok ? end.outcome.error.kind : undefined;
 }

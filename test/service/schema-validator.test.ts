@@ -2,7 +2,7 @@
  * This file tests what is held against schemas for one command, where that needs no cluster.
  */
 import { beforeEach, expect, test } from "vitest";
-import { SchemaExamination } from "../../src/service/writes/schema-examination.ts";
+import { SchemaValidator } from "../../src/service/writes/schema-validator.ts";
 import { memorySchemaChecks } from "../contracts/memory-schema-checks.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
@@ -18,7 +18,7 @@ test("each list of a transaction has its own schema for what is there", async ()
   machine.do(make.put("p/a", '"text"'));
   const { writes: otherwise } = make.transaction([], { "_schemas/p/": numbers });
   const body = { ...make.transaction([], { "_schemas/p/": '{"type":"string"}' }), otherwise };
-  const examination = new SchemaExamination(machine.tables, checks);
+  const examination = new SchemaValidator(machine.tables, checks);
   const examined = await examination.examine(body, { force: false, isWanted: () => true });
   expect(examined).toMatchObject({ violations: [{ key: "p/a", message: "must be number" }] });
 });
@@ -34,7 +34,7 @@ test("values that were not checked break nothing, and one that took too long is 
       return isResting ? { ok: false, error: { kind: "unusable", why: "too slow" } } : { ok: true, value: [null] };
     },
   };
-  const examination = new SchemaExamination(machine.tables, resting);
+  const examination = new SchemaValidator(machine.tables, resting);
   const examine = (writes: Record<string, string>) =>
     examination.examine(make.transaction([], writes), { force: false, isWanted: () => true });
   expect(await examine({ "p/a": "1", "p/b": slow, "p/c": "1" })).toMatchObject({
@@ -55,7 +55,7 @@ test("a schema is not held for ever against values that change, once its client 
       return checks.check(...asked);
     },
   };
-  const examination = new SchemaExamination(machine.tables, busy);
+  const examination = new SchemaValidator(machine.tables, busy);
   await examination.examine(make.put("_schemas/p/", numbers), { force: false, isWanted: () => begun < 5 });
   expect(begun).toBe(5);
 });

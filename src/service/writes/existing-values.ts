@@ -12,7 +12,7 @@ import type { TableReader } from "../../machine/state/tables.ts";
 import type { Revision } from "../../machine/types.ts";
 import { type ConfigRecord, valueBytesOf } from "../../machine/types.ts";
 import type { SchemaChecks } from "../../replica/ports.ts";
-import { type Schema, type Value, violationsOf } from "./schema-violations.ts";
+import { type Schema, type Value, violationsOf } from "./schema-checks.ts";
 
 /** Values that are checked at a time. */
 const pageLengthMax = 64;
@@ -34,7 +34,7 @@ type Asked = {
 };
 
 /** The values of one node. */
-export class PresentValues {
+export class ExistingValues {
   readonly #tables: TableReader;
   /** What passed last, and up to when: a command that must be examined again goes on from there. */
   #passed: (Pick<Asked, "body" | "list" | "schema"> & { readonly revision: Revision }) | undefined;

@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { toRevision } from "../../src/machine/types.ts";
-import { HotEntries } from "../../src/service/reads/entry-cache.ts";
+import { EntryCache } from "../../src/service/reads/entry-cache.ts";
 
 const leaseId = "l1" as never;
 const entry = (
@@ -30,7 +30,7 @@ const batch = (...changes: readonly (ReturnType<typeof put> | { kind: "configDel
 
 describe("an entry that is kept", () => {
   test("is the same object until its key is written or deleted, whatever happens to others", () => {
-    const hot = new HotEntries();
+    const hot = new EntryCache();
     const [a, b, c] = [entry("a"), entry("b"), entry("c")];
     for (const one of [a, b, c]) hot.keep(one);
     hot.publish(batch(put("b"), { kind: "configDeleted", key: "c", reason: "deleted" }));
@@ -39,21 +39,21 @@ describe("an entry that is kept", () => {
   });
 
   test("is gone with the state that it was read from", () => {
-    const hot = new HotEntries();
+    const hot = new EntryCache();
     hot.keep(entry("a"));
     hot.stateReplaced();
     expect(hot.get("a")).toBeUndefined();
   });
 
   test("hangs on no lease, since it could end before a change says so, and is not large", () => {
-    const hot = new HotEntries();
+    const hot = new EntryCache();
     hot.keep(entry("leased", { lease: leaseId }));
     hot.keep(entry("large", { bytes: 64 * 1024 }));
     expect([hot.get("leased"), hot.get("large")]).toEqual([undefined, undefined]);
   });
 
   test("gives way to every sixteenth newer one once all take 16 MiB", () => {
-    const hot = new HotEntries();
+    const hot = new EntryCache();
     // 31 KiB each, with its text.
     for (let i = 0; i < 1_000; i++) hot.keep(entry(`${i}`, { bytes: 10 * 1024 }));
     const isKept = Array.from({ length: 1_000 }, (_, i) => hot.get(`${i}`) !== undefined);

@@ -6,7 +6,7 @@ import { nextDeadline } from "../machine/reads/lookups.ts";
 import type { TableReader } from "../machine/state/tables.ts";
 import type { RaftOptions, RaftView } from "../raft/index.ts";
 import { toClusterTimeMs } from "../raft/types.ts";
-import type { Clock, Timers } from "./ports.ts";
+import type { Clock, Timers } from "../replica/ports.ts";
 
 /** The node that gets the ticks. */
 export type Ticked = {

@@ -8,7 +8,7 @@ import { anyone } from "../../src/machine/caller.ts";
 import type { LeaseId, Revision, Ticket } from "../../src/machine/types.ts";
 import { toNodeId } from "../../src/raft/types.ts";
 import { WaitList } from "../../src/replica/wait-list.ts";
-import { TicketWaits } from "../../src/service/locks/ticket-waits.ts";
+import { LockWaits } from "../../src/service/lock-waits.ts";
 import { DriverCluster, type Machine } from "./driver-cluster.ts";
 
 type Tell = (end: string) => void;
@@ -124,7 +124,7 @@ describe("what waits ends", () => {
   });
 
   test("when the node stops: a place in the queue of a lock, which is kept for a wait at another node", () => {
-    const waits = new TicketWaits();
+    const waits = new LockWaits();
     let lost = 0;
     const wait = { name: "l", ticket: 1 as Ticket, leaseId: "l1" as LeaseId, ownTtlMs: null };
     waits.add(

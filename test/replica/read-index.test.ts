@@ -3,10 +3,10 @@
  */
 import { describe, expect, test } from "vitest";
 import { toLogIndex, toNodeId } from "../../src/raft/types.ts";
-import { Reads } from "../../src/replica/read-index.ts";
+import { ReadIndexQueue } from "../../src/replica/read-index.ts";
 
 function setUp(readTicksMax = 5) {
-  const reads = new Reads({ firstReadId: 100, readTicksMax });
+  const reads = new ReadIndexQueue({ firstReadId: 100, readTicksMax });
   const ends: string[] = [];
   const add = (name: string, deadlineMs = 1000) => reads.add({ deadlineMs, settle: (end) => ends.push(`${name}: ${end.kind}`) });
   return { reads, ends, add };

@@ -13,8 +13,8 @@ import {
   toTerm,
 } from "../../src/raft/types.ts";
 import {
-  type ChunkAnswer,
   type ChunkHeader,
+  type ChunkResponse,
   type SnapshotChannel,
   type SnapshotStore,
   SnapshotTransfer,
@@ -169,7 +169,7 @@ export class Peer {
 }
 
 /** What happens to one chunk: `deliver` brings it to the receiver. */
-export type Step = (deliver: () => Promise<ChunkAnswer>, header: ChunkHeader, chunk: Uint8Array) => Promise<ChunkAnswer>;
+export type Step = (deliver: () => Promise<ChunkResponse>, header: ChunkHeader, chunk: Uint8Array) => Promise<ChunkResponse>;
 
 /** A sender n1 with `chunks` and a receiver n2; the nth chunk that is sent goes the way of `steps[n]`, or just arrives. */
 export function pair(

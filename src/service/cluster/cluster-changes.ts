@@ -1,28 +1,28 @@
 /**
  * This file carries out what operators ask of the cluster itself: a change of its members, another leader. Both are judged before they begin.
  */
-import { err, ok, type Result } from "../base/result.ts";
-import type { AccessRefusal } from "../machine/caller.ts";
-import { readMeta } from "../machine/state/meta.ts";
-import { commandSinceVersion } from "../machine/versions.ts";
-import type { MembershipChange, NodeId } from "../raft/types.ts";
-import type { Driver } from "../replica/driver.ts";
-import { type ChangeEnd, refusalHere } from "../replica/members/membership-changes.ts";
-import type { TransferEnd } from "../replica/members/transfers.ts";
-import type { Clock } from "../replica/ports.ts";
-import type { Access } from "./authorization.ts";
-import type { CallOptions, KeyholdService } from "./service.ts";
+import { err, ok, type Result } from "../../base/result.ts";
+import type { AccessRefusal } from "../../machine/caller.ts";
+import { readMeta } from "../../machine/state/meta.ts";
+import { commandSinceVersion } from "../../machine/versions.ts";
+import type { MembershipChange, NodeId } from "../../raft/types.ts";
+import type { Driver } from "../../replica/driver.ts";
+import type { LeadershipTransferResult } from "../../replica/leadership-transfers.ts";
+import { type MembershipResult, refusalHere } from "../../replica/membership-changes.ts";
+import type { Clock } from "../../replica/ports.ts";
+import type { Authorizer } from "../authorization.ts";
+import type { CallOptions, KeyholdService } from "../service.ts";
 
 /** What the changes need of their node. */
 export type ClusterChangesPorts = {
-  readonly access: Access;
+  readonly access: Authorizer;
   readonly driver: Driver;
   readonly clock: Clock;
   readonly execute: KeyholdService["execute"];
 };
 
 /** Why a change was not begun. */
-type NotBegun = AccessRefusal | Extract<ChangeEnd, { readonly kind: "refused" | "shuttingDown" }>;
+type NotBegun = AccessRefusal | Extract<MembershipResult, { readonly kind: "refused" | "shuttingDown" }>;
 
 /** The operators' side of one node. */
 export class ClusterChanges {
@@ -33,7 +33,7 @@ export class ClusterChanges {
   }
 
   /** See `KeyholdService.changeMembership`. */
-  async changeMembership(change: MembershipChange, options: CallOptions): Promise<ChangeEnd | AccessRefusal> {
+  async changeMembership(change: MembershipChange, options: CallOptions): Promise<MembershipResult | AccessRefusal> {
     const { access, driver } = this.#ports;
     const deadlineMs = this.#deadlineOf(options);
     const allowed = await access.mayChangeCluster(options);
@@ -46,7 +46,7 @@ export class ClusterChanges {
   }
 
   /** See `KeyholdService.transferLeadership`. */
-  async transferLeadership(to: NodeId | null, options: CallOptions): Promise<TransferEnd | AccessRefusal> {
+  async transferLeadership(to: NodeId | null, options: CallOptions): Promise<LeadershipTransferResult | AccessRefusal> {
     const deadlineMs = this.#deadlineOf(options);
     const allowed = await this.#ports.access.mayChangeCluster(options);
     if (!allowed.ok) return allowed.error;

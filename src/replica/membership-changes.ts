@@ -2,24 +2,24 @@
  * This file follows membership changes that this node was asked for to their end. A change is made when its own entry,
  * and the one that ends its joint phase, are applied here; other applied memberships prove nothing.
  */
-import type { TableReader } from "../../machine/state/tables.ts";
-import type { RaftView } from "../../raft/index.ts";
-import type { Effect, Entry, LogIndex, Membership, MembershipChange, MembershipRefusal, Term } from "../../raft/types.ts";
-import { type AddressFault, addressFault } from "./member-address.ts";
+import type { TableReader } from "../machine/state/tables.ts";
+import type { RaftView } from "../raft/index.ts";
+import type { Effect, Entry, LogIndex, Membership, MembershipChange, MembershipRefusal, Term } from "../raft/types.ts";
+import { type AddressFault, addressFault } from "./members/member-address.ts";
 
 /** Why a change was not made: the algorithm refused it, or this node did, because of what the state holds. */
-export type ChangeRefusal =
+export type MembershipError =
   | MembershipRefusal
   | ({ readonly kind: "badAddress" } & AddressFault)
   /** The learner has not published its data folder yet: if it voted and its folder was wiped, no node would notice. */
   | { readonly kind: "instanceUnknown" };
 
 /** How a requested change of the membership ended on this node. */
-export type ChangeEnd =
+export type MembershipResult =
   | { readonly kind: "made"; readonly membership: Membership }
   /** There was nothing to change, and a majority has confirmed that since. */
   | { readonly kind: "unchanged" }
-  | { readonly kind: "refused"; readonly refusal: ChangeRefusal }
+  | { readonly kind: "refused"; readonly refusal: MembershipError }
   /** Its entry was overwritten by another leader's; nothing changed. */
   | { readonly kind: "lost" }
   | { readonly kind: "outcomeUnknown" }
@@ -29,7 +29,7 @@ export type ChangeEnd =
 export type ChangeRequest = {
   readonly change: MembershipChange;
   readonly deadlineMs: number;
-  readonly settle: (end: ChangeEnd) => void;
+  readonly settle: (end: MembershipResult) => void;
 };
 
 type Pending = ChangeRequest & {
@@ -43,7 +43,7 @@ type Pending = ChangeRequest & {
  * Why this node does not ask the algorithm for `change`, which would make it: because nobody could call the new member, whoever leads;
  * or, where this node leads, because of what it has applied. Undefined when nothing speaks against it here.
  */
-export function refusalHere(raft: RaftView, tables: TableReader, change: MembershipChange): ChangeRefusal | undefined {
+export function refusalHere(raft: RaftView, tables: TableReader, change: MembershipChange): MembershipError | undefined {
   if (change.kind === "addLearner") {
     const fault = addressFault(change.address);
     return fault === undefined ? undefined : { kind: "badAddress", ...fault };
@@ -121,7 +121,7 @@ export class MembershipChanges {
     if (!pending.joint) this.#end(changeId, { kind: "made", membership });
   }
 
-  #end(changeId: number, end: ChangeEnd): void {
+  #end(changeId: number, end: MembershipResult): void {
     const pending = this.#pending.get(changeId);
     this.#pending.delete(changeId);
     pending?.settle(end);

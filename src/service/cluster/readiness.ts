@@ -1,8 +1,8 @@
 /**
  * This file decides whether a node should get traffic: what is checked, and what a failed check means for the operator.
  */
-import { lostForGoodAdvice } from "../replica/members/lost-for-good.ts";
-import type { NodeStatus } from "./service.ts";
+import { unrecoverableLogAdvice } from "../../replica/members/lost-for-good.ts";
+import type { NodeStatus } from "../service.ts";
 
 /** Entries by which apply may lag behind commit on a node that is ready: less than it applies in a second. */
 export const readyLagMax = 1_000;
@@ -45,7 +45,7 @@ export function readinessOf(
     {
       name: "state",
       ok: !status.quarantined,
-      detail: status.quarantined ? (lostForGoodAdvice(status) ?? notBackYet) : "complete",
+      detail: status.quarantined ? (unrecoverableLogAdvice(status) ?? notBackYet) : "complete",
     },
     { name: "open", ok: !closing, detail: closing ? "shutting down" : "takes requests" },
   ];

@@ -6,7 +6,7 @@ import { expect, test, vi } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";
 import { decodeMessage, encodeMessage } from "../../src/transport/wire.ts";
-import { DriverCluster } from "./driver-cluster.ts";
+import { DriverCluster } from "../replica/driver-cluster.ts";
 
 const counts = vi.hoisted(() => ({ written: 0, read: 0 }));
 vi.mock("../../src/codec/command-codec.ts", async (original) => {

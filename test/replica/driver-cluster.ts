@@ -7,8 +7,8 @@ import type { CommandBody } from "../../src/machine/command.ts";
 import { type Membership, type NodeId, type Term, toNodeId } from "../../src/raft/types.ts";
 import { Driver } from "../../src/replica/driver.ts";
 import type { Network, Snapshots } from "../../src/replica/ports.ts";
-import type { ProposalEnd } from "../../src/replica/proposals.ts";
-import { type SoftwareVersion, softwareVersion } from "../../src/replica/version-check.ts";
+import type { CommandResult } from "../../src/replica/proposals.ts";
+import { type SoftwareVersion, softwareVersion } from "../../src/service/version-check.ts";
 import { MemoryHub } from "../contracts/memory-network.ts";
 import { type DurableImage, emptyImage, type MemorySnapshot, MemoryStorage } from "../contracts/memory-storage.ts";
 import { stateHash } from "../machine/state-hash.ts";
@@ -83,7 +83,7 @@ export class Machine {
           onRoleChanged: () => undefined,
           onStateReplaced: () => this.told.push("replaced"),
           onRemoved: () => undefined,
-          onProtocolFault: (fault) => this.told.push(fault.kind),
+          onProtocolError: (fault) => this.told.push(fault.kind),
           onFatal: (error) => this.fatal.push(error),
         },
       );
@@ -220,7 +220,7 @@ export class DriverCluster {
   }
 
   /** Writes `key` at `machine`; the end comes when it comes. */
-  put(machine: Machine, key: string): ProposalEnd[] {
+  put(machine: Machine, key: string): CommandResult[] {
     return this.propose(machine, {
       kind: "configPut",
       key,
@@ -234,8 +234,8 @@ export class DriverCluster {
   }
 
   /** Proposes `body` at `machine`; the end comes when it comes. */
-  propose(machine: Machine, body: CommandBody): ProposalEnd[] {
-    const ends: ProposalEnd[] = [];
+  propose(machine: Machine, body: CommandBody): CommandResult[] {
+    const ends: CommandResult[] = [];
     machine.driver.propose({
       caller: anyone,
       body,

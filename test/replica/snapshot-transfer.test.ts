@@ -3,7 +3,7 @@
  */
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { toTerm } from "../../src/raft/types.ts";
-import type { ChunkAnswer, ChunkHeader, SnapshotChannel } from "../../src/replica/snapshots/snapshot-transfer.ts";
+import type { ChunkHeader, ChunkResponse, SnapshotChannel } from "../../src/replica/snapshots/snapshot-transfer.ts";
 import { answerLost, chunkLost, meta, n1, n2, n3, Peer, pair, type Step } from "./snapshot-peers.ts";
 
 describe("a transfer", () => {
@@ -114,7 +114,7 @@ describe("a transfer", () => {
     expect(receiver.store.received).toBe(undefined);
   });
 
-  const nonsense: readonly { name: string; answer: ChunkAnswer }[] = [
+  const nonsense: readonly { name: string; answer: ChunkResponse }[] = [
     { name: "far ahead", answer: { kind: "next", sequence: 1000, complete: false } },
     { name: "one beyond the next", answer: { kind: "next", sequence: 2, complete: false } },
   ];
@@ -259,7 +259,7 @@ describe("the receiver", () => {
 
 describe("the sender", () => {
   test("ends an older transfer to the same node when a newer one begins", async () => {
-    let answer: ((answer: ChunkAnswer) => void) | undefined;
+    let answer: ((answer: ChunkResponse) => void) | undefined;
     const sender = new Peer(
       n1,
       (_to, { transferId }) =>

@@ -22,8 +22,8 @@ import type { TableReader } from "../../machine/state/tables.ts";
 import type { Revision } from "../../machine/types.ts";
 import type { SchemaChecks } from "../../replica/ports.ts";
 import type { Unavailable } from "../service.ts";
-import { type Found, PresentValues } from "./present-values.ts";
-import { type Schema, type Value, violationsOf, whyUnchecked } from "./schema-violations.ts";
+import { ExistingValues, type Found } from "./existing-values.ts";
+import { type Schema, type Value, violationsOf, whyUnchecked } from "./schema-checks.ts";
 
 /** Violations that are told. */
 const violationsMax = 16;
@@ -37,17 +37,17 @@ export type Late = Extract<Unavailable, { readonly kind: "overloaded" }>;
 type Schemas = ReadonlyMap<string, string>;
 
 /** The schemas of one node. */
-export class SchemaExamination {
+export class SchemaValidator {
   readonly #tables: TableReader;
   readonly #checks: SchemaChecks;
-  readonly #present: PresentValues;
+  readonly #present: ExistingValues;
   /** As they were when one changed last. */
   #known: { readonly revision: Revision; readonly schemas: Schemas } | undefined;
 
   constructor(tables: TableReader, checks: SchemaChecks) {
     this.#tables = tables;
     this.#checks = checks;
-    this.#present = new PresentValues(tables);
+    this.#present = new ExistingValues(tables);
   }
 
   /** Whether a command must be examined: it writes values, and there are schemas, or will be. */

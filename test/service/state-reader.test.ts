@@ -5,8 +5,8 @@ import { expect, test } from "vitest";
 import type { Caller } from "../../src/machine/caller.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
-import { Access } from "../../src/service/authorization.ts";
-import { PresentState } from "../../src/service/reads/state-reader.ts";
+import { Authorizer } from "../../src/service/authorization.ts";
+import { StateReader } from "../../src/service/reads/state-reader.ts";
 import { MemoryTables } from "../contracts/memory-tables.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
@@ -21,10 +21,10 @@ test("an entry that is remembered is the same for all who may read it, as long a
   machine.do({ kind: "principalPut", name: "eve", roles: [] });
 
   const clock = { monotonicMs: () => 0, wallTimeMs: () => 0 };
-  const access = new Access({ tables, readIndex: () => undefined }, clock);
+  const access = new Authorizer({ tables, readIndex: () => undefined }, clock);
   const looks: unknown[] = [];
   const answers = { charge: (cost: unknown) => void looks.push(cost) };
-  const present = new PresentState({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, answers, access });
+  const present = new StateReader({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, answers, access });
   const read = (caller: Caller) => present.answer<"config">({ kind: "config", key: "a", revision: null }, { caller });
   const [ada, bob, eve] = [callerNamed("ada"), callerNamed("bob"), callerNamed("eve")];
 

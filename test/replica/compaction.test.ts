@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { toLogIndex, toNodeId } from "../../src/raft/types.ts";
-import { type CompactedCore, compactionIndex, type FollowerPlace, LogWeight } from "../../src/replica/snapshots/compaction.ts";
+import { type CompactedCore, compactionIndex, type FollowerProgress, LogSize } from "../../src/replica/snapshots/compaction.ts";
 import { command } from "../contracts/entries.ts";
 
 const limits = { logEntriesMax: 100, logEntriesKept: 20, logBytesMax: 8 * 1024 * 1024, logBytesCeiling: 80 * 1024 * 1024 };
@@ -11,7 +11,7 @@ const limits = { logEntriesMax: 100, logEntriesKept: 20, logBytesMax: 8 * 1024 *
 type Follower = {
   readonly matchIndex: number;
   readonly nextIndex: number;
-  readonly flow?: FollowerPlace["flow"];
+  readonly flow?: FollowerProgress["flow"];
   readonly recentActive?: boolean;
 };
 
@@ -23,7 +23,7 @@ function core(options: {
 }): CompactedCore {
   const { base = 0, applied = 1000, followers } = options;
   const places = (followers ?? []).map(
-    ({ matchIndex, nextIndex, flow = "replicate", recentActive = true }, position): FollowerPlace => ({
+    ({ matchIndex, nextIndex, flow = "replicate", recentActive = true }, position): FollowerProgress => ({
       id: toNodeId(`f${position}`),
       matchIndex: toLogIndex(matchIndex),
       nextIndex: toLogIndex(nextIndex),
@@ -39,9 +39,9 @@ function core(options: {
 
 function cut(
   raft: CompactedCore,
-  options: { readonly durable: number; readonly sending?: readonly number[]; readonly weight?: LogWeight },
+  options: { readonly durable: number; readonly sending?: readonly number[]; readonly weight?: LogSize },
 ) {
-  const { durable, sending = [], weight = new LogWeight() } = options;
+  const { durable, sending = [], weight = new LogSize() } = options;
   return compactionIndex(raft, limits, { cuttableIndex: toLogIndex(durable), sending: sending.map(toLogIndex), weight });
 }
 
@@ -102,7 +102,7 @@ describe("by weight", () => {
     Array.from({ length: to - from + 1 }, (_, i) => command(from + i, 1, MIB - aroundCommand));
 
   test("few large entries are cut to half of the limit", () => {
-    const weight = new LogWeight();
+    const weight = new LogSize();
     weight.add(large(1, 8));
     expect(cut(core({ applied: 8 }), { durable: 8, weight })).toBe(undefined);
     weight.add(large(9, 9));
@@ -110,7 +110,7 @@ describe("by weight", () => {
   });
 
   test("what was cut does not weigh any more", () => {
-    const weight = new LogWeight();
+    const weight = new LogSize();
     weight.add(large(1, 12));
     expect(weight.bytesAfter(toLogIndex(0))).toBe(12 * MIB);
     expect(weight.bytesAfter(toLogIndex(5))).toBe(7 * MIB);
@@ -120,13 +120,13 @@ describe("by weight", () => {
   });
 
   test("nothing that is not on disk is cut for its weight", () => {
-    const weight = new LogWeight();
+    const weight = new LogSize();
     weight.add(large(1, 20));
     expect(cut(core({ applied: 20 }), { durable: 3, weight })).toBe(3);
   });
 
   test("many small entries share marks, and the total stays exact", () => {
-    const weight = new LogWeight();
+    const weight = new LogSize();
     weight.add(Array.from({ length: 10_000 }, (_, i) => command(i + 1, 1, 128 - aroundCommand)));
     expect(weight.bytesAfter(toLogIndex(0))).toBe(1_280_000);
     // 2048 entries of 128 bytes are one mark.
@@ -135,7 +135,7 @@ describe("by weight", () => {
   });
 
   test("a log of which nothing is known weighs nothing", () => {
-    const weight = new LogWeight();
+    const weight = new LogSize();
     expect(weight.bytesAfter(toLogIndex(10))).toBe(0);
     expect(weight.indexBefore(100)).toBe(0);
     weight.add([command(11, 1, 100 - aroundCommand)]);
