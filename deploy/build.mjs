@@ -46,7 +46,7 @@ const parts = {
     },
   },
   ui: {
-    inputs: ["api/ui", "src/cli/cluster/grants.ts", "src/cli/documents/three-way.ts", "src/server/test-cluster.ts"],
+    inputs: ["api/ui", "src/base", "src/editing", "src/server/test-cluster.ts"],
     outputs: ["dist/ui"],
     build: () => node("--import tsx api/ui/build.ts dist/ui"),
   },

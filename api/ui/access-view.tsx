@@ -5,7 +5,7 @@
 import { useState } from "preact/hooks";
 import type { Grant } from "../../openapi/client/index.ts";
 import { err } from "../../src/base/result.ts";
-import { grantText, parseGrant } from "../../src/cli/cluster/grants.ts";
+import { grantText, parseGrant } from "../../src/editing/grants.ts";
 import { client } from "./cluster.ts";
 import { usePolled } from "./countdown.tsx";
 import { Listing } from "./listing.tsx";

@@ -4,7 +4,7 @@
  */
 import { useState } from "preact/hooks";
 import { jsonAsWritten } from "../../src/base/exact-json.ts";
-import { merged, threeWay } from "../../src/cli/documents/three-way.ts";
+import { merged, threeWay } from "../../src/editing/three-way.ts";
 import { client } from "./cluster.ts";
 import { isJson, pretty } from "./json-text.ts";
 import { Problem } from "./parts.tsx";

@@ -1,6 +1,5 @@
-import { commandVariables } from "../../src/config/command-variables.ts";
-import { options } from "../../src/config/options.ts";
-import type { OptionSpec } from "../../src/config/values.ts";
+import type { OptionSpec } from "../../src/config/options.ts";
+import { commandVariables, options } from "../../src/config/options.ts";
 import { bytes, code, count, table } from "./markdown.ts";
 
 const specs = Object.values<OptionSpec>(options);

@@ -3,7 +3,7 @@
  * cluster with the other first members or joins one.
  */
 import { own } from "../base/own.ts";
-import { lacksSecret, leasePromiseMsOf, noSecret } from "../config/peer-settings.ts";
+import { lacksSecret, leasePromiseMsOf, noSecret } from "../config/config.ts";
 import { type Membership, type NodeId, toNodeId } from "../raft/types.ts";
 import { StorageError } from "../storage/errors.ts";
 import { noRuns, presentRun, withLastMet, withRun } from "../storage/folder-runs.ts";

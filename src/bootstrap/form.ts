@@ -2,7 +2,7 @@
  * Forms a cluster with the other initial members: exchanges messages with them, and executes what `formation.ts` decides.
  */
 import { unreachable } from "../base/assert.ts";
-import type { ConfigError } from "../config/values.ts";
+import type { ConfigError } from "../config/config.ts";
 import { type NodeId, toNodeId } from "../raft/types.ts";
 import type { IdentityRecord } from "../storage/identity-file.ts";
 import type { GenesisFailure, InstanceSet } from "../transport/genesis.ts";

@@ -6,7 +6,7 @@
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { Member } from "../config/values.ts";
+import type { Member } from "../config/config.ts";
 import { type Membership, type NodeId, toNodeId } from "../raft/types.ts";
 import type { Keyring } from "../security/encryption/keyring.ts";
 import { openDataKeys } from "../storage/data-keys.ts";

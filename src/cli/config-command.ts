@@ -6,9 +6,9 @@ import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import type { Result } from "../base/result.ts";
 import { reachAdvice } from "../config/address-advice.ts";
+import type { ConfigError } from "../config/config.ts";
 import { type Config, loadConfig } from "../config/config.ts";
 import { type OptionName, options } from "../config/options.ts";
-import type { ConfigError } from "../config/values.ts";
 import { fail, say } from "./terminal/messages.ts";
 import { writeLines } from "./terminal/output.ts";
 

@@ -2,8 +2,8 @@
  * This file describes `keyhold server`, and the flags of a node, which `keyhold config` has as well.
  */
 import { type Command, Option } from "commander";
+import type { OptionSpec } from "../config/options.ts";
 import { options } from "../config/options.ts";
-import type { OptionSpec } from "../config/values.ts";
 import { examples } from "./terminal/messages.ts";
 
 /** Describes the verb. */

@@ -5,8 +5,7 @@
 import { isIP } from "node:net";
 import { own } from "../base/own.ts";
 import type { MemberAddress, Membership } from "../raft/types.ts";
-import { type Config, isLoopback } from "./config.ts";
-import { plaintextWarning } from "./tls-settings.ts";
+import { type Config, isLoopback, plaintextWarning } from "./config.ts";
 
 type Settings = Pick<Config, "nodeId" | "initialCluster" | "members" | "peerHost" | "peerPort" | "apiHost" | "apiPort">;
 

@@ -1,24 +1,20 @@
 /** Merges flags, environment, config file and defaults, in that order of precedence, and rejects invalid or unsafe settings. */
 
-import type { Result } from "../base/result.ts";
-import { err, ok } from "../base/result.ts";
+import { unreachable } from "../base/assert.ts";
+import { ExactNumber } from "../base/exact-json.ts";
+import { err, ok, type Result } from "../base/result.ts";
+import { parseFile } from "../formats/parse.ts";
+import { isFields } from "../formats/reading.ts";
+import { addressLengthMax, membersMax } from "../raft/ceilings.ts";
 import { validateTiming } from "../raft/options.ts";
-import { commandVariables } from "./command-variables.ts";
-import { missingJwtSetting } from "./jwt-options.ts";
-import { configFileEnv, type OptionName, options } from "./options.ts";
-import { lacksSecret, leasePromiseMsOf, noSecret } from "./peer-settings.ts";
-import { missingFile, plaintextWarning, schemeFault } from "./tls-settings.ts";
-import {
-  type ConfigError,
-  type Member,
-  type OptionSpec,
-  parseMembers,
-  parseUrls,
-  parseValue,
-  readFileValues,
-  type Spelling,
-  suggestion,
-} from "./values.ts";
+import { isNodeId } from "../raft/types.ts";
+import { commandVariables, configFileEnv, type OptionName, type OptionSpec, options, type Spelling } from "./options.ts";
+
+/** Why a node does not start. The exit code is 2 for an invalid value, and 78 for a valid but unsafe one. */
+export type ConfigError = { readonly option: string; readonly message: string; readonly exitCode: 2 | 78 };
+
+/** A member of the initial cluster. */
+export type Member = { readonly id: string; readonly peerUrl: string; readonly apiUrl: string };
 
 type Values = { readonly [Name in OptionName]: ValueOf<(typeof options)[Name]> };
 
@@ -58,13 +54,12 @@ export type ConfigSources = {
   readonly homeDirectory?: string | undefined;
 };
 
-/** Merges the sources and checks every value; the first error names the option, the value and the bound. */
+/** Merges the sources and checks every value; the first error names the option, the value and the limit. */
 export function loadConfig(sources: ConfigSources): Result<Config, ConfigError> {
-  const foreign = unknownVariable(sources.env);
-  if (foreign !== undefined) return err(foreign);
+  const unknown = unknownVariable(sources.env);
+  if (unknown !== undefined) return err(unknown);
   const path = sources.configFile ?? sources.env[configFileEnv];
-  const names = Object.entries<OptionSpec>(options).flatMap(([name, spec]) => spellingsOf(name, spec).map((one) => one.name));
-  const file = path === undefined ? ok({}) : readFileValues(path, sources.readBytes ?? sources.readText, names);
+  const file = path === undefined ? ok({}) : readFileValues(path, sources.readBytes ?? sources.readText);
   if (!file.ok) return file;
   const given: Record<string, unknown> = {};
   const optionSources: Record<string, OptionSource> = {};
@@ -74,13 +69,13 @@ export function loadConfig(sources: ConfigSources): Result<Config, ConfigError> 
     given[name] = picked.value.value;
     optionSources[name] = picked.value.source;
   }
-  const secret = secretIn(given as Values, sources.readText);
+  const secret = readPeerSecret(given as Values, sources.readText);
   if (!secret.ok) return secret;
   if (secret.value !== given["peerSecret"]) optionSources["peerSecret"] = "peerSecretFile";
   const { values, warnings } = clamp({ ...(given as Values), peerSecret: secret.value });
-  const wrong = inconsistency(values) ?? unprotected(values);
-  if (wrong !== undefined) return err(wrong);
-  const cluster = values.join === "" ? founding(values) : joining(values);
+  const error = inconsistency(values) ?? exposedPort(values);
+  if (error !== undefined) return err(error);
+  const cluster = values.join === "" ? initialCluster(values) : joinedCluster(values);
   if (!cluster.ok) return cluster;
   const { members, joinUrls } = cluster.value;
   const localSecretFile = localSecretFileOf(values, sources);
@@ -99,19 +94,22 @@ export function loadConfig(sources: ConfigSources): Result<Config, ConfigError> 
 }
 
 /** The peer secret, from its file when there is one. */
-function secretIn({ peerSecret, peerSecretFile }: Values, readText: ConfigSources["readText"]): Result<string, ConfigError> {
+function readPeerSecret(
+  { peerSecret, peerSecretFile }: Values,
+  readText: ConfigSources["readText"],
+): Result<string, ConfigError> {
   if (peerSecretFile === "") return ok(peerSecret);
-  if (peerSecret !== "") return refuse("peerSecretFile", "cannot be combined with peerSecret. Set only one");
+  if (peerSecret !== "") return reject("peerSecretFile", "cannot be combined with peerSecret. Set only one");
   let text: string;
   try {
     text = readText(peerSecretFile);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    return refuse("peerSecretFile", `${peerSecretFile} cannot be read: ${why}`);
+    return reject("peerSecretFile", `${peerSecretFile} cannot be read: ${why}`);
   }
   const parsed = parseValue("peerSecret", options.peerSecret, text, "the file");
   if (parsed.ok && parsed.value !== "") return ok(String(parsed.value));
-  return refuse("peerSecretFile", `${peerSecretFile} must contain 32 to 1024 printable characters without spaces`);
+  return reject("peerSecretFile", `${peerSecretFile} must contain 32 to 1024 printable characters without spaces`);
 }
 
 /** The names of an option, the preferred one first. A secret has no flag. */
@@ -119,6 +117,8 @@ export function spellingsOf(name: string, spec: OptionSpec): readonly Spelling[]
   const original = { name, env: spec.env, flag: spec.kind === "secret" ? "" : spec.flag };
   return spec.preferred === undefined ? [original] : [spec.preferred, original];
 }
+
+const allSpellings = Object.entries<OptionSpec>(options).flatMap(([name, spec]) => spellingsOf(name, spec));
 
 type Picked = { readonly source: OptionSource; readonly value: unknown };
 
@@ -142,14 +142,14 @@ function pick(
       if (!parsed.ok) return parsed;
       first ??= { key, value: parsed.value };
       if (parsed.value !== first.value)
-        return refuse(key, `(from ${origin}) is another name for ${first.key}, which has a different value. Set only one`);
+        return reject(key, `(from ${origin}) is another name for ${first.key}, which has a different value. Set only one`);
     }
     if (first !== undefined) return ok({ source, value: first.value });
   }
   return ok({ source: "default", value: spec.default });
 }
 
-/** Moves values that only an earlier release supported into today's ranges. */
+/** Moves values that only an earlier release supported into the current ranges. */
 function clamp(given: Values): { readonly values: Values; readonly warnings: readonly string[] } {
   const values: Record<string, unknown> = { ...given };
   const warnings: string[] = [];
@@ -176,20 +176,59 @@ function inconsistency(values: Values): ConfigError | undefined {
     return invalid(option === "leasePromiseMs" ? "readLeases" : option, message);
   }
   if (sharePort(values)) return invalid("peerPort", `${values.peerPort} is also the apiPort. The two ports must differ`);
-  return missingFile(values) ?? missingJwtSetting(values);
+  const [given, needed] = dependencies.find(([given, needed]) => values[given] !== "" && values[needed] === "") ?? [];
+  return needed === undefined ? undefined : invalid(needed, `is required because ${given} is set`);
+}
+
+/** Pairs of a setting and another one that it requires. */
+const dependencies: readonly (readonly [OptionName, OptionName])[] = [
+  ["peerCertFile", "peerKeyFile"],
+  ["peerKeyFile", "peerCertFile"],
+  ["peerCertFile", "clusterCaFile"],
+  ["apiCertFile", "apiKeyFile"],
+  ["apiKeyFile", "apiCertFile"],
+  ["apiClientCaFile", "apiCertFile"],
+  // A node that forwards a request is a client of the other node's API.
+  ["apiClientCaFile", "peerCertFile"],
+  ["jwtIssuer", "jwtAudience"],
+  ["jwtIssuer", "jwtKeys"],
+  ["jwtAudience", "jwtIssuer"],
+  ["jwtKeys", "jwtIssuer"],
+];
+
+/** How long a node with these settings promises not to elect another leader; 0 without read leases. */
+export function leasePromiseMsOf(values: Pick<Values, "readLeases" | "electionTicks" | "tickMs">): number {
+  return values.readLeases ? values.electionTicks * values.tickMs : 0;
+}
+
+/** Why the nodes could not reach each other at these URLs, worded to follow the option's name. */
+function schemeError(settings: Values, peerUrls: readonly string[], own?: Member): string | undefined {
+  const { nodeId, peerCertFile, apiCertFile, peerSecret } = settings;
+  const secured = peerUrls.find((url) => url.startsWith("https:"));
+  if (secured !== undefined && peerCertFile === "") {
+    return `${secured} needs a peer certificate, but this node has none. Set KEYHOLD_PEER_CERT_FILE, or use http://`;
+  }
+  const plain = peerUrls.find((url) => url.startsWith("http:"));
+  if (plain !== undefined && peerCertFile !== "" && peerSecret === "") {
+    return `${plain} does not use TLS, and no peer secret is set. Use https://`;
+  }
+  if (own !== undefined && apiCertFile !== "" && own.apiUrl.startsWith("http:")) {
+    return `${nodeId} serves its API over TLS only, so ${own.apiUrl} is unreachable. Use https://`;
+  }
+  return undefined;
 }
 
 type Cluster = Pick<Config, "members" | "joinUrls">;
 
-function founding(values: Values): Result<Cluster, ConfigError> {
-  const parsed = values.initialCluster === "" ? ok([alone(values)]) : parseMembers(values.initialCluster);
-  if (!parsed.ok) return refuse("initialCluster", parsed.error);
+function initialCluster(values: Values): Result<Cluster, ConfigError> {
+  const parsed = values.initialCluster === "" ? ok([singleMember(values)]) : parseMembers(values.initialCluster);
+  if (!parsed.ok) return reject("initialCluster", parsed.error);
   const members = [...parsed.value].sort((a, b) => (a.id < b.id ? -1 : 1));
   const self = members.find(({ id }) => id === values.nodeId);
-  if (self === undefined) return refuse("initialCluster", `has no member named ${values.nodeId}, which is this node's id`);
+  if (self === undefined) return reject("initialCluster", `has no member named ${values.nodeId}, which is this node's id`);
   const peerUrls = members.map(({ peerUrl }) => peerUrl);
-  const scheme = schemeFault(values, peerUrls, self);
-  return scheme === undefined ? ok({ members, joinUrls: [] }) : refuse("initialCluster", scheme);
+  const scheme = schemeError(values, peerUrls, self);
+  return scheme === undefined ? ok({ members, joinUrls: [] }) : reject("initialCluster", scheme);
 }
 
 /** Other local users can connect to a loopback port, so even there peers need a secret. The user's nodes share a private file. */
@@ -203,24 +242,24 @@ function sharePort({ apiHost, apiPort, peerHost, peerPort }: Values): boolean {
   return apiPort === peerPort && (apiHost === peerHost || [apiHost, peerHost].some((host) => ["0.0.0.0", "::"].includes(host)));
 }
 
-/** The config of a node that joins: it learns from the cluster who the members are. */
-function joining(values: Values): Result<Cluster, ConfigError> {
-  if (values.initialCluster !== "") return refuse("join", "cannot be combined with initialCluster. Set only one");
+/** A joining node learns the members from the cluster. */
+function joinedCluster(values: Values): Result<Cluster, ConfigError> {
+  if (values.initialCluster !== "") return reject("join", "cannot be combined with initialCluster. Set only one");
   const parsed = parseUrls(values.join);
-  if (!parsed.ok) return refuse("join", parsed.error);
-  const scheme = schemeFault(values, parsed.value);
-  return scheme === undefined ? ok({ members: [], joinUrls: parsed.value }) : refuse("join", scheme);
+  if (!parsed.ok) return reject("join", parsed.error);
+  const scheme = schemeError(values, parsed.value);
+  return scheme === undefined ? ok({ members: [], joinUrls: parsed.value }) : reject("join", scheme);
 }
 
 function invalid(option: string, message: string): ConfigError {
   return { option, message: `${option}: ${message}`, exitCode: 2 };
 }
 
-function refuse(option: string, message: string): Result<never, ConfigError> {
+function reject(option: string, message: string): Result<never, ConfigError> {
   return err(invalid(option, message));
 }
 
-function alone(values: Values): Member {
+function singleMember(values: Values): Member {
   return {
     id: values.nodeId,
     peerUrl: `${schemeOf(values.peerCertFile)}://${urlHost(values.peerHost)}:${values.peerPort}`,
@@ -243,7 +282,7 @@ export function isLoopback(host: string): boolean {
 }
 
 /** The error for a port that other machines can reach without protection, unless the operator has set `insecure`. */
-function unprotected(values: Values): ConfigError | undefined {
+function exposedPort(values: Values): ConfigError | undefined {
   if (values.insecure) return undefined;
   const unsafe = (option: "apiHost" | "peerHost", why: string): ConfigError => {
     const ways = "listen on loopback, or pass --insecure (KEYHOLD_INSECURE=true) on a trusted network";
@@ -260,11 +299,42 @@ function unprotected(values: Values): ConfigError | undefined {
   return placeholderSecret.test(values.peerSecret) ? { ...invalid("peerSecret", publicSecret), exitCode: 78 } : undefined;
 }
 
+/** Whether the node has no way to authenticate to its peers, although it needs one. */
+export function lacksSecret(values: Pick<Values, "insecure" | "peerSecret" | "peerCertFile">): boolean {
+  return !values.insecure && values.peerSecret === "" && values.peerCertFile === "";
+}
+
+/** Peers need authentication even on loopback, because other local programs can connect there. */
+export const noSecret: ConfigError = {
+  option: "peerSecret",
+  exitCode: 78,
+  message:
+    "peerSecret: a cluster of several nodes needs peer authentication. Generate a secret (openssl rand -hex 32) and " +
+    "set KEYHOLD_PEER_SECRET or KEYHOLD_PEER_SECRET_FILE on every node, or set KEYHOLD_PEER_CERT_FILE, or pass " +
+    "--insecure (KEYHOLD_INSECURE=true) on a trusted network",
+};
+
+/**
+ * A warning if this node has a peer certificate but some of `peerUrls` are http://. The URL decides whether a connection uses TLS,
+ * and members keep their URLs, so adding certificates to a running cluster encrypts nothing.
+ */
+export function plaintextWarning(
+  { peerCertFile }: Pick<Values, "peerCertFile">,
+  peerUrls: readonly string[],
+): string | undefined {
+  const plain = peerUrls.filter((url) => url.startsWith("http:"));
+  if (peerCertFile === "" || plain.length === 0) return undefined;
+  return (
+    `peer traffic is NOT ENCRYPTED although a peer certificate is configured: these peer URLs do not use TLS: ${plain.join(", ")}. ` +
+    "Members keep their URLs, so replace each of them with a new member that has an https:// peer URL (keyhold member replace)"
+  );
+}
+
 function securityWarnings(values: Values, peerUrls: readonly string[]): readonly string[] {
   const { peerHost, peerSecret, peerCertFile, insecure } = values;
   const warnings = placeholderSecret.test(peerSecret) ? [`peerSecret: ${publicSecret}`] : [];
   if (peerCertFile !== "" && peerSecret !== "") {
-    // The URLs that count are stored in the data directory, and may differ from the configured ones.
+    // The URLs in effect are stored in the data directory, and may differ from the configured ones.
     warnings.push(
       plaintextWarning(values, peerUrls) ??
         "peerSecret: with both a secret and a certificate, traffic to members whose peer URL is http:// is NOT ENCRYPTED. " +
@@ -280,7 +350,7 @@ function securityWarnings(values: Values, peerUrls: readonly string[]): readonly
   return warnings;
 }
 
-/** What example settings have in place of a secret. */
+/** The placeholder in the example settings. */
 const placeholderSecret = /^(replace|change)-?me/i;
 
 const publicSecret =
@@ -291,12 +361,138 @@ const publicSecret =
 const announcedByPlatform = /^KEYHOLD(_[A-Z0-9_]+)?_(SERVICE_(HOST|PORT)|PORT_\d+_(TCP|UDP))|^KEYHOLD_PORT$/;
 
 function unknownVariable(env: Readonly<Record<string, string | undefined>>): ConfigError | undefined {
-  const spellings = Object.entries<OptionSpec>(options).flatMap(([name, spec]) => spellingsOf(name, spec));
-  const known = [configFileEnv, ...spellings.map((one) => one.env)];
+  const known = [configFileEnv, ...allSpellings.map((one) => one.env)];
   for (const name of Object.keys(env)) {
     if (!name.startsWith("KEYHOLD_") || known.includes(name) || Object.hasOwn(commandVariables, name)) continue;
     if (announcedByPlatform.test(name)) continue;
     return { option: name, exitCode: 2, message: `${name}: unknown setting${suggestion(name, known)}` };
   }
   return undefined;
+}
+
+/** Validates `raw`, trimming text first. `origin` names the flag, variable or file for the error message. */
+function parseValue(
+  name: string,
+  spec: OptionSpec,
+  raw: unknown,
+  origin: string,
+): Result<string | number | boolean, ConfigError> {
+  const wrong = (bound: string): Result<never, ConfigError> => {
+    const shown = spec.kind === "secret" ? "the value" : JSON.stringify(raw);
+    return reject(name, `${shown} (from ${origin}) is not ${bound}`);
+  };
+  const value = typeof raw === "string" ? raw.trim() : raw;
+  switch (spec.kind) {
+    case "integer": {
+      const number = typeof value === "string" && /^-?\d{1,16}$/.test(value) ? Number(value) : value;
+      const { min, max } = { ...spec, ...spec.clamped };
+      const inside = typeof number === "number" && Number.isSafeInteger(number) && number >= min && number <= max;
+      return inside ? ok(number) : wrong(`an integer from ${spec.min} to ${spec.max} (${spec.unit})`);
+    }
+    case "boolean":
+      if (value === true || value === "true" || value === "1") return ok(true);
+      if (value === false || value === "false" || value === "0") return ok(false);
+      return wrong("true or false");
+    case "choice":
+      return typeof value === "string" && spec.choices.includes(value) ? ok(value) : wrong(`one of ${spec.choices.join(", ")}`);
+    case "text":
+    case "secret":
+      return typeof value === "string" && spec.pattern.test(value) ? ok(value) : wrong(spec.bound);
+    case "members":
+    case "urls":
+      return typeof value === "string" ? ok(value) : wrong(spec.bound);
+    default:
+      return unreachable(spec);
+  }
+}
+
+/** Parses `id=peerUrl|apiUrl,...`; the error completes "initialCluster: ". */
+export function parseMembers(text: string): Result<readonly Member[], string> {
+  const members: Member[] = [];
+  for (const part of text.split(",")) {
+    const match = /^([^=|]+)=([^|]+)\|([^|]+)$/.exec(part.trim());
+    const [, id = "", peerUrl = "", apiUrl = ""] = match ?? [];
+    if (match === null || !isNodeId(id)) return err(`${JSON.stringify(part.trim())} is not id=peerUrl|apiUrl`);
+    const peer = originOf(peerUrl);
+    const api = originOf(apiUrl);
+    if (peer === undefined) return err(`${JSON.stringify(peerUrl)} is not a URL of the form http(s)://host:port`);
+    if (api === undefined) return err(`${JSON.stringify(apiUrl)} is not a URL of the form http(s)://host:port`);
+    if (members.some((member) => member.id === id)) return err(`the id ${id} appears twice`);
+    if (members.some((member) => member.peerUrl === peer)) return err(`the peer URL ${peer} appears twice`);
+    members.push({ id, peerUrl: peer, apiUrl: api });
+  }
+  if (members.length > membersMax) return err(`has ${members.length} members; the limit is ${membersMax}`);
+  return ok(members);
+}
+
+/** Parses `url,...`; the error completes "join: ". */
+function parseUrls(text: string): Result<readonly string[], string> {
+  const urls: string[] = [];
+  for (const part of text.split(",")) {
+    const url = originOf(part.trim());
+    if (url === undefined) return err(`${JSON.stringify(part.trim())} is not a URL of the form http(s)://host:port`);
+    if (!urls.includes(url)) urls.push(url);
+  }
+  return urls.length > membersMax ? err(`has ${urls.length} URLs; the limit is ${membersMax}`) : ok(urls);
+}
+
+/** `http://host:port` or `https://host:port` of a URL that has nothing else in it. */
+function originOf(text: string): string | undefined {
+  if (!URL.canParse(text)) return undefined;
+  const url = new URL(text);
+  const bare = url.pathname === "/" && url.search === "" && url.hash === "" && url.username === "" && url.password === "";
+  if (url.origin.length > addressLengthMax) return undefined;
+  if (!bare || (url.protocol !== "http:" && url.protocol !== "https:")) return undefined;
+  return url.origin;
+}
+
+/** Reads option values from a YAML, JSON or TOML file and rejects names that are not options. */
+function readFileValues(
+  path: string,
+  read: (path: string) => Uint8Array | string,
+): Result<Readonly<Record<string, unknown>>, ConfigError> {
+  const reject = (message: string) => err({ option: "config", message: `config file ${path}: ${message}`, exitCode: 2 as const });
+  let bytes: Uint8Array | string;
+  try {
+    bytes = read(path);
+  } catch (error) {
+    return reject(error instanceof Error ? error.message : String(error));
+  }
+  // Any other name means YAML or JSON, whatever its extension suggests.
+  const name = /\.(?:toml|jsonc?)$/i.test(path) ? path : "settings.yaml";
+  const parsed = parseFile(bytes, { name, warn: () => {} });
+  if (!parsed.ok) return reject(parsed.error);
+  if (parsed.value.length > 1) return reject(`has ${parsed.value.length} documents, but must have one`);
+  const [content = {}] = parsed.value;
+  if (!isFields(content)) return reject("must be a map of setting names to values");
+  const settings = Object.entries(content);
+  const known = allSpellings.map((one) => one.name);
+  for (const [name] of settings) {
+    if (!known.includes(name)) return reject(`unknown setting ${name}${suggestion(name, known)}`);
+  }
+  return ok(
+    Object.fromEntries(settings.map(([name, value]) => [name, value instanceof ExactNumber ? Number(value.text) : value])),
+  );
+}
+
+/** `; did you mean X?` when a known name is close to `name`, else nothing. */
+function suggestion(name: string, known: readonly string[]): string {
+  const close = known
+    .map((candidate) => ({ candidate, distance: editDistance(name, candidate) }))
+    .filter(({ distance }) => distance <= 3)
+    .sort((a, b) => a.distance - b.distance)[0];
+  return close === undefined ? "" : `; did you mean ${close.candidate}?`;
+}
+
+function editDistance(a: string, b: string): number {
+  let previous = Array.from({ length: b.length + 1 }, (_, column) => column);
+  for (let row = 1; row <= a.length; row += 1) {
+    const current = [row];
+    for (let column = 1; column <= b.length; column += 1) {
+      const substituted = (previous[column - 1] ?? 0) + (a[row - 1] === b[column - 1] ? 0 : 1);
+      current.push(Math.min(substituted, (previous[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1));
+    }
+    previous = current;
+  }
+  return previous[b.length] ?? 0;
 }

@@ -3,12 +3,39 @@
 import { leaseTtlMsMin, valueBytesMax } from "../machine/limits.ts";
 import { nodeIdPattern } from "../raft/types.ts";
 import { mapBytesMin } from "../storage/budget.ts";
-import { budgetOptions } from "./budget-options.ts";
-import { jwtOptions } from "./jwt-options.ts";
-import { tlsOptions } from "./tls-options.ts";
-import type { OptionSpec } from "./values.ts";
+
+/** One name of an option, as a key in a config file, an environment variable and a flag. */
+export type Spelling = { readonly name: string; readonly env: string; readonly flag: string };
+
+type CommonSpec = {
+  readonly env: string;
+  readonly description: string;
+  /** A clearer name, which the help and the manual show. The original name keeps working. */
+  readonly preferred?: Spelling;
+};
+/** The declaration of one option. */
+export type OptionSpec = CommonSpec &
+  (
+    | { readonly kind: "text"; readonly flag: string; readonly pattern: RegExp; readonly bound: string; readonly default: string }
+    | { readonly kind: "secret"; readonly pattern: RegExp; readonly bound: string; readonly default: string }
+    | {
+        readonly kind: "integer";
+        readonly flag: string;
+        readonly min: number;
+        readonly max: number;
+        /** A wider range that an earlier release accepted. Values in it are clamped to `min` and `max`, with a warning. */
+        readonly clamped?: { readonly min?: number; readonly max?: number };
+        readonly unit: string;
+        readonly default: number;
+      }
+    | { readonly kind: "choice"; readonly flag: string; readonly choices: readonly string[]; readonly default: string }
+    | { readonly kind: "boolean"; readonly flag: string; readonly default: boolean }
+    | { readonly kind: "members" | "urls"; readonly flag: string; readonly bound: string; readonly default: string }
+  );
 
 const MIB = 1024 * 1024;
+const file = { kind: "text", pattern: /^[^\0]*$/, bound: "empty, or a path", default: "" } as const;
+const word = { kind: "text", pattern: /^[\x21-\x7e]{0,1024}$/, bound: "empty, or text without spaces", default: "" } as const;
 
 /** Every option of a node. Durations are milliseconds, sizes are bytes. `secret` ones have no flag: `ps` shows flags. */
 export const options = {
@@ -31,12 +58,9 @@ export const options = {
     description: "The data directory, which holds the Raft log and the state. Give each node its own, on a local disk.",
   },
   encryptionKeyFile: {
-    kind: "text",
+    ...file,
     env: "KEYHOLD_ENCRYPTION_KEY_FILE",
     flag: "--encryption-key-file",
-    pattern: /^[^\0]*$/,
-    bound: "empty, or a path",
-    default: "",
     description: "Master keys for encryption at rest: 64 hex digits per line, current key first. Set it before the first start.",
   },
   apiHost: {
@@ -99,7 +123,45 @@ export const options = {
       "With `required`, every request needs a token and is authorized by roles. The first start writes an " +
       "administrator's token to `admin-token` in the data directory. Use the same value on all nodes.",
   },
-  ...jwtOptions,
+  jwtIssuer: {
+    ...word,
+    env: "KEYHOLD_JWT_ISSUER",
+    flag: "--jwt-issuer",
+    description: "The required `iss` claim. Set issuer, audience and keys together, identically on all nodes.",
+  },
+  jwtAudience: {
+    ...word,
+    env: "KEYHOLD_JWT_AUDIENCE",
+    flag: "--jwt-audience",
+    description: "A value that the `aud` claim must include, so that JWTs for other services are rejected.",
+  },
+  jwtKeys: {
+    kind: "text",
+    env: "KEYHOLD_JWT_KEYS",
+    flag: "--jwt-keys",
+    pattern: /^(https:\/\/[^\s/@]+(\/\S*)?|http:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?(\/\S*)?|(?!.*:\/\/)[^\0]*)$/,
+    bound: "empty, a path, or an https URL (http on loopback)",
+    default: "",
+    description: "The JWK Set with the issuer's public keys. Changes take effect without a restart.",
+  },
+  jwtPrincipalClaim: {
+    kind: "text",
+    env: "KEYHOLD_JWT_PRINCIPAL_CLAIM",
+    flag: "--jwt-principal-claim",
+    pattern: /^[\x21-\x7e]{1,256}$/,
+    bound: "the name of a claim",
+    default: "sub",
+    description: "The claim that names the principal. Use one that users cannot choose.",
+  },
+  jwtPrincipalPrefix: {
+    kind: "text",
+    env: "KEYHOLD_JWT_PRINCIPAL_PREFIX",
+    flag: "--jwt-principal-prefix",
+    pattern: /^([A-Za-z0-9][\w.:@+-]{0,31})?$/,
+    bound: "empty, or up to 32 characters that can begin a principal",
+    default: "jwt:",
+    description: "Prepended to that claim, so that the issuer's user `admin` is not Keyhold's `admin`.",
+  },
   etcdFace: {
     kind: "boolean",
     env: "KEYHOLD_ETCD_FACE",
@@ -134,7 +196,7 @@ export const options = {
     bound: "1 to 64 characters of A-Z a-z 0-9 . _ -",
     default: "keyhold",
     description:
-      "Part of the cluster ID; identical on all founding members. A data directory created under another name is " + "rejected.",
+      "Part of the cluster ID; identical on all founding members. A data directory created under another name is rejected.",
   },
   peerSecret: {
     kind: "secret",
@@ -147,15 +209,49 @@ export const options = {
       "certificate, nodes on loopback share one generated in `~/.local/state/keyhold/peer-secret`.",
   },
   peerSecretFile: {
-    kind: "text",
+    ...file,
     env: "KEYHOLD_PEER_SECRET_FILE",
     flag: "--peer-secret-file",
-    pattern: /^[^\0]*$/,
-    bound: "empty, or a path",
-    default: "",
     description: "A file that contains the peer secret. Surrounding whitespace is ignored.",
   },
-  ...tlsOptions,
+  clusterCaFile: {
+    ...file,
+    env: "KEYHOLD_CLUSTER_CA_FILE",
+    flag: "--cluster-ca-file",
+    description: "The CA that signs peer certificates. Nodes also trust it when they call each other's API.",
+  },
+  peerCertFile: {
+    ...file,
+    env: "KEYHOLD_PEER_CERT_FILE",
+    flag: "--peer-cert-file",
+    description:
+      "This node's peer certificate, with the alternative name `URI:keyhold:node/ID`. Members with `https://` peer URLs" +
+      " use mutual TLS and need no secret.",
+  },
+  peerKeyFile: {
+    ...file,
+    env: "KEYHOLD_PEER_KEY_FILE",
+    flag: "--peer-key-file",
+    description: "The private key of the peer certificate.",
+  },
+  apiCertFile: {
+    ...file,
+    env: "KEYHOLD_API_CERT_FILE",
+    flag: "--api-cert-file",
+    description: "The API's certificate, which may be the peer certificate. With it the API serves only HTTPS.",
+  },
+  apiKeyFile: {
+    ...file,
+    env: "KEYHOLD_API_KEY_FILE",
+    flag: "--api-key-file",
+    description: "The private key of the API certificate.",
+  },
+  apiClientCaFile: {
+    ...file,
+    env: "KEYHOLD_API_CLIENT_CA_FILE",
+    flag: "--api-client-ca-file",
+    description: "The CA that signs client certificates. With it every client must present one.",
+  },
   peerBufferBytesMax: {
     kind: "integer",
     env: "KEYHOLD_PEER_BUFFER_BYTES_MAX",
@@ -239,7 +335,7 @@ export const options = {
     unit: "bytes",
     default: 16 * MIB,
     description:
-      "The size of each preallocated log file. Smaller files free disk space sooner; larger ones are created less " + "often.",
+      "The size of each preallocated log file. Smaller files free disk space sooner; larger ones are created less often.",
   },
   logCacheBytesMax: {
     kind: "integer",
@@ -331,7 +427,7 @@ export const options = {
     unit: "ms",
     default: 60_000,
     description:
-      "The longest that an acquire long-polls before it returns 202 with a ticket. Keep it below your proxy's idle " + "timeout.",
+      "The longest that an acquire long-polls before it returns 202 with a ticket. Keep it below your proxy's idle timeout.",
   },
   bodyBytesMax: {
     kind: "integer",
@@ -345,7 +441,66 @@ export const options = {
     default: valueBytesMax,
     description: "The largest value that this node accepts.",
   },
-  ...budgetOptions,
+  backlogMax: {
+    kind: "integer",
+    env: "KEYHOLD_BACKLOG_MAX",
+    flag: "--backlog-max",
+    min: 64,
+    max: 1_000_000,
+    unit: "requests",
+    default: 512,
+    description: "Load shedding starts when this many requests have been waiting for a second.",
+  },
+  addressConnectionsPercent: {
+    kind: "integer",
+    env: "KEYHOLD_ADDRESS_CONNECTIONS_PERCENT",
+    flag: "--address-connections-percent",
+    min: 1,
+    max: 100,
+    unit: "percent",
+    default: 75,
+    description: "The share of the node's connections that one client address may use. Set 100 behind a single proxy.",
+  },
+  principalRequestsPerSecond: {
+    kind: "integer",
+    env: "KEYHOLD_PRINCIPAL_REQUESTS_PER_SECOND",
+    flag: "--principal-requests-per-second",
+    min: 0,
+    max: 1_000_000,
+    unit: "requests",
+    default: 0,
+    description: "Rate limit for each principal on this node; 0 is unlimited. Renewals and releases are always served.",
+  },
+  principalBytesPerSecond: {
+    kind: "integer",
+    env: "KEYHOLD_PRINCIPAL_BYTES_PER_SECOND",
+    flag: "--principal-bytes-per-second",
+    min: 0,
+    max: 4096 * MIB,
+    unit: "bytes",
+    default: 0,
+    description: "Rate limit for each principal's requests, responses and watch events; 0 is unlimited.",
+  },
+  principalWatchesMax: {
+    kind: "integer",
+    env: "KEYHOLD_PRINCIPAL_WATCHES_MAX",
+    flag: "--principal-watches-max",
+    min: 0,
+    max: 1_000_000,
+    unit: "watches",
+    default: 0,
+    description: "Open watches for each principal on this node; 0 is unlimited.",
+  },
+  principalWaitersMax: {
+    kind: "integer",
+    env: "KEYHOLD_PRINCIPAL_WAITERS_MAX",
+    flag: "--principal-waiters-max",
+    min: 0,
+    max: 1_000_000,
+    unit: "requests",
+    default: 0,
+    description: "Waiting lock acquires for each principal on this node; 0 is unlimited.",
+  },
   watchesMax: {
     kind: "integer",
     env: "KEYHOLD_WATCHES_MAX",
@@ -399,3 +554,17 @@ export const configFileEnv = "KEYHOLD_CONFIG";
 
 /** The name of an option, as in a config file. */
 export type OptionName = keyof typeof options;
+
+/** KEYHOLD_ variables that the CLI reads, or sets for the programs that it runs. A node ignores them. */
+export const commandVariables = {
+  KEYHOLD_ENDPOINTS: "Node URLs, separated by commas",
+  KEYHOLD_CONTEXT: "The context to use",
+  KEYHOLD_CA_FILE: "The CA of the nodes' certificates, unless the context has one",
+  KEYHOLD_CERT_FILE: "The client certificate, for nodes that require one",
+  KEYHOLD_KEY_FILE: "The private key of the client certificate",
+  KEYHOLD_TOKEN: "The authentication token, or `@` followed by the path of a file that contains it",
+  KEYHOLD_LOCK: "Set by `lock run`: the lock name",
+  KEYHOLD_FENCE: "Set by `lock run`: the fencing token",
+  KEYHOLD_LEASE: "Set by `lock run`: the ID of the lock's lease",
+  KEYHOLD_STORE: "Set by `lock run`: the store ID, for the `Keyhold-Store` header",
+} as const;

@@ -5,7 +5,7 @@ import { randomInt, randomUUID } from "node:crypto";
 import type { Established } from "../bootstrap/establish.ts";
 import { storeIdOf } from "../bootstrap/formation.ts";
 import type { Config } from "../config/config.ts";
-import { leasePromiseMsOf } from "../config/peer-settings.ts";
+import { leasePromiseMsOf } from "../config/config.ts";
 import type { MigrationOptions } from "../migration/migrate.ts";
 import { toNodeId } from "../raft/types.ts";
 import type { SnapshotTransferOptions } from "../replica/snapshots/snapshot-transfer.ts";

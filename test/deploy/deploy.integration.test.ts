@@ -8,9 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { commandVariables } from "../../src/config/command-variables.ts";
 import { loadConfig } from "../../src/config/config.ts";
-import { configFileEnv, options } from "../../src/config/options.ts";
+import { commandVariables, configFileEnv, options } from "../../src/config/options.ts";
 import { checkCredentials } from "../../src/security/tls/credentials.ts";
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");

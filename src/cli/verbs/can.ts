@@ -2,7 +2,7 @@
  * This file is `keyhold can`: whether the user may do something, without doing it.
  */
 import type { Command } from "commander";
-import { parseDeed } from "../cluster/grants.ts";
+import { parseDeed } from "../../editing/grants.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 

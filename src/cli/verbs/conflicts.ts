@@ -1,7 +1,7 @@
 /**
  * This file shows people a conflict: what they began with, what others made of it, and what they made of it.
  */
-import { threeWay } from "../documents/three-way.ts";
+import { threeWay } from "../../editing/three-way.ts";
 import { shownValue } from "../terminal/output.ts";
 import { columns, inOneLine } from "../terminal/text.ts";
 

@@ -4,7 +4,7 @@
 
 import type { Command } from "commander";
 import type { Grant } from "../../../openapi/client/index.ts";
-import { grantText, parseGrant } from "../cluster/grants.ts";
+import { grantText, parseGrant } from "../../editing/grants.ts";
 import { allItems } from "../cluster/listed.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";

@@ -2,7 +2,7 @@
  * This file is `keyhold whoami`.
  */
 import type { Command } from "commander";
-import { grantText } from "../cluster/grants.ts";
+import { grantText } from "../../editing/grants.ts";
 import { onCluster, withClusterFlags } from "../cluster/on-cluster.ts";
 import { examples, failWith } from "../terminal/messages.ts";
 

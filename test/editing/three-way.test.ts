@@ -2,7 +2,7 @@
  * This file tests how three versions of a value are compared.
  */
 import { expect, test } from "vitest";
-import { type FieldChange, threeWay } from "../../../src/cli/documents/three-way.ts";
+import { type FieldChange, threeWay } from "../../src/editing/three-way.ts";
 
 const change = (path: string, [base, theirs, yours]: readonly unknown[], isConflict = false) => ({
   ...{ path, base, theirs, yours },

@@ -2,7 +2,7 @@
  * This file compares three versions of a value: the one that both sides began with, theirs and yours. So a conflict shows what each side
  * changed, and not two long texts. The page of a node bundles this file for browsers.
  */
-import { ExactNumber } from "../../base/exact-json.ts";
+import { ExactNumber } from "../base/exact-json.ts";
 
 /** A place in the value that somebody changed; a version is undefined where it has nothing there. */
 export type FieldChange = {

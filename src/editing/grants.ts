@@ -1,8 +1,8 @@
 /**
  * This file reads and writes rights as people type them: `read,write:config:billing/*`.
  */
-import type { Deed, Grant } from "../../../openapi/client/index.ts";
-import { err, ok, type Result } from "../../base/result.ts";
+import type { Deed, Grant } from "../../openapi/client/index.ts";
+import { err, ok, type Result } from "../base/result.ts";
 
 const verbs: readonly Grant["verbs"][number][] = ["read", "write", "delete", "acquire", "break", "manage"];
 const kinds: readonly Grant["kind"][] = ["config", "lock", "lease", "cluster", "identity", "audit"];
