@@ -1,138 +1,119 @@
-/**
- * This file is the overview of REST: what happens to a request, in order. Position, security and request-id
- * headers are not here: the responder puts them on every answer (respond.ts).
- */
-
-import type { RequestListener } from "node:http";
-import type { ErrorRequestHandler, Express, Request, RequestHandler, Response } from "express";
-import { assert } from "../src/base/assert.ts";
-import type { ApiContext } from "./context.ts";
-import { normaliseKeyPath } from "./contract/key-path.ts";
-import { internalProblem, invalidRequest, methodNotAllowed, notFound, type Problem, problemReply } from "./contract/problem.ts";
-import { type AppResponse, isForSocket } from "./http/native-classes.ts";
-import { bindBatchRoute } from "./rest/batches/batch-routes.ts";
-import { bindTransactionRoute } from "./rest/batches/transaction-route.ts";
-import { bindClusterRoutes } from "./rest/cluster/cluster-routes.ts";
-import { bindIdentityRoutes } from "./rest/cluster/identity-routes.ts";
-import { bindOpsRoutes } from "./rest/cluster/ops-routes.ts";
+import type { IncomingMessage } from "node:http";
+import express from "express";
+import type { KeyholdService } from "../src/service/service.ts";
+import type { Authentication } from "./auth/authenticate.ts";
+import { JwtConnections } from "./auth/jwt-connections.ts";
+import type { Contract } from "./contract/contract.ts";
+import { type Problem, problemReply } from "./contract/problem.ts";
+import { bindEtcdFace } from "./etcd/routes.ts";
+import { createAdmission } from "./http/connection-errors.ts";
+import { preflightReply } from "./http/cors.ts";
+import { createHostCheck } from "./http/hosts.ts";
+import { type AppResponse, createNativeClasses, type NativeClasses } from "./http/native-classes.ts";
+import type { Pages } from "./http/page-files.ts";
+import { createResponder } from "./http/responder.ts";
+import type { ApiLimits } from "./limits/defaults.ts";
+import { createFlowControl } from "./limits/flow-control.ts";
+import type { Metrics } from "./metrics/registry.ts";
+import type { ApiPorts, Logger } from "./ports.ts";
 import { bindPages } from "./rest/cluster/page-routes.ts";
-import { bindSnapshotRoute } from "./rest/cluster/snapshot-route.ts";
-import { bindAddRoute } from "./rest/config/add-route.ts";
-import { bindApproveRoute } from "./rest/config/approve-route.ts";
-import { bindBarrierRoute } from "./rest/config/barrier-route.ts";
-import { bindConfigRoutes } from "./rest/config/config-routes.ts";
-import { bindDumpRoute } from "./rest/config/dump-route.ts";
-import { bindHistoryRoutes } from "./rest/config/history-routes.ts";
-import { bindPatchRoute } from "./rest/config/patch-route.ts";
-import { bindPrefixDelete } from "./rest/config/prefix-delete.ts";
-import { bindPrefixRollback } from "./rest/config/prefix-rollback.ts";
-import { bindResolveRoute } from "./rest/config/resolve-route.ts";
-import { bindRolloutRoutes } from "./rest/config/rollout-routes.ts";
-import { bindAuditRoute } from "./rest/events/audit-route.ts";
-import { bindChangesRoute } from "./rest/events/changes-route.ts";
-import { bindElectionRoutes } from "./rest/locks/election-routes.ts";
-import { bindLeaseRoutes } from "./rest/locks/lease-routes.ts";
-import { bindLockRoutes } from "./rest/locks/lock-routes.ts";
-import { createRouter, expressPath } from "./rest/routing.ts";
+import { bindFallbacks, bindRestRoutes } from "./rest/routes.ts";
+import type { WatchContext } from "./watch/context.ts";
 
-const upgradeMissing =
-  "This path accepts only WebSocket connections. If there is a proxy, it must pass the Upgrade and Connection headers.";
+export type AppOptions = {
+  readonly service: KeyholdService;
+  readonly ports: ApiPorts;
+  /** The parsed OpenAPI spec. */
+  readonly document: object;
+  /** The validators compiled from `document`. */
+  readonly contract: Contract;
+  readonly metrics: Metrics;
+  readonly logger: Logger;
+  readonly limits: ApiLimits;
+  /** The files of the web UI. Default: none. */
+  readonly pages?: Pages;
+  /** Default: off. */
+  readonly auth?: Authentication;
+  /** Whether to serve the etcd-compatible API under `/v3`. Default: false. */
+  readonly etcdFace?: boolean;
+  /** Host names that are allowed besides this node's own addresses, as `name` or `name:port`. */
+  readonly hostNames?: readonly string[];
+  /** Returns a hint for `/readyz` if this node may never find a leader. */
+  readonly noLeaderAdvice?: () => string | undefined;
+  /** Returns the whole days until this node's first certificate expires, or null without certificates. */
+  readonly certificateDaysLeft?: () => number | null;
+  readonly hasPeerCertificate?: boolean;
+  /** Returns the number of requests that have arrived and are not read yet. */
+  readonly unread?: () => number;
+  /** Called with every unexpected error, after it is logged. */
+  readonly onInternalError?: (error: unknown) => void;
+};
 
-/** Adds more paths than those of the document. */
-export type OtherFace = (app: Express, context: ApiContext) => void;
+/** The API of a node without its sockets. server.ts puts it on a port, and the simulator calls it directly. */
+export type App = {
+  /** The dependencies that the listener and the Socket.IO gateway share with the routes. */
+  readonly context: WatchContext;
+  /** The request and response classes that the HTTP server must use. */
+  readonly classes: NativeClasses;
+  /** Checks the header count, `Host`, `Origin` and `Keyhold-Store`. Returns null if the request may proceed. */
+  readonly checkHead: (request: IncomingMessage) => Problem | null;
+  /** Handles one request. If `rejection` is given, it is the response to a request that passes `checkHead`. */
+  handle(request: IncomingMessage, response: AppResponse, rejection: Problem | null): void;
+  /** Ends long polls and streams, and makes every later response the last on its connection. */
+  beginClosing(): void;
+  /** Stops the timers. Call it after the last response. */
+  close(): void;
+};
 
-/** Adds everything of REST to `app`, and `others`; asserts that every operation of the document has a route. */
-export function createApp(app: Express, context: ApiContext, others: readonly OtherFace[] = []): RequestListener {
-  app.disable("x-powered-by");
-  app.disable("etag");
-  app.set("trust proxy", false);
-  app.set("query parser", false);
-  app.enable("strict routing");
-  app.enable("case sensitive routing");
+export function createApp(options: AppOptions): App {
+  const { service, ports, limits, logger, metrics, contract, document } = options;
+  const { auth = "off", hostNames = [], onInternalError = () => undefined, noLeaderAdvice = () => undefined } = options;
+  const { certificateDaysLeft = () => null, hasPeerCertificate = false } = options;
+  const { flow, close: closeFlow } = createFlowControl(options);
+  const jwts = ports.verifyJwt && new JwtConnections(ports.verifyJwt, ports);
+  let isClosing = false;
+  const closing = () => isClosing;
+  const onClosing = new Set<() => void>();
+  const responder = createResponder({ service, ports, metrics, logger, answers: flow.answers, closing });
+  const shared = { service, ports, limits, responder, contract, auth, jwts, logger, metrics, onInternalError };
+  const context = { ...shared, ...flow, closing, onClosing };
+  const { version } = (document as { readonly info: { readonly version: string } }).info;
 
-  app.use(keyPaths(context));
+  const routes = express();
+  const classes = createNativeClasses(routes, ports.clock);
+  bindRestRoutes(routes, context, { document, noLeaderAdvice, version, auth, certificateDaysLeft, hasPeerCertificate });
+  if (options.pages !== undefined) bindPages(routes, options.pages, responder);
+  if (options.etcdFace === true) bindEtcdFace(routes, context, noLeaderAdvice);
+  bindFallbacks(routes, context);
 
-  const router = createRouter(app, context);
-  bindConfigRoutes(router, context);
-  bindPatchRoute(router, context);
-  bindAddRoute(router, context);
-  bindResolveRoute(router, context);
-  bindBatchRoute(router, context);
-  bindTransactionRoute(router, context);
-  bindLockRoutes(router, context);
-  bindLeaseRoutes(router, context);
-  bindElectionRoutes(router, context);
-  bindBarrierRoute(router, context);
-  bindRolloutRoutes(router, context);
-  bindApproveRoute(router, context);
-  bindHistoryRoutes(router, context);
-  bindPrefixDelete(router, context);
-  bindPrefixRollback(router, context);
-  bindDumpRoute(router, context);
-  bindClusterRoutes(router, context);
-  bindIdentityRoutes(router, context);
-  bindAuditRoute(router, context);
-  bindSnapshotRoute(router, context);
-  bindChangesRoute(router, context);
-  bindOpsRoutes(router, context);
-  bindPages(app, context);
-  for (const bind of others) bind(app, context);
-  for (const { id } of context.contract.operations) assert(router.bound.has(id), `operation ${id} has no route`);
-
-  for (const [template, methods] of methodsByTemplate(context)) {
-    app.route(expressPath(template)).all((request, response) => {
-      respond(context, response, methodNotAllowed(request.method, methods));
-    });
-  }
-  app.use((request, response) => {
-    const lostUpgrade = isForSocket(request) && request.url.includes("transport=websocket");
-    respond(context, response, lostUpgrade ? invalidRequest(upgradeMissing, "header/Upgrade") : notFound(request.path));
-  });
-  app.use(lastResort(context));
-  return app as unknown as RequestListener;
-}
-
-/** Turns keys in paths into one segment each. */
-function keyPaths(context: ApiContext): RequestHandler {
-  return (request, response, next) => {
-    const url = normaliseKeyPath(request.method, request.url);
-    if (!url.ok) {
-      respond(context, response, invalidRequest(url.error, "path"));
-      return;
-    }
-    request.url = url.value;
-    request.originalUrl = url.value;
-    next();
+  const checkHead = createAdmission(context, createHostCheck({ names: hostNames, ownUrl: () => ownApiUrl(service) }));
+  return {
+    context,
+    classes,
+    checkHead,
+    handle(request, response, rejection) {
+      const problem = checkHead(request) ?? rejection;
+      if (problem !== null) {
+        response.shouldKeepAlive = false;
+        responder.send(response, problemReply(problem));
+        return;
+      }
+      const preflight = preflightReply(request);
+      if (preflight === undefined) routes(request, response);
+      else responder.send(response, preflight);
+    },
+    beginClosing() {
+      isClosing = true;
+      for (const end of onClosing) end();
+    },
+    close() {
+      closeFlow();
+      jwts?.close();
+    },
   };
 }
 
-/** Answers errors that were thrown rather than returned with `internal`, and logs them. */
-function lastResort(context: ApiContext): ErrorRequestHandler {
-  return (error: unknown, request: Request, response: Response, _next) => {
-    if (error instanceof URIError) {
-      respond(context, response, invalidRequest("The path is not valid percent-encoded UTF-8.", "path"));
-      return;
-    }
-    context.logger.error(
-      { err: error, method: request.method, route: (response as unknown as AppResponse).route },
-      "request failed",
-    );
-    if (response.headersSent) response.destroy();
-    else respond(context, response, internalProblem());
-    context.onInternalError(error);
-  };
-}
-
-function respond(context: ApiContext, response: Response, problem: Problem): void {
-  context.responder.send(response as unknown as AppResponse, problemReply(problem));
-}
-
-/** The methods of each path; HEAD comes with GET. */
-function methodsByTemplate(context: ApiContext): ReadonlyMap<string, readonly string[]> {
-  const found = new Map<string, string[]>();
-  for (const { template, method } of context.contract.operations) {
-    const methods = found.get(template) ?? [];
-    found.set(template, [...methods, ...(method === "GET" ? ["GET", "HEAD"] : [method])]);
-  }
-  return found;
+function ownApiUrl(service: KeyholdService): string | undefined {
+  const { nodeId, members } = service.status();
+  return members.find((member) => member.id === nodeId)?.address.apiUrl;
 }

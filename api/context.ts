@@ -1,226 +1,29 @@
-/**
- * This file declares what every part of the API shares: the service, the contract, and the bounds.
- */
-
-import type { IntakeLimits } from "../src/intake/intake.ts";
-import type { UnprovenLimits } from "../src/intake/unproven-connections.ts";
-import { type KeyholdService, renewalsMax } from "../src/service/service.ts";
-import type { Authentication } from "./auth/authenticate.ts";
-import type { JwtConnections } from "./auth/jwt-connections.ts";
-import type { Contract } from "./contract/contract.ts";
-import type { Pages } from "./http/page-files.ts";
-import type { LoadShedding, SheddingLimits } from "./limits/load-shedding.ts";
-import type { Places } from "./limits/places.ts";
-import type { PrincipalBudgets, RateLimits } from "./limits/principal-budgets.ts";
-import type { Resumptions } from "./limits/resumptions.ts";
-import type { Slices } from "./limits/slices.ts";
+// The dependencies that several parts of the API share. Each module declares the ones that it uses as an intersection of these types.
+import type { KeyholdService } from "../src/service/service.ts";
+import type { Responder } from "./http/responder.ts";
+import type { ApiLimits } from "./limits/defaults.ts";
 import type { Metrics } from "./metrics/registry.ts";
-import type { ApiPorts } from "./ports.ts";
-import type { AnswerLimits, Answers } from "./rest/answers.ts";
-import type { BodyBudget, BodyLimits } from "./rest/body-budget.ts";
-import type { BulkTurns } from "./rest/bulk-turns.ts";
-import type { FewAtOnce } from "./rest/few-at-once.ts";
-import type { Responder } from "./rest/respond.ts";
-import type { InboundLimits } from "./watch/inbound-gate.ts";
-import type { TargetSets } from "./watch/target-sets.ts";
+import type { ApiPorts, Logger } from "./ports.ts";
 
-/** The logger of the API, with four of pino's levels. */
-export type Logger = {
-  debug(fields: object, message: string): void;
-  info(fields: object, message: string): void;
-  warn(fields: object, message: string): void;
-  error(fields: object, message: string): void;
-};
-
-/** Every bound of the API. Some are options of the node; `defaultApiLimits` has the others, with reasons. */
-export type ApiLimits = {
-  /** The longest a write or a read may take before it is answered `outcome_unknown` or `no_leader`. */
-  readonly requestTimeoutMs: number;
-  /** The longest that an acquire waits before it answers 202 with a ticket. */
-  readonly acquireHoldMsMax: number;
-  readonly valueBytesMax: number;
-  /** Bytes of a body that is not a config value. */
-  readonly bodyBytesMax: number;
-  readonly headerBytesMax: number;
-  readonly headersMax: number;
-  readonly headersTimeoutMs: number;
-  readonly bodyTimeoutMs: number;
-  readonly keepAliveTimeoutMs: number;
-  readonly connectionsMax: number;
-  /** Acquires that wait through this node. */
-  readonly waitersMax: number;
-  /** Per cent of `connectionsMax` that one address may have. */
-  readonly addressConnectionsPercent: number;
-  readonly shedding: SheddingLimits;
-  /** For each principal on this node; 0 is no bound. */
-  readonly principals: RateLimits & { readonly watchesMax: number; readonly waitersMax: number };
-  /** Connections that have not finished a TLS handshake. */
-  readonly handshakes: UnprovenLimits;
-  readonly intake: IntakeLimits;
-  readonly answers: AnswerLimits;
-  readonly bodies: BodyLimits;
-  /** Bytes of one page of config, as stored and as text; a single entry may have more. */
-  readonly pageBytesMax: number;
-  readonly watch: WatchLimits;
-};
-
-/** The bounds of watches, for one socket and for all of a node. */
-export type WatchLimits = {
-  readonly socketsMax: number;
-  /** Open watches of all clients. */
-  readonly watchesMax: number;
-  readonly watchesPerSocketMax: number;
-  readonly leasesPerSocketMax: number;
-  /** Packets of events that one watch may have unacknowledged. */
-  readonly windowPackets: number;
-  /** Unacknowledged bytes of one socket, all its watches together. */
-  readonly windowBytes: number;
-  /** Bytes of one packet, about; a single revision may be larger. */
-  readonly packetBytesMax: number;
-  readonly batchesPerPacketMax: number;
-  /** A watch that acknowledges nothing for this long, with a full window, is ended; a socket that reads nothing is cut off. */
-  readonly slowConsumerMs: number;
-  /** As `slowConsumerMs`, for a socket that reads nothing while others wait for room in `sendingBytesMax`. */
-  readonly slowConsumerContendedMs: number;
-  /** Bytes sent to all sockets together that their clients have not read: the memory that watches can take. */
-  readonly sendingBytesMax: number;
-  /** Bytes of answers and notices that one socket has not read; beyond it the socket is cut off. */
-  readonly smallBytesMax: number;
-  /** Messages of one socket that wait to be handled; beyond it the socket is not read until they were. */
-  readonly inboundMessagesMax: number;
-  /** How much is read from sockets that do not read what they are sent. */
-  readonly inbound: InboundLimits;
-  /** Bytes received from all sockets that wait to be handled, unfinished messages included. */
-  readonly backlogBytesMax: number;
-  /** Characters of the different targets of all watches. */
-  readonly targetCharactersMax: number;
-  /** Milliseconds of work for clients before the node handles its peers and timers again. */
-  readonly sliceMs: number;
-  readonly progressIntervalMs: number;
-  readonly pingIntervalMs: number;
-  readonly pingTimeoutMs: number;
-  /** Milliseconds for which a connection stays open without a credential that counts: before it has shown one, and after that has ended. */
-  readonly unknownCallerMs: number;
-  readonly messageBytesMax: number;
-  /** How long at most a watch from a revision that this node has not reached waits for it. */
-  readonly futureWaitMs: number;
-};
-
-type Configured = "requestTimeoutMs" | "acquireHoldMsMax" | "valueBytesMax" | "addressConnectionsPercent";
-type ConfiguredOfWatches = "watchesMax" | "watchesPerSocketMax";
-
-/** The bounds that no option of the node sets. */
-export type FixedApiLimits = Omit<ApiLimits, Configured | "shedding" | "watch"> & {
-  readonly shedding: Omit<SheddingLimits, "backlogMax">;
-  readonly watch: Omit<WatchLimits, ConfiguredOfWatches>;
-};
-
-/** Bounds that suit a node of three on a small machine; the others are options of the node. */
-export const defaultApiLimits: FixedApiLimits = {
-  bodyBytesMax: 64 * 1024,
-  headerBytesMax: 16 * 1024,
-  headersMax: 100,
-  headersTimeoutMs: 5_000,
-  bodyTimeoutMs: 15_000,
-  keepAliveTimeoutMs: 65_000,
-  connectionsMax: 10_000,
-  // Two full queues; one socket can have them all.
-  waitersMax: 20_000,
-  // Enough writes at a time to share a sync; a second outlasts an election, and clients that all come back at once.
-  shedding: { standingMs: 1_000, servedMax: 32, refusalDelayMsMax: 4_000 },
-  // Options of the node, for whoever knows what is too much.
-  principals: { requestsPerSecond: 0, bytesPerSecond: 0, watchesMax: 0, waitersMax: 0 },
-  // More than the kernel hands over at once, so that clients which all come back together do not push each other out.
-  handshakes: { perAddressMax: 2_048, allMax: 2_048 },
-  // Turns of 8 ms do not delay heartbeats every 60 ms; 128 requests are about as much work after they were parsed.
-  intake: { turnRequestsMax: 128, turnMsMax: 8, heldBytesMax: 64 * 1024 * 1024 },
-  // Dozens of the largest pages; a client waits for a second at most because of others that do not read.
-  answers: {
-    sendingBytesMax: 64 * 1024 * 1024,
-    smallBytesMax: 16 * 1024,
-    slowReaderMs: 60_000,
-    slowReaderContendedMs: 1_000,
-  },
-  // Sixty-four of the largest values at once; or small bodies of all ten thousand connections. A client that sends less
-  // than 16 KiB a second would not send a value of a MiB within `bodyTimeoutMs` either.
-  bodies: { unfinishedBytesMax: 64 * 1024 * 1024, smallBytesMax: 4 * 1024, stillMs: 1_000, flowBytesMin: 16 * 1024 },
-  // Some ten milliseconds of work. A page may be short, so this does not affect clients with small values.
-  pageBytesMax: 1024 * 1024,
-  watch: {
-    socketsMax: 5_000,
-    // What one message can renew: a client that keeps more of them alive has another connection.
-    leasesPerSocketMax: renewalsMax,
-    windowPackets: 64,
-    // Four parts of a snapshot: more only moves them into the kernel's buffers, for each of thousands of sockets.
-    windowBytes: 1024 * 1024,
-    packetBytesMax: 256 * 1024,
-    batchesPerPacketMax: 256,
-    slowConsumerMs: 60_000,
-    slowConsumerContendedMs: 2_000,
-    // Sixty-four parts on their way: a client that reads has the next part in milliseconds, one that does not costs no more.
-    sendingBytesMax: 16 * 1024 * 1024,
-    smallBytesMax: 256 * 1024,
-    inboundMessagesMax: 64,
-    // Some keepalives of a client on a slow line; and a hundred pieces of 64 KiB from clients that send without reading.
-    inbound: { connectionBytesMax: 4 * 1024, allBytesMax: 8 * 1024 * 1024 },
-    // A thousand of the largest messages; parsed, they may take several times as much.
-    backlogBytesMax: 64 * 1024 * 1024,
-    targetCharactersMax: 16 * 1024 * 1024,
-    sliceMs: 4,
-    progressIntervalMs: 10_000,
-    pingIntervalMs: 10_000,
-    pingTimeoutMs: 10_000,
-    unknownCallerMs: 5_000,
-    messageBytesMax: 64 * 1024,
-    futureWaitMs: 5_000,
-  },
-};
-
-/** What every part of the API shares. */
-export type ApiContext = {
-  readonly ports: ApiPorts;
+/** The dependencies of every route. */
+export type RouteContext = {
   readonly service: KeyholdService;
-  readonly contract: Contract;
-  /** The document itself. */
-  readonly document: object;
-  /** The files of our pages, by their path. */
-  readonly pages: Pages;
-  readonly responder: Responder;
-  readonly answers: Answers;
-  /** Gives clients that are sent much their turns: sockets with watches, and answers that are made while they are sent. */
-  readonly slices: Slices;
-  /** Of requests that have waited to learn who calls, and of etcd's streams. Apart: a renewal must not wait for a round of all watches. */
-  readonly resumptions: { readonly callers: Resumptions; readonly streams: Resumptions };
-  readonly bodies: BodyBudget;
-  readonly bulkTurns: BulkTurns;
-  /** The turns of transactions on many keys, of `/v1` and `/v3` together. */
-  readonly wideTransactions: FewAtOnce;
-  /** The targets of all watches, of sockets and of streams. */
-  readonly targetSets: TargetSets;
-  readonly budgets: PrincipalBudgets;
-  readonly shedding: LoadShedding;
-  /** Of open watches, whatever they are sent over. */
-  readonly watches: Places;
-  /** Of acquires that wait for a lock. */
-  readonly waiters: Places;
-  readonly metrics: Metrics;
-  readonly logger: Logger;
+  readonly ports: ApiPorts;
   readonly limits: ApiLimits;
-  /** Whether callers must say who they are. */
-  readonly auth: Authentication;
-  /** Undefined when no identity provider is trusted. */
-  readonly jwts: JwtConnections | undefined;
-  /** True from the moment this node began to close. */
-  readonly closing: () => boolean;
-  /** What ends the answers that have no end of their own; called when this node begins to close. */
-  readonly endless: Set<() => void>;
-  /** Advice when this node may never find a leader; undefined when there is none. */
-  readonly noLeaderAdvice: () => string | undefined;
-  /** Whole days until a certificate of this node expires; null when it has none. */
-  readonly certificateDaysLeft: () => number | null;
-  readonly hasPeerCertificate: boolean;
-  /** The release, from the OpenAPI spec. */
-  readonly version: string;
+  readonly responder: Responder;
+};
+
+export type Diagnostics = {
+  readonly logger: Logger;
+  readonly metrics: Metrics;
   /** Called with every unexpected error. */
   readonly onInternalError: (error: unknown) => void;
+};
+
+/** Lets long polls and streams end when the node shuts down. */
+export type Shutdown = {
+  /** True once the shutdown has begun. */
+  readonly closing: () => boolean;
+  /** Callbacks that run when the shutdown begins. A response removes its own when it ends. */
+  readonly onClosing: Set<() => void>;
 };

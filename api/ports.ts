@@ -6,6 +6,14 @@
 import type { Result } from "../src/base/result.ts";
 import type { Proof, ServiceError } from "../src/service/service.ts";
 
+/** The subset of pino that the API uses. */
+export type Logger = {
+  debug(fields: object, message: string): void;
+  info(fields: object, message: string): void;
+  warn(fields: object, message: string): void;
+  error(fields: object, message: string): void;
+};
+
 /** What the API of a node uses of the world. */
 export type ApiPorts = {
   readonly clock: {

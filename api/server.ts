@@ -3,51 +3,20 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { Intake } from "../src/intake/intake.ts";
-import type { KeyholdService } from "../src/service/service.ts";
-import { type Assembly, assembleApi } from "./assembly.ts";
-import type { Authentication } from "./auth/authenticate.ts";
-import type { ApiContext, ApiLimits, Logger } from "./context.ts";
-import type { Contract } from "./contract/contract.ts";
+import { type App, type AppOptions, createApp } from "./app.ts";
 import type { Problem } from "./contract/problem.ts";
 import { refuseBelowRoutes, unknownExpectation } from "./http/connection-errors.ts";
 import { closeServer, type ListenOptions, listen } from "./http/listen.ts";
 import type { AppResponse } from "./http/native-classes.ts";
-import type { Pages } from "./http/page-files.ts";
 import { type ApiTls, securePort } from "./http/tls-listener.ts";
 import { acceptUpgrades } from "./http/upgrades.ts";
 import { createMetrics, type Metrics } from "./metrics/registry.ts";
-import type { ApiPorts } from "./ports.ts";
 import { createWatchGateway } from "./watch/watch-gateway.ts";
 
-/** What the server of one node is made of. */
-export type ApiServerOptions = {
-  readonly service: KeyholdService;
-  /** Time and calls to other nodes; a process uses those of the composition room. */
-  readonly ports: ApiPorts;
-  /** keyhold.yaml, parsed. */
-  readonly document: object;
-  /** The checks of `document`. */
-  readonly contract: Contract;
-  readonly logger: Logger;
-  readonly limits: ApiLimits;
+export type ApiServerOptions = Omit<AppOptions, "metrics" | "unread"> & {
   readonly listen: ListenOptions;
-  /** Whether callers must say who they are; default: off. */
-  readonly auth?: Authentication;
-  /** Whether clients of etcd are served as well, under `/v3`; default: no. */
-  readonly etcdFace?: boolean;
   /** Default: plain HTTP. */
   readonly tls?: ApiTls | undefined;
-  /** The files of our pages, by their path; default: none. */
-  readonly pages?: Pages;
-  /** Names by which clients may call this node besides its own addresses: `name` or `name:port`. Default: none. */
-  readonly hostNames?: readonly string[];
-  /** Advice when this node may never find a leader, for `/readyz`; default: none. */
-  readonly noLeaderAdvice?: () => string | undefined;
-  /** Whole days until a certificate of this node expires; default: it has none. */
-  readonly certificateDaysLeft?: () => number | null;
-  readonly hasPeerCertificate?: boolean;
-  /** Called with every unexpected error; by default it is only logged. */
-  readonly onInternalError?: (error: unknown) => void;
 };
 
 /** A server that listens. */
@@ -68,31 +37,14 @@ export type ApiServer = {
 /** Starts to listen; rejects with the system's error when the address is taken or not of this machine. */
 export async function createApiServer(options: ApiServerOptions): Promise<ApiServer> {
   const metrics = createMetrics(options.service);
-  const { service, logger, document, limits } = options;
+  const { logger, limits } = options;
   const intake = new Intake<AppResponse>(limits.intake);
-  const api = assembleApi({
-    service,
-    logger,
-    document,
-    limits,
-    metrics,
-    ports: options.ports,
-    unread: () => intake.status.heldConnections,
-    contract: options.contract,
-    ...(options.pages === undefined ? {} : { pages: options.pages }),
-    auth: options.auth ?? "off",
-    etcdFace: options.etcdFace ?? false,
-    hostNames: options.hostNames ?? [],
-    noLeaderAdvice: options.noLeaderAdvice ?? (() => undefined),
-    certificateDaysLeft: options.certificateDaysLeft ?? (() => null),
-    hasPeerCertificate: options.hasPeerCertificate ?? false,
-    onInternalError: options.onInternalError ?? (() => undefined),
-  });
-  const { context, admit } = api;
+  const api = createApp({ ...options, metrics, unread: () => intake.status.heldConnections });
+  const { context, checkHead } = api;
   const server = serve(api, intake);
   addGauges(intake, context);
   const gateway = createWatchGateway(context);
-  acceptUpgrades(server, { context, gateway, admit, intake });
+  acceptUpgrades(server, { context, gateway, checkHead, intake });
   const endHandshakes = securePort(server, options.tls, context);
   const address = await listen(server, options.listen).catch((error: unknown) => {
     gateway.close();
@@ -119,7 +71,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
 }
 
 /** The HTTP server in front of `api`, which does not listen yet. */
-function serve(api: Assembly, intake: Intake<AppResponse>): Server {
+function serve(api: App, intake: Intake<AppResponse>): Server {
   const { context, classes } = api;
   const { limits } = context;
   const handle = (request: IncomingMessage, answer: ServerResponse, refusal: Problem | null): void => {
@@ -151,7 +103,7 @@ function serve(api: Assembly, intake: Intake<AppResponse>): Server {
   return server;
 }
 
-function addGauges(intake: Intake<AppResponse>, { metrics, answers, bodies, shedding }: ApiContext): void {
+function addGauges(intake: Intake<AppResponse>, { metrics, answers, bodies, shedding }: App["context"]): void {
   const { add } = metrics;
   add({ name: "keyhold_requests_shed", value: () => shedding.refused });
   add({ name: "keyhold_bodies_unfinished_bytes", value: () => bodies.status.bytes });

@@ -4,12 +4,20 @@
 import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { callerClientOf, callerNodeOf } from "../../src/security/tls/verified-callers.ts";
-import { anyone, type Caller } from "../../src/service/service.ts";
-import type { ApiContext } from "../context.ts";
+import { anyone, type Caller, type KeyholdService } from "../../src/service/service.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
+import type { FlowControl } from "../limits/flow-control.ts";
+import type { JwtConnections } from "./jwt-connections.ts";
 
 /** Whether this node asks its callers who they are. */
 export type Authentication = "off" | "required";
+
+export type AuthContext = Pick<FlowControl, "resumptions"> & {
+  readonly service: KeyholdService;
+  readonly auth: Authentication;
+  /** Undefined if no identity provider is configured. */
+  readonly jwts: JwtConnections | undefined;
+};
 
 /** The header in which a node names the principal for which it forwards a request, when that came with a certificate. */
 const forwardedPrincipal = "keyhold-forwarded-principal";
@@ -21,7 +29,7 @@ const forwardedPrincipal = "keyhold-forwarded-principal";
 export function callerOf(
   credentials: string | undefined,
   request: Pick<IncomingMessage, "headers" | "socket"> | null,
-  { auth, service, jwts, resumptions }: Pick<ApiContext, "auth" | "service" | "jwts" | "resumptions">,
+  { auth, service, jwts, resumptions }: AuthContext,
   timeoutMs: number,
 ): Result<Caller, Problem> | Promise<Result<Caller, Problem>> {
   if (auth === "off") return ok(anyone);
@@ -39,7 +47,7 @@ export function callerOf(
 /** The headers by which another node recognizes the caller of `request`. */
 export function credentialsOf(
   request: IncomingMessage,
-  { service }: Pick<ApiContext, "service">,
+  { service }: Pick<AuthContext, "service">,
 ): Readonly<Record<string, string>> {
   const { authorization } = request.headers;
   if (authorization !== undefined) return { authorization };
@@ -50,7 +58,7 @@ export function credentialsOf(
 /** The principal named by the client's certificate. Only a member, identified by its certificate, can forward another's. */
 function certifiedIn(
   { headers, socket }: Pick<IncomingMessage, "headers" | "socket">,
-  service: ApiContext["service"],
+  service: KeyholdService,
 ): string | undefined {
   const forwarded = headers[forwardedPrincipal];
   const node = typeof forwarded === "string" ? callerNodeOf(socket) : undefined;

@@ -4,7 +4,7 @@
  */
 import { Repeats } from "../../src/intake/repeats.ts";
 import type { Caller, Origin } from "../../src/service/service.ts";
-import type { Logger } from "../context.ts";
+import type { Logger } from "../ports.ts";
 
 /** Milliseconds until the same caller is logged again for the same. */
 const quietMs = 10_000;

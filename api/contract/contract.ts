@@ -9,6 +9,8 @@ import addFormatsModule from "ajv-formats";
 import type { components, operations } from "../../openapi/generated/types.ts";
 import { assert } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
+import { holdsLoneSurrogate } from "./json-text.ts";
+import { keyFault } from "./key-path.ts";
 import {
   type ContractFault,
   compileParameters,
@@ -18,12 +20,9 @@ import {
   type ParameterSet,
   type SchemaSource,
   splitQuery,
-} from "./contract-parameters.ts";
+} from "./parameters.ts";
 
-import { holdsLoneSurrogate } from "./json-text.ts";
-import { keyFault } from "./key-path.ts";
-
-export type { ContractFault } from "./contract-parameters.ts";
+export type { ContractFault } from "./parameters.ts";
 /** The id of an operation of the document. */
 export type OperationId = keyof operations;
 /** The schemas of the document, as generated types. */

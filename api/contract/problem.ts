@@ -6,11 +6,11 @@
 import { problems } from "../../openapi/generated/problems.ts";
 import { unreachable } from "../../src/base/assert.ts";
 import type { ServiceError } from "../../src/service/service.ts";
+import type { Reply } from "../http/reply.ts";
 import { type Description, describeAccess } from "./access-problem.ts";
-import type { ContractFault } from "./contract-parameters.ts";
 import { describeHold } from "./hold-problem.ts";
+import type { ContractFault } from "./parameters.ts";
 import { type RateLimited, rateLimited } from "./refused-request.ts";
-import type { Reply } from "./reply.ts";
 import { retry, retryExtension, retryHeaders } from "./retry.ts";
 import { describeRule } from "./rule-problem.ts";
 

@@ -14,16 +14,20 @@ import {
   toRevision,
   type WriteOptions,
 } from "../../src/service/service.ts";
-import type { ApiContext } from "../context.ts";
+import type { AuthContext } from "../auth/authenticate.ts";
+import type { Diagnostics, RouteContext, Shutdown } from "../context.ts";
 import { serviceProblem } from "../contract/problem.ts";
 import type { RateLimited } from "../contract/refused-request.ts";
 import type { AppResponse } from "../http/native-classes.ts";
-import { type Fault, refuse, refuseWith } from "./faults.ts";
+import type { FlowControl } from "../limits/flow-control.ts";
+import { type Fault, refuse, refuseWith } from "./errors.ts";
 import type { KeyRange } from "./keys.ts";
+
+export type EtcdContext = RouteContext & AuthContext & Diagnostics & Shutdown & FlowControl;
 
 /** One call: its caller, its connection, and the milliseconds that are left of its time. */
 export type Call = {
-  readonly context: ApiContext;
+  readonly context: EtcdContext;
   readonly caller: Caller;
   readonly response: AppResponse;
   readonly leftMs: () => number;

@@ -4,7 +4,7 @@
 import { ok, type Result } from "../../src/base/result.ts";
 import { callerOf } from "../auth/authenticate.ts";
 import { type Call, headerOf, idOf, refused } from "./call.ts";
-import { type Fault, refuse } from "./faults.ts";
+import { type Fault, refuse } from "./errors.ts";
 import { message, type Read, text } from "./proto-json.ts";
 
 /** The version of etcd whose gateway this is like: clients choose by it what they ask for, and under which path. */

@@ -3,7 +3,7 @@
  */
 import { ok, type Result } from "../../src/base/result.ts";
 import type { ConfigRecord } from "../../src/service/service.ts";
-import { type Fault, refuse } from "./faults.ts";
+import { type Fault, refuse } from "./errors.ts";
 import { nameOf, numberOf } from "./keys.ts";
 import { bytes, integer, message, oneOf, type Read } from "./proto-json.ts";
 

@@ -12,7 +12,7 @@ import {
   visitEntries,
   writeOptions,
 } from "./call.ts";
-import { type Fault, refuse, refuseWith } from "./faults.ts";
+import { type Fault, refuse, refuseWith } from "./errors.ts";
 import { bytesOf, type KeyRange, keyValue, nameOf, rangeOf, textFrom } from "./keys.ts";
 import type { deleteRequest, Operation } from "./operations.ts";
 import type { Read } from "./proto-json.ts";

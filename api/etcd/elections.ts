@@ -4,7 +4,7 @@
 import { type Err, ok, type Result } from "../../src/base/result.ts";
 import { type LockHold, labelBytesMax, labelFault, type Watch } from "../../src/service/service.ts";
 import { type Call, headerOf, refused, writeOptions } from "./call.ts";
-import { type Fault, refuse } from "./faults.ts";
+import { type Fault, refuse } from "./errors.ts";
 import { acquire, type Hold, holderOf, holdOfKey, keyOfHold, recordOfHold } from "./holds.ts";
 import { base64, keyValue, nameOf, numberOf } from "./keys.ts";
 import { unlock } from "./locks.ts";

@@ -3,7 +3,7 @@
  */
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { tooManyOpen } from "../contract/refused-request.ts";
-import type { Reply } from "../contract/reply.ts";
+import type { Reply } from "../http/reply.ts";
 import { openInPlace } from "../limits/places.ts";
 import { type Call, leaveRevisionZero } from "./call.ts";
 import { authenticate, authenticateRequest, memberList, status } from "./cluster.ts";
@@ -19,7 +19,7 @@ import {
   resign,
   resignRequest,
 } from "./elections.ts";
-import { type Fault, refuse, refuseWith } from "./faults.ts";
+import { type Fault, refuse, refuseWith } from "./errors.ts";
 import { compaction, compactionRequest, put, transaction, transactionRequest } from "./kv.ts";
 import { grant, grantRequest, keepAlive, leaseRequest, leases, revoke, timeToLive, timeToLiveRequest } from "./leases.ts";
 import { lock, lockRequest, unlock, unlockRequest } from "./locks.ts";

@@ -20,7 +20,7 @@ import { tooManyOpen } from "../contract/refused-request.ts";
 import { executeForHolder } from "../limits/holder-writes.ts";
 import { signalOf } from "../rest/locks/lock-routes.ts";
 import { type Call, headerOf, readOptions, refused, writeOptions } from "./call.ts";
-import { type Fault, refuse, refuseWith } from "./faults.ts";
+import { type Fault, refuse, refuseWith } from "./errors.ts";
 import { base64, leaseOf, numberOf } from "./keys.ts";
 
 /** A hold of a lock. */

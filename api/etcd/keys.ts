@@ -7,7 +7,7 @@ import { ok, type Result } from "../../src/base/result.ts";
 import { type ConfigEntry, type LeaseId, nameBytesMax, parseLeaseId } from "../../src/service/service.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { keyFault } from "../contract/key-path.ts";
-import { type Fault, refuse } from "./faults.ts";
+import { type Fault, refuse } from "./errors.ts";
 import { bytes, type Reader } from "./proto-json.ts";
 
 /** A key or the end of a range. One byte more than a name is allowed, because clients add a zero to a key to mean "after it". */

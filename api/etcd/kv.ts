@@ -5,7 +5,7 @@ import { err, ok, type Result } from "../../src/base/result.ts";
 import { conditionsMax, transactionWritesMax } from "../../src/service/service.ts";
 import { type Call, headerOf, presentRevision, refused } from "./call.ts";
 import { compareRequest, comparisonOf } from "./compare.ts";
-import type { Fault } from "./faults.ts";
+import type { Fault } from "./errors.ts";
 import { operationOf, operationRequest, putOf, type putRequest } from "./operations.ts";
 import { integer, listOf, message, type Read } from "./proto-json.ts";
 import { transact } from "./transaction.ts";

@@ -4,10 +4,10 @@
 
 import { ok, type Result } from "../../src/base/result.ts";
 import { type LeaseId, leaseTtlMsMax, parseLeaseId, type Revision, thisNode } from "../../src/service/service.ts";
+import { originOf } from "../http/origin.ts";
 import { executeForHolder } from "../limits/holder-writes.ts";
-import { originOf } from "../rest/origin.ts";
 import { type Call, headerOf, presentRevision, readOptions, refused, writeOptions } from "./call.ts";
-import { type Fault, refuse } from "./faults.ts";
+import { type Fault, refuse } from "./errors.ts";
 import { base64, leaseOf, numberOf } from "./keys.ts";
 import { Bell } from "./message-stream.ts";
 import { flag, id, integer, message, type Read } from "./proto-json.ts";

@@ -3,7 +3,7 @@
  */
 import { ok, type Result } from "../../src/base/result.ts";
 import { type Call, headerOf } from "./call.ts";
-import type { Fault } from "./faults.ts";
+import type { Fault } from "./errors.ts";
 import { acquire, holdOfKey, keyOfHold, release } from "./holds.ts";
 import { nameOf } from "./keys.ts";
 import { bytes, id, message, type Read } from "./proto-json.ts";

@@ -1,11 +1,13 @@
 /**
  * This file sends answers that have no end: messages one after the other, each in a part of its own, since some clients read them part by part.
  */
-import type { ApiContext } from "../context.ts";
-import type { BodyStream } from "../contract/reply.ts";
+import type { Diagnostics, Shutdown } from "../context.ts";
+import type { BodyStream } from "../http/reply.ts";
 import type { ApiPorts } from "../ports.ts";
-import { type Fault, faultMessage } from "./faults.ts";
+import { type Fault, faultMessage } from "./errors.ts";
 import { messageText } from "./proto-json.ts";
+
+type Context = Shutdown & Diagnostics;
 
 /** Messages, and at their end why there are no more, unless the last of them has said so. */
 export type Messages = AsyncGenerator<object, Fault | undefined, void>;
@@ -32,7 +34,7 @@ export class Bell {
 
 /** The messages of one client. The next one is made when the kernel has taken the one before. */
 export class MessageStream implements BodyStream {
-  readonly #context: ApiContext;
+  readonly #context: Context;
   readonly #source: Messages;
   readonly #ending = new AbortController();
   readonly #end = (): void => this.#ending.abort();
@@ -41,10 +43,10 @@ export class MessageStream implements BodyStream {
   #go: (() => void) | undefined;
 
   /** To be made once the answer is certain to be sent. */
-  constructor(source: MessageSource, context: ApiContext) {
+  constructor(source: MessageSource, context: Context) {
     this.#context = context;
     this.#source = source(this.#ending.signal);
-    context.endless.add(this.#end);
+    context.onClosing.add(this.#end);
     if (context.closing()) this.#end();
     this.#make();
   }
@@ -64,7 +66,7 @@ export class MessageStream implements BodyStream {
   }
 
   close(): void {
-    this.#context.endless.delete(this.#end);
+    this.#context.onClosing.delete(this.#end);
     this.#end();
     // The source may have stopped at a message that nobody takes any more.
     this.#source.return(undefined).catch(() => undefined);

@@ -3,7 +3,7 @@
  */
 import { ok, type Result } from "../../src/base/result.ts";
 import type { ConfigRecord, Write } from "../../src/service/service.ts";
-import { type Fault, refuse } from "./faults.ts";
+import { type Fault, refuse } from "./errors.ts";
 import { contentTypeOf, keyBytes, leaseOf, nameOf } from "./keys.ts";
 import { bytes, flag, id, message, optional, type Read } from "./proto-json.ts";
 import { type RangeRequest, rangeRequest } from "./range.ts";

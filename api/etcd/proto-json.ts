@@ -4,7 +4,7 @@
  */
 import { ExactNumber } from "../../src/base/exact-json.ts";
 import { type Err, ok, type Result } from "../../src/base/result.ts";
-import { type Fault, refuse } from "./faults.ts";
+import { type Fault, refuse } from "./errors.ts";
 
 /** Turns JSON into a value; undefined and null are the default. `refuse` is told what is wrong, with etcd's text if clients know one, and the value is of no use then. */
 export type Reader<Value> = (json: unknown, refuse: (what: string, error?: string) => void) => Value;

@@ -4,7 +4,7 @@
 import { ok, type Result } from "../../src/base/result.ts";
 import { type ConfigEntry, type ConfigRecord, type Revision, toRevision } from "../../src/service/service.ts";
 import { type Call, entryAt, hasRoom, headerOf, presentRevision, readOptions, refused, tooLarge, visitEntries } from "./call.ts";
-import type { Fault } from "./faults.ts";
+import type { Fault } from "./errors.ts";
 import { holdAt, recordOfHold } from "./holds.ts";
 import { bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts";
 import { flag, integer, message, oneOf, type Read } from "./proto-json.ts";

@@ -5,7 +5,7 @@ import type { Err } from "../../src/base/result.ts";
 import { conditionsMax } from "../../src/service/service.ts";
 import { type Call, readOptions, refused } from "./call.ts";
 import type { Comparison } from "./compare.ts";
-import { type Fault, refuse } from "./faults.ts";
+import { type Fault, refuse } from "./errors.ts";
 import { dependsOn, isWrite, type Operation } from "./operations.ts";
 import { covers } from "./range.ts";
 

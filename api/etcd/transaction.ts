@@ -9,7 +9,7 @@ import { checkBlindWrites } from "../rest/blind-writes.ts";
 import { narrowKeysMax } from "../rest/few-at-once.ts";
 import { before, type Call, entryAt, hasRoom, presentRevision, refused, tooLarge, writeOptions } from "./call.ts";
 import { holds } from "./compare.ts";
-import { type Fault, refuse, refuseWith } from "./faults.ts";
+import { type Fault, refuse, refuseWith } from "./errors.ts";
 import { holdAt, recordOfHold } from "./holds.ts";
 import { bytesOf, keyValue } from "./keys.ts";
 import { isWrite, type Operation, type WriteOperation, writeOf } from "./operations.ts";

@@ -11,7 +11,7 @@ import {
   type WatchTarget,
 } from "../../src/service/service.ts";
 import { before, type Call, entryAt, hasRoom, headerOf, readOptions, refused } from "./call.ts";
-import { type Fault, refuse } from "./faults.ts";
+import { type Fault, refuse } from "./errors.ts";
 import { base64, bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts";
 import { Bell, type MessageSource, type Messages } from "./message-stream.ts";
 import { flag, integer, listOf, message, oneOf, optional, type Read } from "./proto-json.ts";

@@ -8,17 +8,20 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { Intake } from "../../src/intake/intake.ts";
 import type { KeyholdService } from "../../src/service/service.ts";
-import type { ApiContext, ApiLimits } from "../context.ts";
+import type { Diagnostics, RouteContext } from "../context.ts";
 import { invalidRequest, methodNotAllowed, type Problem, problemReply, serviceProblem, tooLarge } from "../contract/problem.ts";
 import { expectationFailed, headerTooLarge, requestTimeout, storeChanged } from "../contract/refused-request.ts";
+import type { ApiLimits } from "../limits/defaults.ts";
 import type { HostCheck } from "./hosts.ts";
 import type { AppResponse } from "./native-classes.ts";
+
+type Context = RouteContext & Pick<Diagnostics, "metrics">;
 
 /** Connections beyond the bound that still get an answer at a time; further ones are closed without one. */
 const refusedConnectionsMax = 64;
 
 /** Makes the check that every request passes first: a problem refuses it, null lets it pass. */
-export function createAdmission(context: ApiContext, hosts: HostCheck): (request: IncomingMessage) => Problem | null {
+export function createAdmission(context: Context, hosts: HostCheck): (request: IncomingMessage) => Problem | null {
   const { limits, service } = context;
   const { headersMax } = limits;
   return (request) => {
@@ -39,7 +42,7 @@ function checkStore({ headers }: IncomingMessage, service: Pick<KeyholdService, 
 /** Answers what `server` would not pass to a route, or would end without an answer. */
 export function refuseBelowRoutes(
   server: Server,
-  options: { readonly context: ApiContext; readonly intake: Intake<AppResponse> },
+  options: { readonly context: Context; readonly intake: Intake<AppResponse> },
 ): void {
   const { context, intake } = options;
   const { responder, limits, metrics } = context;
@@ -128,7 +131,7 @@ function connectionPlaces({ connectionsMax, addressConnectionsPercent }: ApiLimi
   };
 }
 
-function problemOf(error: NodeJS.ErrnoException, { limits }: ApiContext): Problem {
+function problemOf(error: NodeJS.ErrnoException, { limits }: Context): Problem {
   switch (error.code) {
     case "HPE_HEADER_OVERFLOW":
       return headerTooLarge(`The request headers exceed the limit of ${limits.headerBytesMax} bytes.`);

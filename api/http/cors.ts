@@ -2,8 +2,9 @@
  * CORS for the origins that hosts.ts allows. Credentials are never allowed: a page authenticates with a token that it sends
  * itself, so the browser adds nothing on its behalf.
  */
-import type { Reply } from "../contract/reply.ts";
+
 import type { AppRequest } from "./native-classes.ts";
+import type { Reply } from "./reply.ts";
 
 const exposed = [
   ...["Allow", "ETag", "Location", "Retry-After", "WWW-Authenticate", "Keyhold-Consistency", "Keyhold-Leader"],

@@ -7,8 +7,10 @@ import type { Socket } from "node:net";
 import { Repeats } from "../../src/intake/repeats.ts";
 import { UnprovenConnections } from "../../src/intake/unproven-connections.ts";
 import { putTlsBefore, type TlsPortOptions } from "../../src/security/tls/tls-port.ts";
-import type { ApiContext } from "../context.ts";
+import type { Diagnostics, RouteContext } from "../context.ts";
 import { invalidRequest, problemReply } from "../contract/problem.ts";
+
+type Context = RouteContext & Diagnostics;
 
 /** The certificate of the API, and whether clients need one. */
 export type ApiTls = Pick<TlsPortOptions, "credentials" | "certificates">;
@@ -20,7 +22,7 @@ const quietMs = 10_000;
  * To be called when `server` has all its listeners for connections, and before it listens. Without `tls` it only adds its metrics. Returns how to
  * end unfinished handshakes.
  */
-export function securePort(server: Server, tls: ApiTls | undefined, context: ApiContext): () => void {
+export function securePort(server: Server, tls: ApiTls | undefined, context: Context): () => void {
   const { limits, logger, metrics, responder, ports } = context;
   const waiting = new UnprovenConnections(limits.handshakes);
   const repeats = new Repeats({ quietMs, keysMax: 256 });

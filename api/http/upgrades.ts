@@ -4,27 +4,29 @@
 import type { IncomingMessage, Server } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Intake } from "../../src/intake/intake.ts";
-import type { ApiContext } from "../context.ts";
+import type { RouteContext, Shutdown } from "../context.ts";
 import { invalidRequest, type Problem, problemReply, serviceProblem } from "../contract/problem.ts";
 import type { WatchGateway } from "../watch/watch-gateway.ts";
 import type { AppResponse } from "./native-classes.ts";
 
+type Context = RouteContext & Pick<Shutdown, "closing">;
+
 /** Where upgrades go, and how they are checked. */
 export type UpgradeOptions = {
-  readonly context: ApiContext;
+  readonly context: Context;
   readonly gateway: WatchGateway;
   /** Checks every request. Browsers apply no same-origin rule to websockets, so the server must. */
-  readonly admit: (request: IncomingMessage) => Problem | null;
+  readonly checkHead: (request: IncomingMessage) => Problem | null;
   readonly intake: Intake<AppResponse>;
 };
 
 /** Handles the upgrades of `server`. Its request class (native-classes.ts) declines all but WebSockets for Socket.IO. */
 export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
-  const { context, gateway, admit, intake } = options;
+  const { context, gateway, checkHead, intake } = options;
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     const ignore = (): void => undefined;
     socket.on("error", ignore);
-    const refusal = admit(request) ?? refusalOf(request, context, gateway);
+    const refusal = checkHead(request) ?? refusalOf(request, context, gateway);
     if (refusal !== null) {
       intake.discard(socket);
       context.responder.sendRaw(socket, problemReply(refusal), request);
@@ -37,7 +39,7 @@ export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
   });
 }
 
-function refusalOf(request: IncomingMessage, context: ApiContext, gateway: WatchGateway): Problem | null {
+function refusalOf(request: IncomingMessage, context: Context, gateway: WatchGateway): Problem | null {
   const url = request.url ?? "";
   const query = new URLSearchParams(url.slice(url.indexOf("?") + 1));
   const { headers } = request;

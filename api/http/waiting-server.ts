@@ -5,11 +5,11 @@
 import { createServer, type IncomingMessage } from "node:http";
 import { UnprovenConnections } from "../../src/intake/unproven-connections.ts";
 import { putTlsBefore } from "../../src/security/tls/tls-port.ts";
-import { defaultApiLimits } from "../context.ts";
 import { noLeaderProblem, notReady, problemReply } from "../contract/problem.ts";
-import type { Reply } from "../contract/reply.ts";
-import { jsonHeaders } from "../rest/respond.ts";
+import { defaultApiLimits } from "../limits/defaults.ts";
 import { type ListenOptions, listen } from "./listen.ts";
+import type { Reply } from "./reply.ts";
+import { jsonHeaders } from "./responder.ts";
 import type { ApiTls } from "./tls-listener.ts";
 
 const connectionsMax = 256;

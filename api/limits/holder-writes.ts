@@ -4,12 +4,14 @@
  */
 import { err, type Result } from "../../src/base/result.ts";
 import type { Answers, HolderCommand, ServiceError, WriteOptions } from "../../src/service/service.ts";
-import type { ApiContext } from "../context.ts";
+import type { RouteContext } from "../context.ts";
 import type { RateLimited } from "../contract/refused-request.ts";
+import type { FlowControl } from "./flow-control.ts";
 
-type Context = Pick<ApiContext, "service" | "budgets"> & {
-  readonly ports: { readonly clock: Pick<ApiContext["ports"]["clock"], "monotonicMs"> };
-};
+type Context = Pick<RouteContext, "service"> &
+  Pick<FlowControl, "budgets"> & {
+    readonly ports: { readonly clock: Pick<RouteContext["ports"]["clock"], "monotonicMs"> };
+  };
 type Executed<Kind extends HolderCommand["kind"]> = Promise<Result<Answers[Kind], ServiceError | RateLimited>>;
 
 /** As `KeyholdService.execute`, within the budget of the caller. */

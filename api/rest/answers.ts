@@ -4,11 +4,10 @@
  * finds no room is not kept: its route waits for its turn, and makes it again.
  */
 import type { ServerResponse } from "node:http";
-import type { Logger } from "../context.ts";
-import type { BodyParts, BodyStream } from "../contract/reply.ts";
+import type { BodyParts, BodyStream } from "../http/reply.ts";
 import { SendBudget } from "../limits/send-budget.ts";
 import type { Slices } from "../limits/slices.ts";
-import type { ApiPorts } from "../ports.ts";
+import type { ApiPorts, Logger } from "../ports.ts";
 
 /** The bounds of unread answers. */
 export type AnswerLimits = {

@@ -4,13 +4,13 @@
  */
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { isUnder, type ServiceError, thisNode } from "../../src/service/service.ts";
-import type { ApiContext } from "../context.ts";
+import type { RouteContext } from "../context.ts";
 
 /** Whether `keys` may be written by who has not said what it expects of them. To be asked after the read, which has brought this node up to date. */
 export async function checkBlindWrites(
   keys: readonly string[],
   timeoutMs: number,
-  { service }: ApiContext,
+  { service }: RouteContext,
 ): Promise<Result<true, ServiceError>> {
   if (keys.length === 0) return ok(true);
   // A policy counts also for who may not read it.

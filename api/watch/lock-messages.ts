@@ -5,15 +5,15 @@
 import { extended } from "../../src/base/extended.ts";
 import { err, type Result } from "../../src/base/result.ts";
 import type { Caller, WriteOptions } from "../../src/service/service.ts";
-import type { ApiContext } from "../context.ts";
 import type { Contract, ContractFault, Schemas } from "../contract/contract.ts";
-import { keyOf } from "../contract/labels.ts";
+import { keyOf } from "../contract/fields.ts";
 import { invalidByContract, problemShape } from "../contract/problem.ts";
 import { rateLimited, storeChanged, tooManyOpen } from "../contract/refused-request.ts";
-import { readPosition, refuse } from "../rest/exchange-options.ts";
+import { readPosition, refuse } from "../rest/handler.ts";
 import { proclaim } from "../rest/locks/election-routes.ts";
 import { acquire, release } from "../rest/locks/lock-routes.ts";
-import type { Answer } from "../rest/routing.ts";
+import type { Answer } from "../rest/router.ts";
+import type { WatchContext } from "./context.ts";
 
 type Named = Pick<Schemas["LockReleaseMessage"], "name" | "idempotencyKey" | "requestSince" | "storeId">;
 
@@ -33,10 +33,10 @@ export type LockChecks = ReturnType<typeof compileLockChecks>;
 export class LockMessages {
   readonly #caller: Caller;
   readonly #checks: LockChecks;
-  readonly #context: ApiContext;
+  readonly #context: WatchContext;
   readonly #waits = new Set<AbortController>();
 
-  constructor(caller: Caller, checks: LockChecks, context: ApiContext) {
+  constructor(caller: Caller, checks: LockChecks, context: WatchContext) {
     this.#caller = caller;
     this.#checks = checks;
     this.#context = context;
@@ -61,7 +61,7 @@ export class LockMessages {
 
   async #answer<Asked extends Named>(
     checked: Result<Asked, ContractFault>,
-    carryOut: (asked: Asked, options: WriteOptions, context: ApiContext) => Promise<Answer>,
+    carryOut: (asked: Asked, options: WriteOptions, context: WatchContext) => Promise<Answer>,
     urgency = { isAlwaysServed: false },
   ): Promise<object> {
     const answer = checked.ok

@@ -4,9 +4,9 @@
  */
 
 import type { Caller } from "../../src/service/service.ts";
-import type { ApiContext } from "../context.ts";
 import { invalidRequest, problemShape } from "../contract/problem.ts";
 import { SendBudget } from "../limits/send-budget.ts";
+import type { WatchContext } from "./context.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import { compileLockChecks, LockMessages } from "./lock-messages.ts";
 import { createLockNotices } from "./lock-notices.ts";
@@ -61,7 +61,7 @@ export type WatchClients = {
 };
 
 /** Makes the clients of one node. */
-export function createWatchClients(context: ApiContext): WatchClients {
+export function createWatchClients(context: WatchContext): WatchClients {
   const host = createHost(context);
   const lockChecks = compileLockChecks(context.contract);
   const clients = new Set<Connected>();
@@ -97,7 +97,7 @@ export function createWatchClients(context: ApiContext): WatchClients {
   };
 }
 
-function createHost(context: ApiContext): SessionHost {
+function createHost(context: WatchContext): SessionHost {
   const { contract, service, ports, limits } = context;
   const nowMs = ports.clock.monotonicMs;
   return {

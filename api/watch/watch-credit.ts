@@ -2,7 +2,7 @@
  * This file counts what one watch has been sent ahead of what its client acknowledged. The client acknowledges only the messages that ask
  * for it: one of many while they are small, each one when they are large.
  */
-import type { WatchLimits } from "../context.ts";
+import type { WatchLimits } from "../limits/defaults.ts";
 import type { SocketOutlet } from "./socket-outlet.ts";
 
 type Sent = { readonly lastSeq: number; readonly messages: number; readonly bytes: number };

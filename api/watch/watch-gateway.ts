@@ -6,9 +6,9 @@ import { createServer, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { Server, type Socket } from "socket.io";
 import { callerOf } from "../auth/authenticate.ts";
-import type { ApiContext } from "../context.ts";
 import { problemShape } from "../contract/problem.ts";
 import { socketPath } from "../http/native-classes.ts";
+import type { WatchContext } from "./context.ts";
 import { InboundBacklog } from "./inbound-backlog.ts";
 import { InboundBudget, InboundGate } from "./inbound-gate.ts";
 import { allowPreencoded, Preencoded } from "./preencoded.ts";
@@ -29,7 +29,7 @@ export type WatchGateway = {
 };
 
 /** Makes a gateway without a server of its own: upgrades are passed to `handleUpgrade`. */
-export function createWatchGateway(context: ApiContext): WatchGateway {
+export function createWatchGateway(context: WatchContext): WatchGateway {
   const io = createIo(context);
   const clients = createWatchClients(context);
   const gates = guardConnections(io, context);
@@ -69,7 +69,7 @@ export function createWatchGateway(context: ApiContext): WatchGateway {
 }
 
 /** A connection has one session. Socket.IO sees to that only once the first is let in, and makes a socket for each that asks before. */
-function admitOneEach(context: ApiContext): (socket: Socket, next: (error?: Error) => void) => void {
+function admitOneEach(context: WatchContext): (socket: Socket, next: (error?: Error) => void) => void {
   const taken = new WeakSet<Socket["conn"]>();
   return (socket, next) => {
     const { conn } = socket;
@@ -83,7 +83,7 @@ function admitOneEach(context: ApiContext): (socket: Socket, next: (error?: Erro
 }
 
 /** Authenticates a socket by `auth.token`, or else by the `Authorization` header, which is all that the first SDK can send. */
-async function admitSocket(socket: Socket, context: ApiContext, next: (error?: Error) => void): Promise<void> {
+async function admitSocket(socket: Socket, context: WatchContext, next: (error?: Error) => void): Promise<void> {
   try {
     const { token } = socket.handshake.auth;
     const header = socket.handshake.headers.authorization;
@@ -106,7 +106,7 @@ async function admitSocket(socket: Socket, context: ApiContext, next: (error?: E
   }
 }
 
-function createIo(context: ApiContext): Server {
+function createIo(context: WatchContext): Server {
   const { watch } = context.limits;
   const io = new Server({
     path: socketPath,
@@ -131,7 +131,7 @@ function createIo(context: ApiContext): Server {
 /** A gate for each connection from its beginning, because it can cause answers before it chooses a namespace. */
 function guardConnections(
   { engine }: Server,
-  { limits, logger, metrics, ports }: ApiContext,
+  { limits, logger, metrics, ports }: WatchContext,
 ): WeakMap<object, GuardedConnection> {
   const budget = new InboundBudget(limits.watch.inbound);
   const backlog = new InboundBacklog(limits.watch.backlogBytesMax, ports.turns.soon);

@@ -4,7 +4,6 @@
 
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type { Caller, WatchTarget } from "../../src/service/service.ts";
-import type { ApiContext } from "../context.ts";
 import type { Schemas } from "../contract/contract.ts";
 import { serviceProblem } from "../contract/problem.ts";
 import { rateLimited } from "../contract/refused-request.ts";
@@ -12,6 +11,7 @@ import { endOf, type WatchEnd } from "../contract/watch-end.ts";
 import { targetOf } from "../contract/watch-target.ts";
 import { answerAfterMs } from "../http/request-timeout.ts";
 import type { Leave } from "../limits/places.ts";
+import type { WatchContext } from "./context.ts";
 import { openWhenReached } from "./opened-watch.ts";
 import type { TargetSet, TargetSets } from "./target-sets.ts";
 import { limitEnd, narrowedTargetsMax } from "./watch-requests.ts";
@@ -19,14 +19,14 @@ import { type OpenedWatch, openAt } from "./watch-stream.ts";
 
 /** What is shared by all sockets of a node, and who opens the watch. */
 type Opener = {
-  readonly context: ApiContext;
+  readonly context: WatchContext;
   readonly sets: TargetSets;
   readonly caller: Caller;
   readonly onReady: () => void;
 };
 
 /** Charges a caller for the message that opens a watch, and takes a place for it. */
-export function admit(caller: Caller, { budgets, watches }: ApiContext): Result<Leave, WatchEnd> {
+export function admit(caller: Caller, { budgets, watches }: WatchContext): Result<Leave, WatchEnd> {
   const usedUp = budgets.take(caller, {});
   if (usedUp !== undefined) return err({ code: "rate_limited", detail: rateLimited(usedUp).detail, ...usedUp });
   const place = watches.enter(caller);

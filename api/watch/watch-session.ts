@@ -5,7 +5,6 @@
 
 import { err, type Result } from "../../src/base/result.ts";
 import type { Caller } from "../../src/service/service.ts";
-import type { ApiContext } from "../context.ts";
 import type { ContractFault, Schemas } from "../contract/contract.ts";
 import { allLeaseIds } from "../contract/lease-id.ts";
 import { invalidByContract, invalidRequest, type Problem, problemShape, serviceProblem } from "../contract/problem.ts";
@@ -15,6 +14,7 @@ import { executeForHolder } from "../limits/holder-writes.ts";
 import type { Leave } from "../limits/places.ts";
 import type { SendBudget, Waiting } from "../limits/send-budget.ts";
 import type { Worker } from "../limits/slices.ts";
+import type { WatchContext } from "./context.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import { type InboundMessage, InboundQueue } from "./inbound-queue.ts";
 import type { LockNotices, NoticeSink } from "./lock-notices.ts";
@@ -27,7 +27,7 @@ import { closeOpened, WatchStream } from "./watch-stream.ts";
 
 /** What all sessions of a node share. */
 export type SessionHost = {
-  readonly context: ApiContext;
+  readonly context: WatchContext;
   readonly writer: WatchWriter;
   readonly targets: TargetSets;
   readonly budget: SendBudget;

@@ -13,8 +13,8 @@ import {
   type WatchSnapshot,
   type WatchTarget,
 } from "../../src/service/service.ts";
-import type { WatchLimits } from "../context.ts";
 import { endOf, type WatchEnd } from "../contract/watch-end.ts";
+import type { WatchLimits } from "../limits/defaults.ts";
 import type { SharedTail } from "./shared-message.ts";
 import type { SocketOutlet } from "./socket-outlet.ts";
 import type { TargetSet } from "./target-sets.ts";

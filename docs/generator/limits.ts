@@ -1,5 +1,5 @@
-import { defaultApiLimits as api } from "../../api/context.ts";
 import { jsonDepthMax } from "../../api/contract/json-text.ts";
+import { defaultApiLimits as api } from "../../api/limits/defaults.ts";
 import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
 import { batchBytesMax } from "../../api/rest/bulk-turns.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-requests.ts";

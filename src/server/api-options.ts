@@ -1,8 +1,10 @@
 /**
  * This file derives the options of a node's API from the node's options.
  */
-import { type ApiLimits, defaultApiLimits, type Logger } from "../../api/context.ts";
+
 import type { ApiTls } from "../../api/http/tls-listener.ts";
+import { type ApiLimits, defaultApiLimits } from "../../api/limits/defaults.ts";
+import type { Logger } from "../../api/ports.ts";
 import { type Config, urlHost } from "../config/config.ts";
 import { clientConnections, openFilesMax } from "../intake/open-files.ts";
 import type { NodeCertificates } from "./certificates.ts";

@@ -2,8 +2,9 @@
  * This file compares bounds of several rooms: what one room lets in, another must be able to carry or to keep. A node
  * whose bounds do not fit together does not start.
  */
-import type { ApiLimits } from "../../api/context.ts";
+
 import { answerBytesMax as forwardedBytesMax } from "../../api/http/node-call.ts";
+import type { ApiLimits } from "../../api/limits/defaults.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-requests.ts";
 import { assert } from "../base/assert.ts";
 import { itemsMax } from "../codec/entry-codec.ts";

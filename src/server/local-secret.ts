@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, linkSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import type { Logger } from "../../api/context.ts";
+import type { Logger } from "../../api/ports.ts";
 import type { Config } from "../config/config.ts";
 import { options } from "../config/options.ts";
 import { UnusableKeys } from "./unusable-keys.ts";

@@ -2,7 +2,7 @@
  * This file tests /v1/batch: that each operation is answered as a request of its own would be, whatever happens to the others.
  */
 import { afterAll, describe, expect, test } from "vitest";
-import { defaultApiLimits } from "../../api/context.ts";
+import { defaultApiLimits } from "../../api/limits/defaults.ts";
 import { parseLeaseId, toRevision } from "../../src/service/service.ts";
 import { checkSchema } from "./contract-recorder.ts";
 import type { Fault } from "./faulty-service.ts";

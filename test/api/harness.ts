@@ -5,10 +5,10 @@
 
 import { request as httpRequest, type IncomingHttpHeaders } from "node:http";
 import supertest from "supertest";
-import type { ApiLimits } from "../../api/context.ts";
 import { createContract } from "../../api/contract/contract.ts";
 import type { Pages } from "../../api/http/page-files.ts";
 import type { ApiTls } from "../../api/http/tls-listener.ts";
+import type { ApiLimits } from "../../api/limits/defaults.ts";
 import type { ApiPorts } from "../../api/ports.ts";
 import { type ApiServer, createApiServer } from "../../api/server.ts";
 import { document } from "../../openapi/generated/document.ts";

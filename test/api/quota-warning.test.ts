@@ -2,7 +2,7 @@
  * This file checks that a full store is logged, and does not fill the log.
  */
 import { expect, test } from "vitest";
-import { quotaWarning } from "../../api/rest/quota-warning.ts";
+import { quotaWarning } from "../../api/http/quota-warning.ts";
 
 test("the first refused write is logged with what is used and the limit, and the next after half a minute with a count", () => {
   const lines: object[] = [];

@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { defaultApiLimits } from "../../api/context.ts";
+import { defaultApiLimits } from "../../api/limits/defaults.ts";
 import { bytesKept } from "../kept-memory.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 

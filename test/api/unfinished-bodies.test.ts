@@ -3,7 +3,7 @@
  */
 import { connect, type Socket } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
-import { defaultApiLimits } from "../../api/context.ts";
+import { defaultApiLimits } from "../../api/limits/defaults.ts";
 import { BodyBudget } from "../../api/rest/body-budget.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 

@@ -7,20 +7,23 @@ import { unreachable } from "../../../src/base/assert.ts";
 import { extended } from "../../../src/base/extended.ts";
 import { err, type Result } from "../../../src/base/result.ts";
 import { type CallOptions, type ReadOptions, toRevision, type WriteOptions } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { Contract, Schemas } from "../../contract/contract.ts";
 import { keyFault } from "../../contract/key-path.ts";
 import { invalidByContract, invalidRequest, type Problem } from "../../contract/problem.ts";
 import { hotEntryJson } from "../../contract/wire-format.ts";
+import { originOf } from "../../http/origin.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
 import { add } from "../config/add-route.ts";
 import { deleteEntry, readEntry, writeEntry } from "../config/config-routes.ts";
 import { versionOf } from "../config/json-values.ts";
-import { jsonText, readPosition } from "../exchange-options.ts";
+import { jsonText, readPosition } from "../handler.ts";
 import { grant, renew, revoke } from "../locks/lease-routes.ts";
 import { acquire, neverAborted, release, verify } from "../locks/lock-routes.ts";
-import { originOf } from "../origin.ts";
 import { preconditionOf } from "../preconditions.ts";
-import type { Answer, Exchange } from "../routing.ts";
+import type { Answer, Exchange } from "../router.ts";
+
+type Context = RouteContext & Pick<FlowControl, "budgets">;
 
 /** An operation that satisfies the document. */
 export type BatchOperation = Schemas["BatchOperation"];
@@ -72,7 +75,7 @@ export function readsOnly({ operation }: BatchOperation): boolean {
 export function carryOut(
   operation: BatchOperation,
   asked: Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & Pick<Exchange<"runBatch">, "request">,
-  context: ApiContext,
+  context: Context,
 ): Promise<Answer> {
   const { caller, timeoutMs, isWanted } = asked;
   const reads: ReadOptions = { consistency: "linearizable", minRevision: null, caller, timeoutMs, isWanted };
@@ -112,14 +115,14 @@ export function carryOut(
   }
 }
 
-async function getEntry(operation: Schemas["GetConfigOperation"], reads: ReadOptions, context: ApiContext): Promise<Answer> {
+async function getEntry(operation: Schemas["GetConfigOperation"], reads: ReadOptions, context: Context): Promise<Answer> {
   const { key, revision, consistency = "linearizable", minRevision } = operation;
   const options = { ...reads, consistency, minRevision: minRevision === undefined ? null : toRevision(minRevision) };
   const found = await readEntry({ key, revision }, options, context);
   return found.ok ? jsonText(hotEntryJson(found.value)) : found;
 }
 
-function putEntry(operation: Schemas["PutConfigOperation"], asked: CallOptions, context: ApiContext): Promise<Answer> {
+function putEntry(operation: Schemas["PutConfigOperation"], asked: CallOptions, context: Context): Promise<Answer> {
   const version = versionOf(operation, context);
   if (!version.ok) return Promise.resolve(version);
   const entry = extended(version.value, { precondition: preconditionOf(operation.expect) });

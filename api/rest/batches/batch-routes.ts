@@ -4,16 +4,22 @@
  */
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import type { ApiContext } from "../../context.ts";
+import type { Diagnostics, RouteContext } from "../../context.ts";
+import type { Contract } from "../../contract/contract.ts";
 import { holdsLoneSurrogate, parseParts } from "../../contract/json-text.ts";
 import { internalProblem, invalidRequest, type Problem, problemReply, serviceProblem } from "../../contract/problem.ts";
 import { rateLimited } from "../../contract/refused-request.ts";
 import { noteSpelling } from "../../contract/spelling.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
-import { jsonText } from "../exchange-options.ts";
-import { type Answer, checkJsonType, type Exchange, isAlwaysServed, type Router } from "../routing.ts";
+import { jsonText } from "../handler.ts";
+import { type Answer, checkJsonType, type Exchange, isAlwaysServed, type Router } from "../router.ts";
 import { type BatchOperation, carryOut, compileOperationCheck, type OperationCheck, readsOnly } from "./batch-operations.ts";
 import { BatchOrder } from "./batch-order.ts";
+
+export type BatchContext = RouteContext &
+  Diagnostics &
+  Pick<FlowControl, "answers" | "budgets" | "shedding"> & { readonly contract: Contract };
 
 /** Operations of a batch: some milliseconds of work for a node. */
 export const batchOperationsMax = 512;
@@ -21,7 +27,7 @@ export const batchOperationsMax = 512;
 const nestingAroundValues = 3;
 
 /** Binds the operation on batches. */
-export function bindBatchRoute(router: Router, context: ApiContext): void {
+export function bindBatchRoute(router: Router, context: BatchContext): void {
   const check = compileOperationCheck(context.contract);
   let carriedOut = 0;
   context.metrics.add({ name: "keyhold_batch_operations", value: () => carriedOut });
@@ -66,7 +72,7 @@ function refuse(detail: string, path = "body"): Result<never, Problem> {
 
 const notUnicode = invalidRequest("The operation contains an unpaired surrogate, which is not valid Unicode.", "body");
 
-type Run = { readonly exchange: Exchange<"runBatch">; readonly context: ApiContext; readonly check: OperationCheck };
+type Run = { readonly exchange: Exchange<"runBatch">; readonly context: BatchContext; readonly check: OperationCheck };
 
 /** Settles when all operations have ended. */
 async function runBatch({ operations, inOrder, isUnicode }: Batch, { exchange, context, check }: Run): Promise<Answer> {
@@ -93,12 +99,12 @@ type Asking = Pick<Exchange<"runBatch">, "caller" | "response" | "timeoutMs">;
 /** The answers of one batch. Those to reads are bounded together, since a short operation may ask for a large value. */
 export class BatchAnswers {
   readonly #exchange: Asking;
-  readonly #context: ApiContext;
+  readonly #context: BatchContext;
   /** Whether answers may be large: not while clients do not read those that they have. */
   readonly #mayBeLarge: boolean;
   #readCharacters = 0;
 
-  constructor(exchange: Asking, context: ApiContext) {
+  constructor(exchange: Asking, context: BatchContext) {
     this.#exchange = exchange;
     this.#context = context;
     this.#mayBeLarge = context.answers.hasRoomForLarge(false);

@@ -4,21 +4,23 @@
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { type Condition, toFence, type Write } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
+import { keyOf } from "../../contract/fields.ts";
 import { parseJson } from "../../contract/json-text.ts";
 import { keyFault } from "../../contract/key-path.ts";
-import { keyOf } from "../../contract/labels.ts";
 import { invalidByContract, invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
 import { noteSpelling } from "../../contract/spelling.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
 import { eachItem } from "../body-items.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
 import { versionOf } from "../config/json-values.ts";
-import { jsonText, refuse, writeOptionsOf } from "../exchange-options.ts";
 import { narrowKeysMax } from "../few-at-once.ts";
+import { jsonText, refuse, writeOptionsOf } from "../handler.ts";
 import { preconditionOf } from "../preconditions.ts";
-import { type Answer, checkJsonType, type Exchange, type Router } from "../routing.ts";
-import { BatchAnswers } from "./batch-routes.ts";
+import { type Answer, checkJsonType, type Exchange, type Router } from "../router.ts";
+import { BatchAnswers, type BatchContext } from "./batch-routes.ts";
+
+type Context = BatchContext & Pick<FlowControl, "wideTransactions">;
 
 /** A value may nest as deep as in a request of its own; around it are three more arrays and objects. */
 const nestingAroundValues = 3;
@@ -29,7 +31,7 @@ const size = {
 };
 
 /** Binds the operation on transactions. */
-export function bindTransactionRoute(router: Router, context: ApiContext): void {
+export function bindTransactionRoute(router: Router, context: Context): void {
   const check = context.contract.part("TransactionRequest");
   router.bind(
     "runTransaction",
@@ -56,7 +58,7 @@ export function bindTransactionRoute(router: Router, context: ApiContext): void 
 async function transact(
   request: Schemas["TransactionRequest"],
   exchange: Exchange<"runTransaction">,
-  context: ApiContext,
+  context: Context,
 ): Promise<Answer> {
   const conditions = eachItem(request.conditions ?? [], "conditions", (condition) => conditionOf(condition, context));
   if (!conditions.ok) return conditions;
@@ -85,7 +87,7 @@ async function transact(
 async function readAll(
   { keys, revision }: { readonly keys: readonly string[]; readonly revision: number },
   exchange: Exchange<"runTransaction">,
-  context: ApiContext,
+  context: Context,
 ): Promise<string> {
   const endsAtMs = context.ports.clock.monotonicMs() + exchange.timeoutMs;
   const answers = new BatchAnswers(exchange, context);
@@ -95,7 +97,7 @@ async function readAll(
   return texts.join(",");
 }
 
-function conditionOf(condition: Schemas["TransactionCondition"], context: ApiContext): Result<Condition, Problem> {
+function conditionOf(condition: Schemas["TransactionCondition"], context: Context): Result<Condition, Problem> {
   const { key, expect, version, value, lock, fence } = condition;
   const compared = [expect, version, value].filter((one) => one !== undefined).length;
   const isOfBoth = (key !== undefined || compared > 0) && (lock ?? fence) !== undefined;
@@ -122,7 +124,7 @@ function conditionOf(condition: Schemas["TransactionCondition"], context: ApiCon
 function writesOf(
   writes: readonly Schemas["TransactionWrite"][] = [],
   name: string,
-  context: ApiContext,
+  context: Context,
 ): Result<readonly Write[], Problem> {
   const keys = new Set<string>();
   return eachItem(writes, name, (write): Result<Write, Problem> => {

@@ -11,17 +11,19 @@ import {
   toNodeId,
 } from "../../../src/service/service.ts";
 import { credentialsOf } from "../../auth/authenticate.ts";
-import type { ApiContext } from "../../context.ts";
+import type { Diagnostics, RouteContext } from "../../context.ts";
 import { type About, changeProblem, refusalProblem, transferProblem } from "../../contract/membership-problem.ts";
-import { clusterShape, memberShape } from "../../contract/wire-format.ts";
-import { json, refuse } from "../exchange-options.ts";
-import { originOf } from "../origin.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import { clusterShape, memberShape, type NodeFacts } from "../../contract/wire-format.ts";
+import { originOf } from "../../http/origin.ts";
+import { json, refuse } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { answerAtLeader, type Forwardable } from "./leader-forwarding.ts";
-import { createNodeViews } from "./node-views.ts";
+import { createNodeViews } from "./node-statuses.ts";
+
+type Context = RouteContext & Pick<Diagnostics, "logger">;
 
 /** Binds the operations on the cluster. */
-export function bindClusterRoutes(router: Router, context: ApiContext): void {
+export function bindClusterRoutes(router: Router, context: Context, facts: NodeFacts): void {
   const look = (caller: Caller) => {
     const status = context.service.statusFor({ caller });
     return status.ok ? status : refuse(status.error, context);
@@ -30,11 +32,11 @@ export function bindClusterRoutes(router: Router, context: ApiContext): void {
     "getCluster",
     ({ caller }) => {
       const status = look(caller);
-      return status.ok ? json(clusterShape(status.value, context)) : status;
+      return status.ok ? json(clusterShape(status.value, facts)) : status;
     },
     { waitsForRoom: "never" },
   );
-  const nodeViews = createNodeViews(context);
+  const nodeViews = createNodeViews(context, facts);
   router.bind(
     "listNodes",
     async ({ caller, request }) => {
@@ -50,23 +52,23 @@ export function bindClusterRoutes(router: Router, context: ApiContext): void {
   router.bind("transferLeadership", (exchange) => transferLeadership(exchange, context));
 }
 
-function addMember(exchange: Exchange<"addMember">, context: ApiContext): Promise<Answer> {
+function addMember(exchange: Exchange<"addMember">, context: Context): Promise<Answer> {
   const { id, peerUrl, apiUrl } = exchange.body;
   const change = { kind: "addLearner" as const, id: toNodeId(id), address: { peerUrl, apiUrl } };
   return make(exchange, context, { change, about: { id }, status: 201 });
 }
 
-function promoteMember(exchange: Exchange<"promoteMember">, context: ApiContext): Promise<Answer> {
+function promoteMember(exchange: Exchange<"promoteMember">, context: Context): Promise<Answer> {
   const id = toNodeId(exchange.path.id);
   return make(exchange, context, { change: { kind: "promote", id, force: exchange.query.force === true }, about: { id } });
 }
 
-function removeMember(exchange: Exchange<"removeMember">, context: ApiContext): Promise<Answer> {
+function removeMember(exchange: Exchange<"removeMember">, context: Context): Promise<Answer> {
   const id = toNodeId(exchange.path.id);
   return make(exchange, context, { change: { kind: "remove", id, force: exchange.query.force === true }, about: { id } });
 }
 
-function replaceMember(exchange: Exchange<"replaceMember">, context: ApiContext): Promise<Answer> {
+function replaceMember(exchange: Exchange<"replaceMember">, context: Context): Promise<Answer> {
   const id = toNodeId(exchange.path.id);
   const by = toNodeId(exchange.body.by);
   return make(exchange, context, {
@@ -75,7 +77,7 @@ function replaceMember(exchange: Exchange<"replaceMember">, context: ApiContext)
   });
 }
 
-function transferLeadership(exchange: Exchange<"transferLeadership">, context: ApiContext): Promise<Answer> {
+function transferLeadership(exchange: Exchange<"transferLeadership">, context: Context): Promise<Answer> {
   const to = exchange.body.to === undefined ? null : toNodeId(exchange.body.to);
   return answerAtLeader(exchange, context, async (timeoutMs) => {
     const end = await context.service.transferLeadership(to, { caller: exchange.caller, timeoutMs });
@@ -92,7 +94,7 @@ function isDenied(end: { readonly kind: string }): end is AccessRefusal {
 
 function make(
   exchange: Forwardable & { readonly caller: Caller },
-  context: ApiContext,
+  context: Context,
   asked: { readonly change: MembershipChange; readonly about: About; readonly status?: number },
 ): Promise<Answer> {
   const { change, about, status = 200 } = asked;

@@ -16,20 +16,22 @@ import {
   tokenText,
   type WriteOptions,
 } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { Diagnostics, RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import { isoTime } from "../../contract/wire-format.ts";
+import { originOf } from "../../http/origin.ts";
 import { eachItem } from "../body-items.ts";
-import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
-import { originOf } from "../origin.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
+
+type Context = RouteContext & Pick<Diagnostics, "logger">;
 
 type ListKind = "roleList" | "principalList" | "tokenList";
 
 /** Binds the operations on identity. */
-export function bindIdentityRoutes(router: Router, context: ApiContext): void {
+export function bindIdentityRoutes(router: Router, context: Context): void {
   router.bind("getSelf", (exchange) => getSelf(exchange, context));
   router.bind("getPermission", (exchange) => getPermission(exchange, context));
   router.bind("listRoles", (exchange) => list("roleList", exchange, context));
@@ -64,7 +66,7 @@ function readsOf(exchange: Asked): ReadOptions {
   return readOptionsOf({ ...exchange, query: {} });
 }
 
-async function getSelf(exchange: Asked, context: ApiContext): Promise<Answer> {
+async function getSelf(exchange: Asked, context: Context): Promise<Answer> {
   const options = readsOf(exchange);
   const found = await context.service.read({ kind: "self" }, options);
   if (!found.ok) return refuse(found.error, context);
@@ -72,7 +74,7 @@ async function getSelf(exchange: Asked, context: ApiContext): Promise<Answer> {
   return json({ ...self, token: token && tokenShape(token) }, { headers: readHeaders(options, context) });
 }
 
-async function getPermission(exchange: Exchange<"getPermission">, context: ApiContext): Promise<Answer> {
+async function getPermission(exchange: Exchange<"getPermission">, context: Context): Promise<Answer> {
   const { verb, kind, name, prefix } = exchange.query;
   const scope = scopeOf({ kind, ...(name === undefined ? {} : { exact: name }), ...(prefix === undefined ? {} : { prefix }) });
   if (!scope.ok) return scope;
@@ -84,7 +86,7 @@ async function getPermission(exchange: Exchange<"getPermission">, context: ApiCo
 async function list(
   kind: ListKind,
   exchange: Exchange<"listRoles" | "listPrincipals" | "listTokens">,
-  context: ApiContext,
+  context: Context,
 ): Promise<Answer> {
   const cursor = decodeCursor(kind, exchange.query.cursor);
   if (!cursor.ok) return cursor;
@@ -107,7 +109,7 @@ type Change = Extract<
   { readonly kind: "rolePut" | "roleDelete" | "principalPut" | "principalLimit" | "principalDelete" | "tokenRevoke" }
 >;
 
-async function change(body: Change, exchange: Changing, context: ApiContext): Promise<Answer> {
+async function change(body: Change, exchange: Changing, context: Context): Promise<Answer> {
   const changed = await context.service.execute<Change["kind"]>(body, optionsOf(exchange, context));
   if (!changed.ok) return refuse(changed.error, context);
   context.logger.info({ change: body.kind, by: nameOf(exchange) }, "identity changed");
@@ -115,7 +117,7 @@ async function change(body: Change, exchange: Changing, context: ApiContext): Pr
   return json(isGone ? { deleted: true } : changed.value);
 }
 
-async function createToken(exchange: Exchange<"createToken">, context: ApiContext): Promise<Answer> {
+async function createToken(exchange: Exchange<"createToken">, context: Context): Promise<Answer> {
   const { principal, expiresInMs, label = null } = exchange.body;
   if (label !== null && labelFault(label) !== null)
     return err(invalidRequest(`The label exceeds the limit of ${labelBytesMax} bytes of UTF-8.`, "body/label"));
@@ -145,7 +147,7 @@ function tokenIsOut(id: string): Problem {
 
 type Changing = Pick<Exchange<"putRole">, "caller" | "headers" | "timeoutMs" | "request">;
 
-function optionsOf(exchange: Changing, context: ApiContext): WriteOptions {
+function optionsOf(exchange: Changing, context: Context): WriteOptions {
   return { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) };
 }
 

@@ -6,11 +6,11 @@ import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { NodeId } from "../../../src/service/service.ts";
 import { credentialsOf } from "../../auth/authenticate.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import { forwardLoop, noLeaderProblem, outcomeUnknownProblem } from "../../contract/problem.ts";
+import { addressOf, forwardedBy, forwardedFor } from "../../http/origin.ts";
 import { answerAfterMs, timeLimitOf, timeoutHeader } from "../../http/request-timeout.ts";
-import { addressOf, forwardedBy, forwardedFor } from "../origin.ts";
-import type { Answer } from "../routing.ts";
+import type { Answer } from "../router.ts";
 
 /** The request to be forwarded. Its path and JSON body were checked; `body` is undefined when it has none. */
 export type Forwardable = { readonly request: IncomingMessage; readonly body: unknown };
@@ -24,7 +24,7 @@ export type NotLeader = { readonly leaderId: NodeId | null };
  */
 export async function answerAtLeader(
   exchange: Forwardable,
-  context: ApiContext,
+  context: RouteContext,
   askHere: (timeoutMs: number) => Promise<Result<Answer, NotLeader>>,
 ): Promise<Answer> {
   const limitMs = timeLimitOf(exchange.request, context.limits);
@@ -43,7 +43,7 @@ export async function answerAtLeader(
 
 type Hop = { readonly nodeId: string; readonly leaderId: string; readonly url: string; readonly timeoutMs: number };
 
-async function forward({ request, body }: Forwardable, hop: Hop, context: ApiContext): Promise<Answer> {
+async function forward({ request, body }: Forwardable, hop: Hop, context: RouteContext): Promise<Answer> {
   const bytes = Buffer.from(body === undefined ? "" : JSON.stringify(body));
   const requestId = request.headers["keyhold-request-id"];
   const headers = {

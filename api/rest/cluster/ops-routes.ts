@@ -3,17 +3,25 @@
  */
 import { err, ok } from "../../../src/base/result.ts";
 import { readinessOf } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { Diagnostics, RouteContext, Shutdown } from "../../context.ts";
 import { notReady } from "../../contract/problem.ts";
-import { json, refuse } from "../exchange-options.ts";
-import { jsonHeaders } from "../respond.ts";
-import type { Router } from "../routing.ts";
+import { jsonHeaders } from "../../http/responder.ts";
+import { json, refuse } from "../handler.ts";
+import type { Router } from "../router.ts";
+
+type Context = RouteContext & Pick<Shutdown, "closing"> & Pick<Diagnostics, "metrics">;
+
+export type OpsInfo = {
+  /** The parsed OpenAPI spec. */
+  readonly document: object;
+  readonly noLeaderAdvice: () => string | undefined;
+};
 
 /** Options of routes that are answered at once, however much other clients do not read. */
 const vital = { waitsForRoom: "never" } as const;
 
 /** Binds the operations that need no cluster. */
-export function bindOpsRoutes(router: Router, context: ApiContext): void {
+export function bindOpsRoutes(router: Router, context: Context, info: OpsInfo): void {
   // Shows only that the process serves requests: a node must not be restarted because it has no leader.
   router.bind(
     "getLiveness",
@@ -28,8 +36,8 @@ export function bindOpsRoutes(router: Router, context: ApiContext): void {
   router.bind(
     "getReadiness",
     ({ query }) => {
-      const { service, closing, noLeaderAdvice } = context;
-      const checks = readinessOf(service.status(), { closing: closing(), noLeaderAdvice });
+      const { service, closing } = context;
+      const checks = readinessOf(service.status(), { closing: closing(), noLeaderAdvice: info.noLeaderAdvice });
       const failed = checks.filter((check) => !check.ok);
       const verbose = query.verbose !== undefined;
       if (failed.length === 0) return json(verbose ? { status: "ok", checks } : { status: "ok" });
@@ -51,7 +59,7 @@ export function bindOpsRoutes(router: Router, context: ApiContext): void {
   // One buffer for all readers, made for the first of them.
   let document: Buffer | undefined;
   const documentReply = () => {
-    document ??= Buffer.from(JSON.stringify(context.document));
+    document ??= Buffer.from(JSON.stringify(info.document));
     return ok({ status: 200, headers: jsonHeaders, body: document });
   };
   router.bind("getOpenApi", documentReply, vital);

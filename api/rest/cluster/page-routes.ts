@@ -2,16 +2,17 @@
  * This file serves the pages for people: `/ui`, `/docs` and their files.
  */
 import type { Express, Response } from "express";
-import type { ApiContext } from "../../context.ts";
 import { parseTagList } from "../../contract/entity-tags.ts";
-import type { Reply } from "../../contract/reply.ts";
 import type { AppResponse } from "../../http/native-classes.ts";
+import type { Pages } from "../../http/page-files.ts";
+import type { Reply } from "../../http/reply.ts";
+import type { Responder } from "../../http/responder.ts";
 
 /** Where people are led who ask for nothing, or for a page with a slash after it. Relative, since a proxy may serve us under a path. */
 const detours = { "/": "ui", "/ui/": "../ui", "/docs/": "../docs" } as const;
 
 /** Adds the pages to `app`; a build without them has none. */
-export function bindPages(app: Express, { pages, responder }: ApiContext): void {
+export function bindPages(app: Express, pages: Pages, responder: Responder): void {
   if (pages.size === 0) return;
   const send = (response: Response, route: string, reply: Omit<Reply, "isPage">): void => {
     const answer = response as unknown as AppResponse;

@@ -4,17 +4,17 @@
 import { createHash } from "node:crypto";
 import { err, ok } from "../../../src/base/result.ts";
 import type { WatchSnapshot } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
-import type { BodyParts } from "../../contract/reply.ts";
+import type { RouteContext } from "../../context.ts";
 import { endLine, headLine, pageLines } from "../../contract/snapshot-lines.ts";
-import { readHeaders, readOptionsOf, refuse } from "../exchange-options.ts";
-import type { Router } from "../routing.ts";
+import type { BodyParts } from "../../http/reply.ts";
+import { readHeaders, readOptionsOf, refuse } from "../handler.ts";
+import type { Router } from "../router.ts";
 
 /** Bytes of a page: some milliseconds of work, and several pieces for the kernel. */
 const pageBytesMax = 256 * 1024;
 
 /** Binds the operation. */
-export function bindSnapshotRoute(router: Router, context: ApiContext): void {
+export function bindSnapshotRoute(router: Router, context: RouteContext): void {
   const { service } = context;
   router.bind(
     "getSnapshot",

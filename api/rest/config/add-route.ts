@@ -3,16 +3,16 @@
  */
 import { err, ok } from "../../../src/base/result.ts";
 import { commentBytesMax, commentFault, type Precondition, type WriteOptions } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
 import { invalidRequest } from "../../contract/problem.ts";
-import { json, refuse, writeOptionsOf } from "../exchange-options.ts";
+import { json, refuse, writeOptionsOf } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
-import type { Answer, Router } from "../routing.ts";
+import type { Answer, Router } from "../router.ts";
 
 /** Binds the operation. */
-export function bindAddRoute(router: Router, context: ApiContext): void {
+export function bindAddRoute(router: Router, context: RouteContext): void {
   router.bind("addConfig", (exchange) => {
     const { path, headers, body } = exchange;
     return writeConditionally({ headers, expect: body.expect }, (precondition) =>
@@ -25,7 +25,7 @@ export function bindAddRoute(router: Router, context: ApiContext): void {
 export async function add(
   asked: Omit<Schemas["AddRequest"], "expect"> & { readonly key: string; readonly precondition: Precondition },
   options: WriteOptions,
-  context: ApiContext,
+  context: RouteContext,
 ): Promise<Answer> {
   const { key, precondition, by = 1, min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER, comment = null } = asked;
   if (comment !== null && commentFault(comment) !== null)

@@ -3,19 +3,19 @@
  */
 
 import { type ConfigRecord, deletionType, stagedRoot, type Write } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
-import { keyOf } from "../../contract/labels.ts";
-import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import type { RouteContext } from "../../context.ts";
+import { keyOf } from "../../contract/fields.ts";
+import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { readEntry, refuseAsChanged } from "./config-routes.ts";
 import { readVersion } from "./history-routes.ts";
 
 /** Binds the operation. */
-export function bindApproveRoute(router: Router, context: ApiContext): void {
+export function bindApproveRoute(router: Router, context: RouteContext): void {
   router.bind("approveChange", heavy(approve, context));
 }
 
-async function approve(exchange: Exchange<"approveChange">, context: ApiContext): Promise<Answer> {
+async function approve(exchange: Exchange<"approveChange">, context: RouteContext): Promise<Answer> {
   const [{ key }, { revision }] = [exchange.path, exchange.body];
   const staged = keyOf(stagedRoot + key, "path/key");
   if (!staged.ok) return staged;

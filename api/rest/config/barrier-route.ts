@@ -4,22 +4,21 @@
 import { at } from "../../../src/base/at.ts";
 import { ok, type Result } from "../../../src/base/result.ts";
 import { arrivalAt, type Change, hasReached, roundOf } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
 import type { Problem } from "../../contract/problem.ts";
-import { defaulted, json, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import { defaulted, json, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { readEntry } from "./config-routes.ts";
-import { awaitChange } from "./key-wait.ts";
+import { awaitChange, type WaitContext } from "./key-wait.ts";
 
 /** What an arrival made of the counter. The client keeps it as its ticket, so the cluster need not remember who waits. */
 type Place = { readonly createRevision: number; readonly modRevision: number; readonly value: number };
 
 /** Binds the operation. */
-export function bindBarrierRoute(router: Router, context: ApiContext): void {
+export function bindBarrierRoute(router: Router, context: WaitContext): void {
   router.bind("arriveAtBarrier", (exchange) => arrive(exchange, context));
 }
 
-async function arrive(exchange: Exchange<"arriveAtBarrier">, context: ApiContext): Promise<Answer> {
+async function arrive(exchange: Exchange<"arriveAtBarrier">, context: WaitContext): Promise<Answer> {
   const [{ key }, { parties, ticket }] = [exchange.path, exchange.body];
   const arrived =
     ticket === undefined
@@ -48,7 +47,7 @@ function placeOf(ticket: string): Place {
 async function awaitCount(
   { goal, createRevision, modRevision }: Place & { readonly goal: number },
   exchange: Exchange<"arriveAtBarrier">,
-  context: ApiContext,
+  context: WaitContext,
 ): Promise<Result<boolean, Problem>> {
   const { key } = exchange.path;
   const reset = () => refuse({ kind: "keyNotFound" }, context);

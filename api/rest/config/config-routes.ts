@@ -19,11 +19,11 @@ import {
   toRevision,
   type WriteOptions,
 } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { matchesRevision } from "../../contract/entity-tags.ts";
+import { keyOf } from "../../contract/fields.ts";
 import { checkJsonSyntax } from "../../contract/json-text.ts";
-import { keyOf } from "../../contract/labels.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
 import { invalidRequest, type Problem, unsupportedMediaType } from "../../contract/problem.ts";
 import {
@@ -34,22 +34,13 @@ import {
   pastVersionJson,
   valueKindOf,
 } from "../../contract/wire-format.ts";
-import {
-  json,
-  jsonText,
-  pageLimitOf,
-  readHeaders,
-  readOptionsOf,
-  refuse,
-  timeLeft,
-  writeOptionsOf,
-} from "../exchange-options.ts";
+import { json, jsonText, pageLimitOf, readHeaders, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../handler.ts";
 import { conditionsOf, writeConditionally } from "../preconditions.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
-import { awaitChange } from "./key-wait.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
+import { awaitChange, type WaitContext } from "./key-wait.ts";
 
 /** Binds the operations on config; get and put first, because they are the most frequent. */
-export function bindConfigRoutes(router: Router, context: ApiContext): void {
+export function bindConfigRoutes(router: Router, context: WaitContext): void {
   router.bind("getConfig", (exchange) => (exchange.query.waitMs === undefined ? getConfig : pollConfig)(exchange, context));
   router.bind("putConfig", (exchange) => putConfig(exchange, context), { rawBody: valueSize(context) });
   router.bind("checkConfig", (exchange) => checkConfig(exchange, context), { rawBody: valueSize(context) });
@@ -60,12 +51,16 @@ export function bindConfigRoutes(router: Router, context: ApiContext): void {
 }
 
 /** The size of a value at most, and what to say of a larger one. */
-export function valueSize({ limits }: ApiContext): { readonly bytesMax: number; readonly what: string; readonly wayOut: string } {
+export function valueSize({ limits }: RouteContext): {
+  readonly bytesMax: number;
+  readonly what: string;
+  readonly wayOut: string;
+} {
   const wayOut = "Store large data in a blob store, and keep its address here.";
   return { bytesMax: limits.valueBytesMax, what: "The value", wayOut };
 }
 
-async function getConfig(exchange: Exchange<"getConfig">, context: ApiContext): Promise<Answer> {
+async function getConfig(exchange: Exchange<"getConfig">, context: RouteContext): Promise<Answer> {
   const { path, query, headers } = exchange;
   const conditions = conditionsOf(headers);
   if (!conditions.ok) return conditions;
@@ -90,7 +85,7 @@ function headerOf(contentType: string): string {
 }
 
 /** A long poll: reads again after each change of the key, until the client would be told something new. */
-async function pollConfig(exchange: Exchange<"getConfig">, context: ApiContext): Promise<Answer> {
+async function pollConfig(exchange: Exchange<"getConfig">, context: WaitContext): Promise<Answer> {
   const { path, query, headers } = exchange;
   if (query.revision !== undefined)
     return err(invalidRequest("waitMs cannot be combined with revision, because a past version never changes.", "query/waitMs"));
@@ -131,7 +126,7 @@ export function guardOf({
 export async function readEntry(
   { key, revision }: { readonly key: string; readonly revision: number | undefined },
   options: ReadOptions,
-  context: ApiContext,
+  context: RouteContext,
 ): Promise<Result<ConfigEntry, Problem>> {
   const found = await context.service.read(
     { kind: "config", key, revision: revision === undefined ? null : toRevision(revision) },
@@ -142,7 +137,7 @@ export async function readEntry(
 }
 
 /** The answer to a write whose condition on `key` did not hold in a transaction: which version the key has now. */
-export async function refuseAsChanged(key: string, options: ReadOptions, context: ApiContext): Promise<Answer> {
+export async function refuseAsChanged(key: string, options: ReadOptions, context: RouteContext): Promise<Answer> {
   const newest = await readEntry({ key, revision: undefined }, options, context);
   return refuse({ kind: "revisionMismatch", actual: newest.ok ? newest.value.record.modRevision : null }, context);
 }
@@ -150,7 +145,7 @@ export async function refuseAsChanged(key: string, options: ReadOptions, context
 /** Whether the caller may write the key at all, so that one who may not is not told first whether there is one. */
 export async function checkWrite(
   { path, caller, timeoutMs }: Pick<Exchange<"putConfig">, "path" | "caller" | "timeoutMs">,
-  context: ApiContext,
+  context: RouteContext,
 ): Promise<Result<true, Problem>> {
   const touch = { kind: "config", verb: "write", exact: path.key } as const;
   const options = { caller, consistency: "stale", minRevision: null, timeoutMs } as const;
@@ -160,7 +155,7 @@ export async function checkWrite(
   return found.value.allowed ? ok(true) : refuse(denied, context);
 }
 
-async function putConfig(exchange: Exchange<"putConfig">, context: ApiContext): Promise<Answer> {
+async function putConfig(exchange: Exchange<"putConfig">, context: RouteContext): Promise<Answer> {
   const { path, query, headers, bytes, request } = exchange;
   const contentType = checkValue(request.headers["content-type"], bytes);
   if (!contentType.ok) return contentType;
@@ -187,7 +182,7 @@ async function putConfig(exchange: Exchange<"putConfig">, context: ApiContext): 
   );
 }
 
-async function checkConfig(exchange: Exchange<"checkConfig">, context: ApiContext): Promise<Answer> {
+async function checkConfig(exchange: Exchange<"checkConfig">, context: RouteContext): Promise<Answer> {
   const { path, bytes, request, caller, timeoutMs } = exchange;
   const contentType = checkValue(request.headers["content-type"], bytes);
   if (!contentType.ok) return contentType;
@@ -197,7 +192,7 @@ async function checkConfig(exchange: Exchange<"checkConfig">, context: ApiContex
   return checked.ok ? json({ key: path.key, valid: true }) : refuse(checked.error, context);
 }
 
-async function getPolicies(exchange: Exchange<"getPolicies">, context: ApiContext): Promise<Answer> {
+async function getPolicies(exchange: Exchange<"getPolicies">, context: RouteContext): Promise<Answer> {
   const options = readOptionsOf(exchange);
   const found = await context.service.read({ kind: "policies" }, options);
   if (!found.ok) return refuse(found.error, context);
@@ -209,7 +204,7 @@ async function getPolicies(exchange: Exchange<"getPolicies">, context: ApiContex
 export type WrittenEntry = Omit<Extract<CommandBody, { readonly kind: "configPut" }>, "kind" | "author">;
 
 /** Writes an entry, and answers what a put answers. */
-export async function writeEntry(entry: WrittenEntry, options: WriteOptions, context: ApiContext): Promise<Answer> {
+export async function writeEntry(entry: WrittenEntry, options: WriteOptions, context: RouteContext): Promise<Answer> {
   const written = await context.service.execute<"configPut">({ kind: "configPut", ...entry, author: null }, options);
   if (!written.ok) return refuse(written.error, context);
   return writtenJson(entry.key, written.value);
@@ -223,7 +218,7 @@ export function writtenJson(key: string, { created, version, createRevision, mod
   );
 }
 
-async function deleteConfig(exchange: Exchange<"deleteConfig">, context: ApiContext): Promise<Answer> {
+async function deleteConfig(exchange: Exchange<"deleteConfig">, context: RouteContext): Promise<Answer> {
   const guard = guardOf(exchange.query);
   if (!guard.ok) return guard;
   return writeConditionally(exchange, (precondition) =>
@@ -235,14 +230,14 @@ async function deleteConfig(exchange: Exchange<"deleteConfig">, context: ApiCont
 export async function deleteEntry(
   entry: { readonly key: string; readonly precondition: Precondition; readonly guard?: Guard },
   options: WriteOptions,
-  context: ApiContext,
+  context: RouteContext,
 ): Promise<Answer> {
   const deleted = await context.service.execute<"configDelete">({ kind: "configDelete", ...entry }, options);
   if (!deleted.ok) return refuse(deleted.error, context);
   return jsonText(`{"key":${JSON.stringify(entry.key)},"revision":${deleted.value.revision}}`);
 }
 
-async function listConfig(exchange: Exchange<"listConfig">, context: ApiContext): Promise<Answer> {
+async function listConfig(exchange: Exchange<"listConfig">, context: RouteContext): Promise<Answer> {
   const { query } = exchange;
   const cursor = decodeCursor("config", query.cursor);
   if (!cursor.ok) return cursor;
@@ -272,7 +267,7 @@ async function listConfig(exchange: Exchange<"listConfig">, context: ApiContext)
   });
 }
 
-async function getConfigHistory(exchange: Exchange<"getConfigHistory">, context: ApiContext): Promise<Answer> {
+async function getConfigHistory(exchange: Exchange<"getConfigHistory">, context: RouteContext): Promise<Answer> {
   const { path, query } = exchange;
   const cursor = decodeCursor("history", query.cursor);
   if (!cursor.ok) return cursor;

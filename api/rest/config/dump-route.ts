@@ -3,18 +3,18 @@
  */
 import { err, ok } from "../../../src/base/result.ts";
 import type { WatchSnapshot } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
-import type { BodyParts } from "../../contract/reply.ts";
+import type { RouteContext } from "../../context.ts";
 import { configEntryJson } from "../../contract/wire-format.ts";
-import { readHeaders, readOptionsOf, refuse } from "../exchange-options.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import type { BodyParts } from "../../http/reply.ts";
+import { readHeaders, readOptionsOf, refuse } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 
 /** Binds the operation. */
-export function bindDumpRoute(router: Router, context: ApiContext): void {
+export function bindDumpRoute(router: Router, context: RouteContext): void {
   router.bind("dumpConfig", (exchange) => dump(exchange, context), { waitsForRoom: "beforeMade" });
 }
 
-async function dump(exchange: Exchange<"dumpConfig">, context: ApiContext): Promise<Answer> {
+async function dump(exchange: Exchange<"dumpConfig">, context: RouteContext): Promise<Answer> {
   const { service, limits } = context;
   const options = readOptionsOf(exchange);
   // Any read says that this node is as far as the client asks.

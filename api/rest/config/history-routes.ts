@@ -4,19 +4,22 @@
 
 import { ok, type Result } from "../../../src/base/result.ts";
 import { type ConfigRecord, type ReadOptions, toRevision } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
+import { commentOf } from "../../contract/fields.ts";
 import { patchJson } from "../../contract/json-patches.ts";
-import { commentOf } from "../../contract/labels.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { shownJson } from "../../contract/wire-format.ts";
-import { heavy, json, jsonText, readHeaders, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
+import { heavy, json, jsonText, readHeaders, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { checkWrite, writeEntry } from "./config-routes.ts";
 
+type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
+
 /** Binds the operations. */
-export function bindHistoryRoutes(router: Router, context: ApiContext): void {
+export function bindHistoryRoutes(router: Router, context: Context): void {
   const diffInTurn = heavy(diff, context);
   router.bind(
     "diffConfig",
@@ -41,7 +44,7 @@ export function bindHistoryRoutes(router: Router, context: ApiContext): void {
 export async function readVersion(
   { key, revision }: { readonly key: string; readonly revision: number },
   options: ReadOptions,
-  context: ApiContext,
+  context: RouteContext,
 ): Promise<Result<ConfigRecord | undefined, Problem>> {
   const found = await context.service.read({ kind: "configVersion", key, revision: toRevision(revision) }, options);
   return found.ok ? ok(found.value?.record) : refuse(found.error, context);
@@ -52,7 +55,7 @@ export function rollbackComment({ comment, toRevision: revision }: BodyOf<"rollb
   return commentOf(comment ?? `rollback to revision ${revision}`);
 }
 
-async function diff(exchange: Exchange<"diffConfig">, context: ApiContext): Promise<Answer> {
+async function diff(exchange: Exchange<"diffConfig">, context: Context): Promise<Answer> {
   const [{ key }, { query }] = [exchange.path, exchange];
   const options = readOptionsOf(exchange);
   const from = await readVersion({ key, revision: query.from }, options, context);
@@ -73,7 +76,7 @@ async function diff(exchange: Exchange<"diffConfig">, context: ApiContext): Prom
   });
 }
 
-async function rollback(exchange: Exchange<"rollbackConfig">, context: ApiContext): Promise<Answer> {
+async function rollback(exchange: Exchange<"rollbackConfig">, context: Context): Promise<Answer> {
   const [{ key }, { body }] = [exchange.path, exchange];
   const comment = rollbackComment(body);
   if (!comment.ok) return comment;

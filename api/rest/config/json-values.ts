@@ -3,7 +3,7 @@
  */
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { commentBytesMax, commentFault } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
@@ -18,7 +18,7 @@ export type JsonVersion = Pick<
 >;
 
 /** The version to write, or what is wrong with it: the same that a put of its own would be refused for. */
-export function versionOf(asked: JsonVersion, context: ApiContext): Result<Omit<WrittenEntry, "precondition">, Problem> {
+export function versionOf(asked: JsonVersion, context: RouteContext): Result<Omit<WrittenEntry, "precondition">, Problem> {
   const { key, comment = null } = asked;
   // As a header has it: the same put has the same name in a batch and alone, and its type can be the header of an answer.
   const contentType = (asked.contentType ?? "application/json").trim();
@@ -34,7 +34,7 @@ export function versionOf(asked: JsonVersion, context: ApiContext): Result<Omit<
 }
 
 /** The bytes to store. They match `contentType`; a JSON value is compact, and its numbers are as they were sent. */
-function valueBytes(asked: JsonVersion, contentType: string, context: ApiContext): Result<Buffer, Problem> {
+function valueBytes(asked: JsonVersion, contentType: string, context: RouteContext): Result<Buffer, Problem> {
   const { value, encoding } = asked;
   if (encoding === undefined && contentType === "application/json") return ok(jsonBytes(asked, context));
   const bytes = encoding === undefined ? plainBytes(asked, contentType, context) : base64Bytes(value);
@@ -43,7 +43,7 @@ function valueBytes(asked: JsonVersion, contentType: string, context: ApiContext
   return checked.ok ? bytes : checked;
 }
 
-function plainBytes(asked: JsonVersion, contentType: string, context: ApiContext): Result<Buffer, Problem> {
+function plainBytes(asked: JsonVersion, contentType: string, context: RouteContext): Result<Buffer, Problem> {
   const kind = valueKindOf(contentType);
   if (kind === "json") return ok(jsonBytes(asked, context));
   if (kind === "text" && typeof asked.value === "string") return ok(Buffer.from(asked.value));
@@ -55,7 +55,7 @@ function plainBytes(asked: JsonVersion, contentType: string, context: ApiContext
   );
 }
 
-function jsonBytes(asked: JsonVersion, { limits, service }: ApiContext): Buffer {
+function jsonBytes(asked: JsonVersion, { limits, service }: RouteContext): Buffer {
   return jsonBytesOf(asked, limits.valueBytesMax, service);
 }
 

@@ -3,11 +3,14 @@
  */
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { type Caller, type Change, toRevision, type Watch } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext, Shutdown } from "../../context.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { tooManyOpen } from "../../contract/refused-request.ts";
 import type { AppResponse } from "../../http/native-classes.ts";
-import { refuse } from "../exchange-options.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
+import { refuse } from "../handler.ts";
+
+export type WaitContext = RouteContext & Shutdown & Pick<FlowControl, "watches">;
 
 /** What is waited for: a change of `key` after the revision `after` that `isAwaited` takes, for `waitMs` at most. */
 export type KeyWait = {
@@ -23,9 +26,9 @@ type Waiter = { readonly caller: Caller; readonly response: AppResponse };
 export async function awaitChange(
   wait: KeyWait,
   { caller, response }: Waiter,
-  context: ApiContext,
+  context: WaitContext,
 ): Promise<Result<Change | null, Problem>> {
-  const { service, ports, endless } = context;
+  const { service, ports, onClosing } = context;
   const place = context.watches.enter(caller);
   if (!place.ok) return err(tooManyOpen(place.error));
   let wake = (): void => undefined;
@@ -35,7 +38,7 @@ export async function awaitChange(
     wake();
   };
   const stopTimer = ports.timers.after(wait.waitMs, end);
-  endless.add(end);
+  onClosing.add(end);
   response.once("close", end);
   let watch: Watch | undefined;
   try {
@@ -53,13 +56,13 @@ export async function awaitChange(
   } finally {
     watch?.close();
     response.off("close", end);
-    endless.delete(end);
+    onClosing.delete(end);
     stopTimer();
     place.value();
   }
 }
 
-function nextAwaited(watch: Watch, { isAwaited }: KeyWait, context: ApiContext): Result<Change | null, Problem> {
+function nextAwaited(watch: Watch, { isAwaited }: KeyWait, context: WaitContext): Result<Change | null, Problem> {
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax } = context.limits.watch;
   const next = watch.next({ batchesMax, bytesMax });
   return next.ok ? ok(next.value.flatMap(({ changes }) => changes).find(isAwaited) ?? null) : refuse(next.error, context);

@@ -4,17 +4,20 @@
 
 import { err } from "../../../src/base/result.ts";
 import type { ConfigRecord, Precondition, ReadOptions, WriteOptions } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import { invalidRequest, unsupportedMediaType } from "../../contract/problem.ts";
 import { allKeepSpelling } from "../../contract/spelling.ts";
 import { mediaTypeOf } from "../../contract/wire-format.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
 import { checkBlindWrites } from "../blind-writes.ts";
-import { readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
 import { type FewAtOnce, fewAtOnce } from "../few-at-once.ts";
+import { readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { checkWrite, decodeComment, readEntry, refuseAsChanged, valueSize, writeEntry, writtenJson } from "./config-routes.ts";
 import { checkInTurn, mergedInto, type Pace } from "./patched-value.ts";
+
+type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
 
 /** The second is what most programs send with any JSON. */
 const patchTypes: ReadonlySet<string> = new Set(["application/merge-patch+json", "application/json"]);
@@ -22,7 +25,7 @@ const patchTypes: ReadonlySet<string> = new Set(["application/merge-patch+json",
 const roundsMax = 8;
 
 /** Binds the operation. */
-export function bindPatchRoute(router: Router, context: ApiContext): void {
+export function bindPatchRoute(router: Router, context: Context): void {
   const largeMerges = fewAtOnce(context.ports);
   const queues = new Map<string, { readonly inTurn: FewAtOnce; patches: number }>();
   // Patches of one key wait for each other here: at the same time, all but one of them would write in vain.
@@ -47,7 +50,7 @@ export function bindPatchRoute(router: Router, context: ApiContext): void {
 async function patchConfig(
   exchange: Exchange<"patchConfig"> & { readonly asked: Precondition },
   pace: Pace,
-  context: ApiContext,
+  context: Context,
 ): Promise<Answer> {
   const { leftMs } = pace;
   const { asked, path, headers, bytes, caller, request, response } = exchange;
@@ -103,7 +106,7 @@ async function patchConfig(
 async function confirmUnchanged(
   { key, record, wanted }: { readonly key: string; readonly record: ConfigRecord; readonly wanted: Precondition },
   options: WriteOptions,
-  context: ApiContext,
+  context: Context,
 ): Promise<Answer> {
   const conditions = [{ kind: "key", key, precondition: wanted }] as const;
   const asked = { kind: "transaction", conditions, writes: [], otherwise: [] } as const;
@@ -127,7 +130,7 @@ const nameWithoutVersion = invalidRequest(
 async function versionOrNewest(
   { key, revision, newest }: { readonly key: string; readonly revision: number; readonly newest: Found },
   reads: ReadOptions,
-  context: ApiContext,
+  context: Context,
 ): Promise<Found> {
   const found = await readEntry({ key, revision }, reads, context);
   if (found.ok && found.value.record.modRevision === revision) return found;

@@ -1,16 +1,16 @@
 import { type RangeDelete, toRevision } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
-import { keyOf } from "../../contract/labels.ts";
-import { heavy, json, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import type { RouteContext } from "../../context.ts";
+import { keyOf } from "../../contract/fields.ts";
+import { heavy, json, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { guardOf } from "./config-routes.ts";
 
 /** Binds `DELETE /v1/config`. */
-export function bindPrefixDelete(router: Router, context: ApiContext): void {
+export function bindPrefixDelete(router: Router, context: RouteContext): void {
   router.bind("deletePrefix", heavy(deletePrefix, context));
 }
 
-async function deletePrefix(exchange: Exchange<"deletePrefix">, context: ApiContext): Promise<Answer> {
+async function deletePrefix(exchange: Exchange<"deletePrefix">, context: RouteContext): Promise<Answer> {
   const { query } = exchange;
   const { prefix, unchangedSince } = query;
   const named = keyOf(prefix, "query/prefix");

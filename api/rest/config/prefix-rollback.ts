@@ -18,14 +18,14 @@ import {
   transactionWritesMax,
   type Write,
 } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
-import { keyOf } from "../../contract/labels.ts";
+import type { RouteContext } from "../../context.ts";
+import { keyOf } from "../../contract/fields.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
 import { checkBlindWrites } from "../blind-writes.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
-import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../exchange-options.ts";
+import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../handler.ts";
 import { preconditionOf } from "../preconditions.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { refuseAsChanged } from "./config-routes.ts";
 import { rollbackComment } from "./history-routes.ts";
 
@@ -38,11 +38,11 @@ type Difference = { readonly key: string; readonly old: ConfigRecord | undefined
 type Walk = () => Promise<Result<ConfigEntry | undefined, Problem>>;
 
 /** Binds the operation. */
-export function bindPrefixRollback(router: Router, context: ApiContext): void {
+export function bindPrefixRollback(router: Router, context: RouteContext): void {
   router.bind("rollbackPrefix", heavy(rollback, context));
 }
 
-async function rollback(exchange: Exchange<"rollbackPrefix">, context: ApiContext): Promise<Answer> {
+async function rollback(exchange: Exchange<"rollbackPrefix">, context: RouteContext): Promise<Answer> {
   const { body } = exchange;
   const { prefix, dryRun = false } = body;
   const write = writeOptionsOf(exchange);
@@ -129,7 +129,7 @@ const tooMuch = tooLarge({
 
 function walk(
   asked: { readonly prefix: string; readonly revision: number; readonly reads: () => ReadOptions; readonly timeoutMs: number },
-  context: ApiContext,
+  context: RouteContext,
 ): Walk {
   const query = { kind: "configList", prefix: asked.prefix, revision: toRevision(asked.revision), ...page } as const;
   let entries: ConfigEntry[] = [];

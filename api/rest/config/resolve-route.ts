@@ -5,15 +5,18 @@
 import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { nameBytesMax, nameFault, type ReadOptions, toRevision } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import { parseParts } from "../../contract/json-text.ts";
 import { type Problem, referenceBroken } from "../../contract/problem.ts";
 import { spelledBytesMax } from "../../contract/spelling.ts";
 import { valueKindOf } from "../../contract/wire-format.ts";
-import { jsonText, readHeaders, readOptionsOf, timeLeft } from "../exchange-options.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
 import { type FewAtOnce, fewAtOnce } from "../few-at-once.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import { jsonText, readHeaders, readOptionsOf, timeLeft } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { readEntry } from "./config-routes.ts";
+
+type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
 
 /** References that are followed for one answer. */
 const referencesMax = 256;
@@ -22,13 +25,13 @@ const stepsMax = 8;
 const scheme = "keyhold:";
 
 /** Binds the operation. */
-export function bindResolveRoute(router: Router, context: ApiContext): void {
+export function bindResolveRoute(router: Router, context: Context): void {
   const inTurn = fewAtOnce(context.ports);
   router.bind("resolveConfig", (exchange) => resolveConfig(exchange, inTurn, context), { waitsForRoom: "beforeMade" });
 }
 
 /** A short request may parse and write a MiB, so few are under way at once, and each step takes its turn with batches. */
-async function resolveConfig(exchange: Exchange<"resolveConfig">, inTurn: FewAtOnce, context: ApiContext): Promise<Answer> {
+async function resolveConfig(exchange: Exchange<"resolveConfig">, inTurn: FewAtOnce, context: Context): Promise<Answer> {
   const { path, query, response } = exchange;
   const leftMs = timeLeft(exchange.timeoutMs, context);
   const options = readOptionsOf(exchange);
@@ -58,11 +61,11 @@ class Resolution {
   readonly references = new Map<string, number>();
   readonly #revision: number;
   readonly #options: ReadOptions;
-  readonly #context: ApiContext;
+  readonly #context: Context;
   #followed = 0;
   #bytes = 0;
 
-  constructor(revision: number, options: ReadOptions, context: ApiContext) {
+  constructor(revision: number, options: ReadOptions, context: Context) {
     this.#revision = revision;
     this.#options = options;
     this.#context = context;

@@ -11,18 +11,18 @@ import {
   type Rollout,
   rolloutBytesMax,
 } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
-import { commentOf, keyOf } from "../../contract/labels.ts";
+import { commentOf, keyOf } from "../../contract/fields.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
 import { jsonBytesOf } from "../../contract/spelling.ts";
-import { heavy, refuse, writeOptionsOf } from "../exchange-options.ts";
+import { heavy, refuse, writeOptionsOf } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { writtenJson } from "./config-routes.ts";
 
 /** Binds the operations on rollouts. */
-export function bindRolloutRoutes(router: Router, context: ApiContext): void {
+export function bindRolloutRoutes(router: Router, context: RouteContext): void {
   router.bind("startRollout", heavy(start, context));
   router.bind(
     "promoteRollout",
@@ -34,7 +34,7 @@ export function bindRolloutRoutes(router: Router, context: ApiContext): void {
   );
 }
 
-async function start(exchange: Exchange<"startRollout">, context: ApiContext): Promise<Answer> {
+async function start(exchange: Exchange<"startRollout">, context: RouteContext): Promise<Answer> {
   const [{ key }, { body }] = [exchange.path, exchange];
   if (isReserved(key))
     return err(
@@ -53,7 +53,7 @@ async function start(exchange: Exchange<"startRollout">, context: ApiContext): P
   });
 }
 
-function end(exchange: Exchange<"promoteRollout">, outcome: "promoted" | "aborted", context: ApiContext): Promise<Answer> {
+function end(exchange: Exchange<"promoteRollout">, outcome: "promoted" | "aborted", context: RouteContext): Promise<Answer> {
   const { key } = exchange.path;
   return writeConditionally({ headers: exchange.headers, expect: exchange.body.expect }, async (precondition) => {
     const command = { kind: "rolloutEnd", key, outcome, precondition } as const;
@@ -62,7 +62,7 @@ function end(exchange: Exchange<"promoteRollout">, outcome: "promoted" | "aborte
   });
 }
 
-function planOf(body: BodyOf<"startRollout">, { limits, service }: ApiContext): Result<Omit<Rollout, "step">, Problem> {
+function planOf(body: BodyOf<"startRollout">, { limits, service }: RouteContext): Result<Omit<Rollout, "step">, Problem> {
   const bytesMax = Math.min(rolloutBytesMax, limits.valueBytesMax);
   const value = jsonBytesOf(body, bytesMax, service);
   if (value.length > bytesMax)

@@ -4,15 +4,15 @@
 
 import { err } from "../../../src/base/result.ts";
 import type { AuditView } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { badCursor, decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { isoTime } from "../../contract/wire-format.ts";
-import { json, pageLimitOf, readHeaders, readOptionsOf, refuse } from "../exchange-options.ts";
-import type { Router } from "../routing.ts";
+import { json, pageLimitOf, readHeaders, readOptionsOf, refuse } from "../handler.ts";
+import type { Router } from "../router.ts";
 
 /** Binds the operation. */
-export function bindAuditRoute(router: Router, context: ApiContext): void {
+export function bindAuditRoute(router: Router, context: RouteContext): void {
   router.bind("listAudit", async (exchange) => {
     const { principal = null, action = null, after = null, cursor: text } = exchange.query;
     const cursor = decodeCursor("audit", text);

@@ -5,12 +5,14 @@
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { Caller, ServiceError } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { Diagnostics, RouteContext, Shutdown } from "../../context.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
-import type { BodyStream } from "../../contract/reply.ts";
 import { endOf } from "../../contract/watch-end.ts";
-import { refuse } from "../exchange-options.ts";
+import type { BodyStream } from "../../http/reply.ts";
+import { refuse } from "../handler.ts";
 import { recordShape } from "./audit-route.ts";
+
+type Context = RouteContext & Pick<Shutdown, "closing"> & Pick<Diagnostics, "onInternalError">;
 
 const lookMs = 250;
 /** Records that are read at a time. */
@@ -26,7 +28,7 @@ export type AuditWatch = {
 };
 
 /** Opens a stream that holds every record from `from` on that was committed before, and is still kept. */
-export async function openAuditStream(watch: AuditWatch, context: ApiContext): Promise<Result<BodyStream, Problem>> {
+export async function openAuditStream(watch: AuditWatch, context: Context): Promise<Result<BodyStream, Problem>> {
   const { caller, timeoutMs, from } = watch;
   const newest = await context.service.read<"auditList">(
     { ...wholeTrail, limit: 1 },
@@ -44,7 +46,7 @@ export async function openAuditStream(watch: AuditWatch, context: ApiContext): P
 
 class AuditStream implements BodyStream {
   readonly #watch: AuditWatch;
-  readonly #context: ApiContext;
+  readonly #context: Context;
   /** Up to this number the trail was read. */
   #after: number;
   #unsent: string;
@@ -54,7 +56,7 @@ class AuditStream implements BodyStream {
   #sentAtMs = 0;
   #stopTimer: () => void = () => undefined;
 
-  constructor(watch: AuditWatch & { readonly after: number }, context: ApiContext) {
+  constructor(watch: AuditWatch & { readonly after: number }, context: Context) {
     this.#watch = watch;
     this.#context = context;
     this.#after = watch.after;

@@ -4,24 +4,31 @@
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { type ChangeBatch, type Revision, toRevision, type Watch, type WatchTarget } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { Diagnostics, RouteContext, Shutdown } from "../../context.ts";
 import { batchJson } from "../../contract/change-json.ts";
+import type { Contract } from "../../contract/contract.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import { tooManyOpen } from "../../contract/refused-request.ts";
-import type { BodyStream } from "../../contract/reply.ts";
 import { endOf } from "../../contract/watch-end.ts";
 import { targetOf } from "../../contract/watch-target.ts";
+import type { BodyStream } from "../../http/reply.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
 import { openInPlace } from "../../limits/places.ts";
 import { openWhenReached } from "../../watch/opened-watch.ts";
 import type { TargetSet } from "../../watch/target-sets.ts";
-import { refuse, timeLeft } from "../exchange-options.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import { refuse, timeLeft } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { openAuditStream } from "./audit-stream.ts";
+
+type Context = RouteContext &
+  Shutdown &
+  Pick<Diagnostics, "onInternalError"> &
+  Pick<FlowControl, "watches" | "targetSets"> & { readonly contract: Contract };
 
 const streamHeaders = ["Content-Type", "text/event-stream"];
 
 /** Binds the operation. */
-export function bindChangesRoute(router: Router, context: ApiContext): void {
+export function bindChangesRoute(router: Router, context: Context): void {
   const check = context.contract.schema("WatchTarget");
   router.bind(
     "streamChanges",
@@ -49,14 +56,14 @@ function askedTarget({ kind, key, prefix = "", events, previous }: Exchange<"str
 /** `target` is null for the audit trail. */
 type Asked = Exchange<"streamChanges"> & { readonly target: WatchTarget | null };
 
-async function streamInPlace(exchange: Asked, context: ApiContext): Promise<Answer> {
+async function streamInPlace(exchange: Asked, context: Context): Promise<Answer> {
   const { caller } = exchange;
   const opened = await openInPlace({ places: context.watches, caller }, () => streamChanges(exchange, context));
   if (opened.ok) return ok({ status: 200, headers: streamHeaders, body: "", stream: opened.value });
   return err("limit" in opened.error ? tooManyOpen(opened.error) : opened.error);
 }
 
-async function streamChanges(exchange: Asked, context: ApiContext): Promise<Result<BodyStream, Problem>> {
+async function streamChanges(exchange: Asked, context: Context): Promise<Result<BodyStream, Problem>> {
   const { query, headers, caller, target } = exchange;
   const { service } = context;
   const leftMs = timeLeft(exchange.timeoutMs, context);
@@ -90,7 +97,7 @@ class ChangeStream implements BodyStream {
   /** The same array for equal streams, where there is room for it: then a change is read and encoded once for them. */
   readonly targets: readonly WatchTarget[];
   #shared: TargetSet | undefined;
-  readonly #context: ApiContext;
+  readonly #context: Context;
   /** Milliseconds without a change after which it ends. */
   readonly #waitMs: number;
   #watch: Watch | undefined;
@@ -108,7 +115,7 @@ class ChangeStream implements BodyStream {
   };
 
   constructor(
-    context: ApiContext,
+    context: Context,
     targets: readonly WatchTarget[],
     { waitMs = Number.POSITIVE_INFINITY, isPlaced }: { readonly waitMs: number | undefined; readonly isPlaced: boolean },
   ) {
@@ -123,7 +130,7 @@ class ChangeStream implements BodyStream {
   /** To be called once, before the answer is sent. */
   begin(watch: Watch): void {
     this.#watch = watch;
-    this.#context.endless.add(this.#end);
+    this.#context.onClosing.add(this.#end);
     if (this.#context.closing()) this.#end();
   }
 
@@ -180,7 +187,7 @@ class ChangeStream implements BodyStream {
   close(): void {
     this.#isOver = true;
     this.#stopTimer();
-    this.#context.endless.delete(this.#end);
+    this.#context.onClosing.delete(this.#end);
     this.#watch?.close();
     if (this.#shared !== undefined) this.#context.targetSets.release(this.#shared);
     this.#shared = undefined;

@@ -4,20 +4,23 @@
  */
 import type { Result } from "../../../src/base/result.ts";
 import { type LockView, toFence, type WriteOptions, waitMsMax } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { BodyOf, Schemas } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
-import { keyOf, ownerOf } from "../../contract/labels.ts";
+import { keyOf, ownerOf } from "../../contract/fields.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { groupPrefix } from "../../contract/watch-target.ts";
 import { remaining } from "../../contract/wire-format.ts";
-import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
+import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
 import { acquire, acquireLock, neverAborted, release } from "./lock-routes.ts";
 
+type Context = RouteContext & Pick<FlowControl, "budgets" | "waiters">;
+
 /** Binds the operations on elections and groups. */
-export function bindElectionRoutes(router: Router, context: ApiContext): void {
+export function bindElectionRoutes(router: Router, context: Context): void {
   router.bind("getElection", (exchange) => getElection(exchange, context));
   router.bind("campaign", (exchange) =>
     acquireLock({ ...exchange, body: { waitMs: waitMsMax, ...asAcquire(exchange.body) } }, context),
@@ -40,7 +43,7 @@ export function bindElectionRoutes(router: Router, context: ApiContext): void {
 export async function proclaim(
   asked: BodyOf<"proclaim"> & { readonly name: string },
   options: WriteOptions,
-  context: ApiContext,
+  context: Context,
 ): Promise<Answer> {
   const { name, fence } = asked;
   const leaseId = leaseIdOf(asked.leaseId);
@@ -54,7 +57,7 @@ export async function proclaim(
   return done.ok ? json({ name, fence, ...done.value }) : refuse(done.error, context);
 }
 
-async function getElection(exchange: Exchange<"getElection">, context: ApiContext): Promise<Answer> {
+async function getElection(exchange: Exchange<"getElection">, context: Context): Promise<Answer> {
   const { name } = exchange.path;
   const options = readOptionsOf(exchange);
   const lock = await context.service.read({ kind: "lock", name, queueLimit: 0 }, options);
@@ -65,7 +68,7 @@ async function getElection(exchange: Exchange<"getElection">, context: ApiContex
   );
 }
 
-async function listGroup(exchange: Exchange<"listGroup">, context: ApiContext): Promise<Answer> {
+async function listGroup(exchange: Exchange<"listGroup">, context: Context): Promise<Answer> {
   const { path, query } = exchange;
   const cursor = decodeCursor("locks", query.cursor);
   if (!cursor.ok) return cursor;

@@ -6,19 +6,22 @@ import { at } from "../../../src/base/at.ts";
 import { extended } from "../../../src/base/extended.ts";
 import { ok } from "../../../src/base/result.ts";
 import type { WriteOptions } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
-import { ownerOf } from "../../contract/labels.ts";
+import { ownerOf } from "../../contract/fields.ts";
 import { allLeaseIds, leaseIdOf } from "../../contract/lease-id.ts";
 import { leaseShape, renewalsShape } from "../../contract/wire-format.ts";
+import { originOf } from "../../http/origin.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
 import { executeForHolder } from "../../limits/holder-writes.ts";
-import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
-import { originOf } from "../origin.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
+
+type Context = RouteContext & Pick<FlowControl, "budgets">;
 
 /** Binds the operations on leases; keepalive first, because it is the most frequent. */
-export function bindLeaseRoutes(router: Router, context: ApiContext): void {
+export function bindLeaseRoutes(router: Router, context: Context): void {
   router.bind("keepAliveLease", (exchange) => keepAliveLease(exchange, context));
   router.bind("keepAliveLeases", (exchange) => keepAliveLeases(exchange, context));
   router.bind("grantLease", (exchange) => grantLease(exchange, context));
@@ -27,11 +30,11 @@ export function bindLeaseRoutes(router: Router, context: ApiContext): void {
   router.bind("listLeases", (exchange) => listLeases(exchange, context), { waitsForRoom: "beforeMade" });
 }
 
-async function keepAliveLease(exchange: Exchange<"keepAliveLease">, context: ApiContext): Promise<Answer> {
+async function keepAliveLease(exchange: Exchange<"keepAliveLease">, context: Context): Promise<Answer> {
   return renew(exchange.path.id, { caller: exchange.caller, requestId: null, timeoutMs: exchange.timeoutMs }, context);
 }
 
-async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveLeases">, context: ApiContext): Promise<Answer> {
+async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveLeases">, context: Context): Promise<Answer> {
   const leaseIds = allLeaseIds(body.leaseIds);
   if (!leaseIds.ok) return leaseIds;
   const options = { caller, requestId: null, timeoutMs };
@@ -40,7 +43,7 @@ async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveL
 }
 
 /** Renews the lease named `id`, and answers what a keepalive answers. */
-export async function renew(id: string, options: WriteOptions, context: ApiContext): Promise<Answer> {
+export async function renew(id: string, options: WriteOptions, context: Context): Promise<Answer> {
   const parsed = leaseIdOf(id);
   if (!parsed.ok) return parsed;
   const leaseId = parsed.value;
@@ -50,12 +53,12 @@ export async function renew(id: string, options: WriteOptions, context: ApiConte
   return renewal.ttlMs === null ? refuse({ kind: "leaseNotFound", leaseId }, context) : json(renewal);
 }
 
-async function grantLease(exchange: Exchange<"grantLease">, context: ApiContext): Promise<Answer> {
+async function grantLease(exchange: Exchange<"grantLease">, context: Context): Promise<Answer> {
   return grant(exchange.body, writeOptionsOf(exchange), context);
 }
 
 /** Grants a lease, and answers what a grant answers. */
-export async function grant(lease: BodyOf<"grantLease">, options: WriteOptions, context: ApiContext): Promise<Answer> {
+export async function grant(lease: BodyOf<"grantLease">, options: WriteOptions, context: Context): Promise<Answer> {
   const owner = ownerOf(lease.owner);
   if (!owner.ok) return owner;
   const granted = await context.service.execute<"leaseGrant">(
@@ -67,7 +70,7 @@ export async function grant(lease: BodyOf<"grantLease">, options: WriteOptions, 
   return json({ leaseId, ttlMs, remainingMs: context.service.remainingMs(leaseId), revision }, { status: 201 });
 }
 
-async function getLease(exchange: Exchange<"getLease">, context: ApiContext): Promise<Answer> {
+async function getLease(exchange: Exchange<"getLease">, context: Context): Promise<Answer> {
   const { path } = exchange;
   const options = readOptionsOf(exchange);
   const parsed = leaseIdOf(path.id);
@@ -79,12 +82,12 @@ async function getLease(exchange: Exchange<"getLease">, context: ApiContext): Pr
   return json(leaseShape(found.value), { headers: readHeaders(options, context) });
 }
 
-async function revokeLease(exchange: Exchange<"revokeLease">, context: ApiContext): Promise<Answer> {
+async function revokeLease(exchange: Exchange<"revokeLease">, context: Context): Promise<Answer> {
   return revoke(exchange.path.id, extended(writeOptionsOf(exchange), { origin: originOf(exchange.request, context) }), context);
 }
 
 /** Ends the lease named `id`, and answers what a revoke answers. */
-export async function revoke(id: string, options: WriteOptions, context: ApiContext): Promise<Answer> {
+export async function revoke(id: string, options: WriteOptions, context: Context): Promise<Answer> {
   const parsed = leaseIdOf(id);
   if (!parsed.ok) return parsed;
   const leaseId = parsed.value;
@@ -93,7 +96,7 @@ export async function revoke(id: string, options: WriteOptions, context: ApiCont
   return json({ leaseId, revision: revoked.value.revision });
 }
 
-async function listLeases(exchange: Exchange<"listLeases">, context: ApiContext): Promise<Answer> {
+async function listLeases(exchange: Exchange<"listLeases">, context: Context): Promise<Answer> {
   const { query } = exchange;
   const cursor = decodeCursor("leases", query.cursor);
   if (!cursor.ok) return cursor;

@@ -17,22 +17,25 @@ import {
   type WriteOptions,
   waitersShownMax,
 } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
-import { commentOf, keyOf, ownerOf } from "../../contract/labels.ts";
+import { commentOf, keyOf, ownerOf } from "../../contract/fields.ts";
 import { leaseIdOf } from "../../contract/lease-id.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import { tooManyOpen } from "../../contract/refused-request.ts";
 import { lockShape, remaining } from "../../contract/wire-format.ts";
+import { originOf } from "../../http/origin.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
 import { executeForHolder } from "../../limits/holder-writes.ts";
 import { eachItem } from "../body-items.ts";
-import { defaulted, json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../exchange-options.ts";
-import { originOf } from "../origin.ts";
-import type { Answer, Exchange, Router } from "../routing.ts";
+import { defaulted, json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
+import type { Answer, Exchange, Router } from "../router.ts";
+
+type Context = RouteContext & Pick<FlowControl, "budgets" | "waiters">;
 
 /** Binds the operations on locks; acquire and release first, because they are the most frequent. */
-export function bindLockRoutes(router: Router, context: ApiContext): void {
+export function bindLockRoutes(router: Router, context: Context): void {
   router.bind("acquireLock", (exchange) => acquireLock(exchange, context));
   router.bind("releaseLock", (exchange) => releaseLock(exchange, context));
   router.bind("acquireLocks", (exchange) => acquireLocks(exchange, context));
@@ -45,7 +48,7 @@ export function bindLockRoutes(router: Router, context: ApiContext): void {
 }
 
 /** Acquires, and holds the answer back while the request waits in the queue. */
-export async function acquireLock(exchange: Exchange<"acquireLock">, context: ApiContext): Promise<Answer> {
+export async function acquireLock(exchange: Exchange<"acquireLock">, context: Context): Promise<Answer> {
   const { path, query, body, response, caller } = exchange;
   const asked = { name: path.name, body };
   const options = extended(writeOptionsOf(exchange), {
@@ -61,7 +64,7 @@ export async function acquireLock(exchange: Exchange<"acquireLock">, context: Ap
 export async function acquire(
   { name, body }: { readonly name: string; readonly body: BodyOf<"acquireLock"> },
   write: WriteOptions & { readonly holdMs: number; readonly signal: AbortSignal },
-  context: ApiContext,
+  context: RouteContext,
 ): Promise<Answer> {
   const owner = ownerOf(body.owner);
   if (!owner.ok) return owner;
@@ -87,7 +90,7 @@ export async function acquire(
   return json({ name, fence, storeId, leaseId, ttlMs, remainingMs, ticket, count });
 }
 
-async function acquireLocks(exchange: Exchange<"acquireLocks">, context: ApiContext): Promise<Answer> {
+async function acquireLocks(exchange: Exchange<"acquireLocks">, context: Context): Promise<Answer> {
   const { body } = exchange;
   const names = eachItem(body.names, "names", (name) => keyOf(name, "body"));
   if (!names.ok) return names;
@@ -106,7 +109,7 @@ async function acquireLocks(exchange: Exchange<"acquireLocks">, context: ApiCont
   return json({ locks, storeId: context.service.position().storeId, leaseId, ttlMs, remainingMs });
 }
 
-async function releaseLock(exchange: Exchange<"releaseLock">, context: ApiContext): Promise<Answer> {
+async function releaseLock(exchange: Exchange<"releaseLock">, context: Context): Promise<Answer> {
   return release({ name: exchange.path.name, ...exchange.body }, writeOptionsOf(exchange), context);
 }
 
@@ -114,7 +117,7 @@ async function releaseLock(exchange: Exchange<"releaseLock">, context: ApiContex
 export async function release(
   hold: { readonly name: string; readonly leaseId: string; readonly fence: number },
   options: WriteOptions,
-  context: ApiContext,
+  context: Omit<Context, "waiters">,
 ): Promise<Answer> {
   const { name } = hold;
   const leaseId = leaseIdOf(hold.leaseId);
@@ -129,7 +132,7 @@ export async function release(
   return json({ name, fence, ...released.value });
 }
 
-async function verifyLock(exchange: Exchange<"verifyLock">, context: ApiContext): Promise<Answer> {
+async function verifyLock(exchange: Exchange<"verifyLock">, context: Context): Promise<Answer> {
   return verify({ name: exchange.path.name, ...exchange.body }, readOptionsOf({ ...exchange, query: {} }), context);
 }
 
@@ -137,7 +140,7 @@ async function verifyLock(exchange: Exchange<"verifyLock">, context: ApiContext)
 export async function verify(
   { name, fence: asked }: { readonly name: string; readonly fence: number },
   options: ReadOptions,
-  context: ApiContext,
+  context: RouteContext,
 ): Promise<Answer> {
   const found = await context.service.read({ kind: "fence", name, fence: toFence(asked) }, options);
   if (!found.ok) return refuse(found.error, context);
@@ -150,7 +153,7 @@ export async function verify(
   );
 }
 
-async function getLock(exchange: Exchange<"getLock">, context: ApiContext): Promise<Answer> {
+async function getLock(exchange: Exchange<"getLock">, context: Context): Promise<Answer> {
   const { path } = exchange;
   const options = readOptionsOf(exchange);
   const found = await context.service.read({ kind: "lock", name: path.name, queueLimit: waitersShownMax }, options);
@@ -158,7 +161,7 @@ async function getLock(exchange: Exchange<"getLock">, context: ApiContext): Prom
   return json(lockShape(found.value), { headers: readHeaders(options, context) });
 }
 
-async function listLocks(exchange: Exchange<"listLocks">, context: ApiContext): Promise<Answer> {
+async function listLocks(exchange: Exchange<"listLocks">, context: Context): Promise<Answer> {
   const { query } = exchange;
   const cursor = decodeCursor("locks", query.cursor);
   if (!cursor.ok) return cursor;
@@ -173,7 +176,7 @@ async function listLocks(exchange: Exchange<"listLocks">, context: ApiContext): 
   return json({ items: items.map(lockShape), cursor: following, revision }, { headers: readHeaders(options, context) });
 }
 
-async function cancelWait(exchange: Exchange<"cancelWait">, context: ApiContext): Promise<Answer> {
+async function cancelWait(exchange: Exchange<"cancelWait">, context: Context): Promise<Answer> {
   const { path } = exchange;
   const ticket = toTicket(path.ticket);
   const cancelled = await executeForHolder<"lockCancel">(
@@ -185,7 +188,7 @@ async function cancelWait(exchange: Exchange<"cancelWait">, context: ApiContext)
   return json({ name: path.name, ticket, revision: cancelled.value.revision });
 }
 
-async function breakLock(exchange: Exchange<"breakLock">, context: ApiContext): Promise<Answer> {
+async function breakLock(exchange: Exchange<"breakLock">, context: Context): Promise<Answer> {
   const { path } = exchange;
   const options = { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) };
   const reason = commentOf(exchange.query.reason, "query/reason");
@@ -196,7 +199,7 @@ async function breakLock(exchange: Exchange<"breakLock">, context: ApiContext): 
   return json({ name: path.name, fence: broken.value.fence, revision: broken.value.revision });
 }
 
-async function askForRelease(exchange: Exchange<"askForRelease">, context: ApiContext): Promise<Answer> {
+async function askForRelease(exchange: Exchange<"askForRelease">, context: Context): Promise<Answer> {
   const { name } = exchange.path;
   const by = ownerOf(exchange.body.by);
   if (!by.ok) return by;

@@ -4,7 +4,7 @@
  */
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import type { Assembly } from "../../../api/assembly.ts";
+import type { Assembly } from "../../../api/app.ts";
 import type { AppResponse } from "../../../api/http/native-classes.ts";
 import { assert } from "../../../src/base/assert.ts";
 

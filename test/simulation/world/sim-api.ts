@@ -2,10 +2,9 @@
  * This file is the API of one simulated process: the real one around its service, with REST and watches, and no sockets. What it says and is
  * told is what would be on the wire; how long that takes and what of it is lost is for the caller to play.
  */
-import type { Assembly } from "../../../api/assembly.ts";
-import { assembleApi } from "../../../api/assembly.ts";
-import type { ApiLimits } from "../../../api/context.ts";
+import { type App, createApp } from "../../../api/app.ts";
 import { type Contract, createContract } from "../../../api/contract/contract.ts";
+import type { ApiLimits } from "../../../api/limits/defaults.ts";
 import type { Metrics } from "../../../api/metrics/registry.ts";
 import type { ApiPorts } from "../../../api/ports.ts";
 import { InboundBacklog } from "../../../api/watch/inbound-backlog.ts";
@@ -65,7 +64,7 @@ const noLogger = { debug: nothing, info: nothing, warn: nothing, error: nothing 
 /** The document, compiled once for all nodes of all runs. */
 let compiled: Contract | undefined;
 
-type Opened = { readonly assembly: Assembly; readonly clients: WatchClients; readonly backlog: InboundBacklog };
+type Opened = { readonly app: App; readonly clients: WatchClients; readonly backlog: InboundBacklog };
 
 /** The API of one process. */
 export class SimApi {
@@ -117,7 +116,7 @@ export class SimApi {
       later(() => {
         touched();
         if (!onGone.has(gone)) return;
-        hangUp = exchange(this.#open().assembly, { request, bytes }, (response) =>
+        hangUp = exchange(this.#open().app, { request, bytes }, (response) =>
           end(() => (response === null ? reject(resetConnection()) : resolve(response))),
         );
       });
@@ -150,8 +149,8 @@ export class SimApi {
       this.#sockets.add(pair);
       onGone.add(gone);
       pair.open(() => {
-        const { assembly, clients, backlog } = this.#open();
-        return assembly.context.closing() ? null : { clients, backlog };
+        const { app, clients, backlog } = this.#open();
+        return app.context.closing() ? null : { clients, backlog };
       });
     }
     return pair.client;
@@ -161,7 +160,7 @@ export class SimApi {
   shutDown(): void {
     if (this.#opened === null) return;
     this.#world.touched();
-    this.#opened.assembly.beginClosing();
+    this.#opened.app.beginClosing();
     this.#opened.clients.shutDown();
     for (const socket of [...this.#sockets]) socket.farewell();
   }
@@ -170,7 +169,7 @@ export class SimApi {
     if (this.#opened !== null) return this.#opened;
     const { service, ports, hostName, onInternalError } = this.#world;
     compiled ??= createContract(document);
-    const assembly = assembleApi({
+    const app = createApp({
       service,
       ports,
       document,
@@ -186,9 +185,9 @@ export class SimApi {
       hasPeerCertificate: false,
       onInternalError,
     });
-    const { context } = assembly;
+    const { context } = app;
     this.#opened = {
-      assembly,
+      app,
       clients: createWatchClients(context),
       backlog: new InboundBacklog(context.limits.watch.backlogBytesMax, ports.turns.soon),
     };

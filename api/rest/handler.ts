@@ -14,13 +14,13 @@ import {
   toRevision,
   type WriteOptions,
 } from "../../src/service/service.ts";
-import type { ApiContext } from "../context.ts";
+import type { RouteContext } from "../context.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
 import type { RateLimited } from "../contract/refused-request.ts";
-import type { Reply } from "../contract/reply.ts";
 import type { AppResponse } from "../http/native-classes.ts";
+import type { Reply } from "../http/reply.ts";
+import { jsonHeaders } from "../http/responder.ts";
 import { fewAtOnce } from "./few-at-once.ts";
-import { jsonHeaders } from "./respond.ts";
 
 type ReadQuery = { readonly consistency?: "linearizable" | "stale"; readonly minRevision?: number };
 
@@ -36,7 +36,7 @@ export function pageLimitOf(query: { readonly limit?: number }): number {
 }
 
 /** Says how many ms are left of the time for a request, which begins now; at least 1. */
-export function timeLeft(timeoutMs: number, { ports: { clock } }: ApiContext): () => number {
+export function timeLeft(timeoutMs: number, { ports: { clock } }: RouteContext): () => number {
   const endsAtMs = clock.monotonicMs() + timeoutMs;
   return () => Math.max(1, Math.round(endsAtMs - clock.monotonicMs()));
 }
@@ -64,7 +64,7 @@ export function readOptionsOf({
 }
 
 /** The flat headers of an answered read; a stale read also has its staleness. */
-export function readHeaders(options: ReadOptions, context: ApiContext): readonly string[] {
+export function readHeaders(options: ReadOptions, context: RouteContext): readonly string[] {
   const consistency = ["Keyhold-Consistency", options.consistency];
   if (options.consistency === "linearizable") return consistency;
   const { stalenessMs } = context.service.position();
@@ -91,7 +91,7 @@ export function readPosition(text: string): StorePosition {
 }
 
 /** An error of the service as a failed answer. */
-export function refuse(error: ServiceError | RateLimited, context: ApiContext): Result<never, Problem> {
+export function refuse(error: ServiceError | RateLimited, context: RouteContext): Result<never, Problem> {
   if (error.kind === "quotaExceeded") context.responder.noteFull();
   return err(serviceProblem(error, context.service.position().revision));
 }
@@ -113,9 +113,9 @@ export function json(
 }
 
 /** `handle` for a route whose requests may cause much more work than their size says. */
-export function heavy<Timed extends { readonly timeoutMs: number }>(
-  handle: (exchange: Timed, context: ApiContext) => Promise<Result<Reply, Problem>>,
-  context: ApiContext,
+export function heavy<Timed extends { readonly timeoutMs: number }, Context extends RouteContext>(
+  handle: (exchange: Timed, context: Context) => Promise<Result<Reply, Problem>>,
+  context: Context,
 ): (exchange: Timed) => Promise<Result<Reply, Problem>> {
   const inTurn = fewAtOnce(context.ports);
   return (exchange) => inTurn(exchange.timeoutMs, (timeoutMs) => handle({ ...exchange, timeoutMs }, context));

@@ -9,15 +9,14 @@ import helmet from "helmet";
 import { callerUriOf } from "../../src/security/tls/verified-callers.ts";
 import type { KeyholdService, Position } from "../../src/service/service.ts";
 import { type Refused, refusedAccess } from "../auth/denied-log.ts";
-import type { Logger } from "../context.ts";
-import type { Reply } from "../contract/reply.ts";
-import { corsLines } from "../http/cors.ts";
-import type { AppRequest, AppResponse } from "../http/native-classes.ts";
 import type { Metrics } from "../metrics/registry.ts";
-import type { ApiPorts } from "../ports.ts";
-import type { Answers } from "./answers.ts";
+import type { ApiPorts, Logger } from "../ports.ts";
+import type { Answers } from "../rest/answers.ts";
+import { corsLines } from "./cors.ts";
+import type { AppRequest, AppResponse } from "./native-classes.ts";
 import { addressOf } from "./origin.ts";
 import { quotaWarning } from "./quota-warning.ts";
+import type { Reply } from "./reply.ts";
 
 /** Writes the responses of one node. */
 export type Responder = {

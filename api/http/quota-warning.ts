@@ -3,7 +3,7 @@
  */
 import { Repeats } from "../../src/intake/repeats.ts";
 import type { NodeStatus } from "../../src/service/service.ts";
-import type { Logger } from "../context.ts";
+import type { Logger } from "../ports.ts";
 
 /** Milliseconds between two log lines: often enough to see that it lasts. */
 const quietMs = 30_000;

@@ -6,26 +6,26 @@ import type { Express, Request, Response } from "express";
 import { ok, type Result } from "../../src/base/result.ts";
 import { readinessOf } from "../../src/service/service.ts";
 import { callerOf } from "../auth/authenticate.ts";
-import type { ApiContext } from "../context.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { serviceProblem } from "../contract/problem.ts";
 import { rateLimited } from "../contract/refused-request.ts";
-import type { Reply } from "../contract/reply.ts";
 import type { AppResponse } from "../http/native-classes.ts";
+import type { Reply } from "../http/reply.ts";
 import { takeBytes } from "../http/request-body.ts";
 import { timeLimitOf } from "../http/request-timeout.ts";
 import { plainBytesMax } from "../rest/bulk-turns.ts";
-import { timeLeft } from "../rest/exchange-options.ts";
+import { timeLeft } from "../rest/handler.ts";
 import { unsupportedPrecondition } from "../rest/preconditions.ts";
+import type { EtcdContext } from "./call.ts";
 import { versions } from "./cluster.ts";
-import { type Fault, faultReply, refuseWith } from "./faults.ts";
+import { type Fault, faultReply, refuseWith } from "./errors.ts";
 import { type GatewayCall, gatewayCalls, jsonHeaders, signIn, unsupportedCall } from "./gateway.ts";
 
 /** Bytes of a request besides its values. */
 const fieldBytesMax = 16 * 1024;
 
 /** Adds the paths of the gateway to `app`. */
-export function bindEtcdFace(app: Express, context: ApiContext): void {
+export function bindEtcdFace(app: Express, context: EtcdContext, noLeaderAdvice: () => string | undefined): void {
   const bind = (path: string, asked: GatewayCall, callerOf: CallerOf): void => {
     const route = `/v3${path}`;
     app.post(route, async (request: Request, expressResponse: Response) => {
@@ -38,7 +38,7 @@ export function bindEtcdFace(app: Express, context: ApiContext): void {
   bind("/auth/authenticate", signIn, () => ok({ kind: "nobody" }));
   bind("/*call", unsupportedCall, callerOfToken);
   app.get("/health", (_request, response) => {
-    const { service, closing, noLeaderAdvice } = context;
+    const { service, closing } = context;
     const isReady = readinessOf(service.status(), { closing: closing(), noLeaderAdvice }).every((check) => check.ok);
     const reply = { status: isReady ? 200 : 503, headers: jsonHeaders, body: JSON.stringify({ health: String(isReady) }) };
     context.responder.send(response as unknown as AppResponse, reply);
@@ -49,7 +49,7 @@ export function bindEtcdFace(app: Express, context: ApiContext): void {
   });
 }
 
-type CallerOf = (request: Request, context: ApiContext, timeoutMs: number) => ReturnType<typeof callerOf>;
+type CallerOf = (request: Request, context: EtcdContext, timeoutMs: number) => ReturnType<typeof callerOf>;
 
 /** etcd's clients send the token alone; ours say `Bearer` before it. */
 const callerOfToken: CallerOf = (request, context, timeoutMs) => {
@@ -61,7 +61,7 @@ type Served = {
   readonly request: Request;
   readonly response: AppResponse;
   readonly callerOf: CallerOf;
-  readonly context: ApiContext;
+  readonly context: EtcdContext;
 };
 
 async function serve(asked: GatewayCall, served: Served): Promise<void> {

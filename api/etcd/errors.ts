@@ -4,7 +4,7 @@
 import { problems } from "../../openapi/generated/problems.ts";
 import { type Err, err } from "../../src/base/result.ts";
 import type { Problem, ProblemCode } from "../contract/problem.ts";
-import type { Reply } from "../contract/reply.ts";
+import type { Reply } from "../http/reply.ts";
 
 /** The codes of gRPC that are answered, each with the HTTP status that the gateway gives it. */
 const codes = {

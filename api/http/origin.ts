@@ -4,7 +4,6 @@
  */
 import type { IncomingMessage } from "node:http";
 import type { Origin } from "../../src/service/service.ts";
-import type { ApiContext } from "../context.ts";
 
 /** The header with the id of the node that forwarded a request. */
 export const forwardedBy = "keyhold-forwarded-by";
@@ -14,7 +13,10 @@ export const forwardedFor = "keyhold-forwarded-for";
 const claimedLengthMax = 100;
 
 /** From where a request came, for the audit trail and the log. */
-export function originOf(request: IncomingMessage, { responder }: Pick<ApiContext, "responder">): Origin {
+export function originOf(
+  request: IncomingMessage,
+  { responder }: { readonly responder: { requestIdOf(request: IncomingMessage): string } },
+): Origin {
   return { address: addressOf(request), requestId: responder.requestIdOf(request) };
 }
 

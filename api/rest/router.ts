@@ -6,20 +6,25 @@ import type { IncomingMessage } from "node:http";
 import type { Express, Request, Response } from "express";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type { Caller } from "../../src/service/service.ts";
-import { callerOf } from "../auth/authenticate.ts";
-import type { ApiContext } from "../context.ts";
-import type { BodyOf, Operation, OperationId, Parameters } from "../contract/contract.ts";
+import { type AuthContext, callerOf } from "../auth/authenticate.ts";
+import type { RouteContext } from "../context.ts";
+import type { BodyOf, Contract, Operation, OperationId, Parameters } from "../contract/contract.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { invalidByContract, type Problem, problemReply, serviceProblem, unsupportedMediaType } from "../contract/problem.ts";
 import { rateLimited } from "../contract/refused-request.ts";
-import type { Reply } from "../contract/reply.ts";
 import { noteSpelling } from "../contract/spelling.ts";
 import { isUtf8Charset, mediaTypeOf, valueKindOf } from "../contract/wire-format.ts";
 import type { AppResponse } from "../http/native-classes.ts";
+import type { Reply } from "../http/reply.ts";
 import { type BodySize, takeBytes } from "../http/request-body.ts";
 import { timeLimitOf } from "../http/request-timeout.ts";
+import type { FlowControl } from "../limits/flow-control.ts";
 import { plainBytesMax } from "./bulk-turns.ts";
 import { unsupportedPrecondition } from "./preconditions.ts";
+
+export type RouterContext = RouteContext &
+  AuthContext &
+  Pick<FlowControl, "answers" | "bodies" | "budgets" | "bulkTurns" | "shedding"> & { readonly contract: Contract };
 
 /** A request whose parameters and body satisfy the document. */
 export type Exchange<Id extends OperationId> = Parameters<Id> & {
@@ -60,7 +65,7 @@ export type Router = {
 };
 
 /** A router over `app`. */
-export function createRouter(app: Express, context: ApiContext): Router {
+export function createRouter(app: Express, context: RouterContext): Router {
   const bound = new Set<OperationId>();
   return {
     bound,
@@ -86,7 +91,7 @@ type Route<Id extends OperationId> = {
   readonly operation: Operation<Id>;
   readonly handler: Handler<Id>;
   readonly options: RouteOptions;
-  readonly context: ApiContext;
+  readonly context: RouterContext;
 };
 
 /** Answers one request. A read whose answer finds no room is made again once there is some; nothing large is kept meanwhile. */

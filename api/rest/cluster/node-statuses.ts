@@ -2,9 +2,9 @@
  * This file asks all members how each sees itself, for people who want to see the cluster and can reach one node of it.
  */
 import type { MemberStatus } from "../../../src/service/service.ts";
-import type { ApiContext } from "../../context.ts";
+import type { RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
-import { clusterShape } from "../../contract/wire-format.ts";
+import { clusterShape, type NodeFacts } from "../../contract/wire-format.ts";
 
 type NodeView = Schemas["ClusterNodes"]["nodes"][number];
 
@@ -17,13 +17,16 @@ const freshMs = 500;
 type Credentials = Readonly<Record<string, string>>;
 
 /** Makes the question: it resolves with all members, those that do not answer without a status. */
-export function createNodeViews(context: ApiContext): (credentials: Credentials) => Promise<readonly NodeView[]> {
+export function createNodeViews(
+  context: RouteContext,
+  facts: NodeFacts,
+): (credentials: Credentials) => Promise<readonly NodeView[]> {
   const { clock } = context.ports;
   let last: { readonly askedAtMs: number; readonly views: Promise<readonly NodeView[]> } | undefined;
   return (credentials) => {
     const nowMs = clock.monotonicMs();
     if (last !== undefined && nowMs - last.askedAtMs < freshMs) return last.views;
-    const asked = { askedAtMs: nowMs, views: askAll(context, credentials) };
+    const asked = { askedAtMs: nowMs, views: askAll(context, facts, credentials) };
     last = asked;
     asked.views.catch(() => {
       // An error of ours, which the one who asked is told; the next one asks anew.
@@ -33,8 +36,8 @@ export function createNodeViews(context: ApiContext): (credentials: Credentials)
   };
 }
 
-async function askAll(context: ApiContext, credentials: Credentials): Promise<readonly NodeView[]> {
-  const own = clusterShape(context.service.status(), context);
+async function askAll(context: RouteContext, facts: NodeFacts, credentials: Credentials): Promise<readonly NodeView[]> {
+  const own = clusterShape(context.service.status(), facts);
   const views = context.service.status().members.map(async (member): Promise<NodeView> => {
     const { id, kind, address } = member;
     const status = id === own.nodeId ? own : await ask(context, member, { clusterId: own.clusterId, credentials });
@@ -44,7 +47,7 @@ async function askAll(context: ApiContext, credentials: Credentials): Promise<re
 }
 
 async function ask(
-  { ports }: ApiContext,
+  { ports }: RouteContext,
   { id, address, kind, version }: MemberStatus,
   { clusterId, credentials }: { readonly clusterId: string; readonly credentials: Credentials },
 ): Promise<Schemas["ClusterStatus"] | null> {

@@ -1,0 +1,138 @@
+/**
+ * This file is the overview of REST: what happens to a request, in order. Position, security and request-id
+ * headers are not here: the responder puts them on every answer (respond.ts).
+ */
+
+import type { ErrorRequestHandler, Express, Request, RequestHandler, Response } from "express";
+import { assert } from "../../src/base/assert.ts";
+import type { Diagnostics, Shutdown } from "../context.ts";
+import { normaliseKeyPath } from "../contract/key-path.ts";
+import { internalProblem, invalidRequest, methodNotAllowed, notFound, type Problem, problemReply } from "../contract/problem.ts";
+import type { NodeFacts } from "../contract/wire-format.ts";
+import { type AppResponse, isForSocket } from "../http/native-classes.ts";
+import type { FlowControl } from "../limits/flow-control.ts";
+import { bindBatchRoute } from "./batches/batch-routes.ts";
+import { bindTransactionRoute } from "./batches/transaction-route.ts";
+import { bindClusterRoutes } from "./cluster/cluster-routes.ts";
+import { bindIdentityRoutes } from "./cluster/identity-routes.ts";
+import { bindOpsRoutes, type OpsInfo } from "./cluster/ops-routes.ts";
+import { bindSnapshotRoute } from "./cluster/snapshot-route.ts";
+import { bindAddRoute } from "./config/add-route.ts";
+import { bindApproveRoute } from "./config/approve-route.ts";
+import { bindBarrierRoute } from "./config/barrier-route.ts";
+import { bindConfigRoutes } from "./config/config-routes.ts";
+import { bindDumpRoute } from "./config/dump-route.ts";
+import { bindHistoryRoutes } from "./config/history-routes.ts";
+import { bindPatchRoute } from "./config/patch-route.ts";
+import { bindPrefixDelete } from "./config/prefix-delete.ts";
+import { bindPrefixRollback } from "./config/prefix-rollback.ts";
+import { bindResolveRoute } from "./config/resolve-route.ts";
+import { bindRolloutRoutes } from "./config/rollout-routes.ts";
+import { bindAuditRoute } from "./events/audit-route.ts";
+import { bindChangesRoute } from "./events/changes-route.ts";
+import { bindElectionRoutes } from "./locks/election-routes.ts";
+import { bindLeaseRoutes } from "./locks/lease-routes.ts";
+import { bindLockRoutes } from "./locks/lock-routes.ts";
+import { createRouter, expressPath, type RouterContext } from "./router.ts";
+
+const upgradeMissing =
+  "This path accepts only WebSocket connections. If there is a proxy, it must pass the Upgrade and Connection headers.";
+
+type Context = RouterContext & Diagnostics & Shutdown & FlowControl;
+type FallbackContext = Pick<RouterContext, "responder" | "contract"> & Diagnostics;
+
+/** Binds every operation of the OpenAPI spec. Express tries routes in order, so the most frequent come first. */
+export function bindRestRoutes(app: Express, context: Context, node: NodeFacts & OpsInfo): void {
+  app.disable("x-powered-by");
+  app.disable("etag");
+  app.set("trust proxy", false);
+  app.set("query parser", false);
+  app.enable("strict routing");
+  app.enable("case sensitive routing");
+
+  app.use(keyPaths(context));
+
+  const router = createRouter(app, context);
+  bindConfigRoutes(router, context);
+  bindPatchRoute(router, context);
+  bindAddRoute(router, context);
+  bindResolveRoute(router, context);
+  bindBatchRoute(router, context);
+  bindTransactionRoute(router, context);
+  bindLockRoutes(router, context);
+  bindLeaseRoutes(router, context);
+  bindElectionRoutes(router, context);
+  bindBarrierRoute(router, context);
+  bindRolloutRoutes(router, context);
+  bindApproveRoute(router, context);
+  bindHistoryRoutes(router, context);
+  bindPrefixDelete(router, context);
+  bindPrefixRollback(router, context);
+  bindDumpRoute(router, context);
+  bindClusterRoutes(router, context, node);
+  bindIdentityRoutes(router, context);
+  bindAuditRoute(router, context);
+  bindSnapshotRoute(router, context);
+  bindChangesRoute(router, context);
+  bindOpsRoutes(router, context, node);
+  for (const { id } of context.contract.operations) assert(router.bound.has(id), `operation ${id} has no route`);
+}
+
+/** Binds the responses 405, 404 and 500. Call it after all other routes are bound. */
+export function bindFallbacks(app: Express, context: FallbackContext): void {
+  for (const [template, methods] of methodsByTemplate(context)) {
+    app.route(expressPath(template)).all((request, response) => {
+      respond(context, response, methodNotAllowed(request.method, methods));
+    });
+  }
+  app.use((request, response) => {
+    const lostUpgrade = isForSocket(request) && request.url.includes("transport=websocket");
+    respond(context, response, lostUpgrade ? invalidRequest(upgradeMissing, "header/Upgrade") : notFound(request.path));
+  });
+  app.use(lastResort(context));
+}
+
+/** Turns keys in paths into one segment each. */
+function keyPaths(context: FallbackContext): RequestHandler {
+  return (request, response, next) => {
+    const url = normaliseKeyPath(request.method, request.url);
+    if (!url.ok) {
+      respond(context, response, invalidRequest(url.error, "path"));
+      return;
+    }
+    request.url = url.value;
+    request.originalUrl = url.value;
+    next();
+  };
+}
+
+/** Answers errors that were thrown rather than returned with `internal`, and logs them. */
+function lastResort(context: FallbackContext): ErrorRequestHandler {
+  return (error: unknown, request: Request, response: Response, _next) => {
+    if (error instanceof URIError) {
+      respond(context, response, invalidRequest("The path is not valid percent-encoded UTF-8.", "path"));
+      return;
+    }
+    context.logger.error(
+      { err: error, method: request.method, route: (response as unknown as AppResponse).route },
+      "request failed",
+    );
+    if (response.headersSent) response.destroy();
+    else respond(context, response, internalProblem());
+    context.onInternalError(error);
+  };
+}
+
+function respond(context: FallbackContext, response: Response, problem: Problem): void {
+  context.responder.send(response as unknown as AppResponse, problemReply(problem));
+}
+
+/** The methods of each path; HEAD comes with GET. */
+function methodsByTemplate(context: FallbackContext): ReadonlyMap<string, readonly string[]> {
+  const found = new Map<string, string[]>();
+  for (const { template, method } of context.contract.operations) {
+    const methods = found.get(template) ?? [];
+    found.set(template, [...methods, ...(method === "GET" ? ["GET", "HEAD"] : [method])]);
+  }
+  return found;
+}
