@@ -22,12 +22,6 @@
 import { Buffer } from "node:buffer";
 import { hash } from "node:crypto";
 import { unreachable } from "../base/assert.ts";
-import { isForAudit } from "../machine/audit.ts";
-import type { Command, CommandBody, NewCommand } from "../machine/command.ts";
-import { labelBytesMax, nameBytesMax, renewalsMax, requestIdBytesMax, valueBytesMax } from "../machine/limits.ts";
-import { toRevision } from "../machine/types.ts";
-import { hasOptionalFields } from "../machine/versions.ts";
-import { toLogIndex } from "../raft/types.ts";
 import {
   type ByteReader,
   type ByteWriter,
@@ -40,7 +34,9 @@ import {
   takeEnd,
   takeFlag,
   writtenBytes,
-} from "./byte-cursor.ts";
+} from "../base/byte-cursor.ts";
+import { isAudited } from "../machine/audit.ts";
+import type { Command, CommandBody, NewCommand } from "../machine/command.ts";
 import {
   anyCount,
   commandFrom,
@@ -58,7 +54,11 @@ import {
   takeLeaseId,
   takeName,
   takeTextOrNull,
-} from "./command-fields.ts";
+} from "../machine/commands/fields.ts";
+import { labelBytesMax, nameBytesMax, renewalsMax, requestIdBytesMax, valueBytesMax } from "../machine/limits.ts";
+import { toRevision } from "../machine/types.ts";
+import { hasOptionalFields } from "../machine/versions.ts";
+import { toLogIndex } from "../raft/types.ts";
 import {
   putAdd,
   putChecked,
@@ -168,7 +168,7 @@ export function encodeCommand({ caller, request, origin, checked, body }: NewCom
   if (request !== null) putRequest(writer, { id: request.id, fingerprint: digest, since: request.since });
   if (caller !== null) putCredential(writer, caller);
   if (checked !== undefined) putChecked(writer, checked);
-  if (origin !== undefined && isForAudit(body)) putOrigin(writer, origin);
+  if (origin !== undefined && isAudited(body)) putOrigin(writer, origin);
   const bytes = writtenBytes(writer);
   if (bytes.byteLength > commandBytesMax) throw tooLong();
   return writer === shared ? Buffer.from(bytes) : bytes;
@@ -196,7 +196,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
     const caller =
       principal === null ? null : { kind: "principal" as const, name: principal, credential: takeCredential(reader) };
     const checked = isChecked ? { checked: takeChecked(reader) } : undefined;
-    const origin = isAtEnd(reader) || !isForAudit(body) ? undefined : { origin: takeOrigin(reader) };
+    const origin = isAtEnd(reader) || !isAudited(body) ? undefined : { origin: takeOrigin(reader) };
     takeEnd(reader);
     return { request, caller, ...checked, ...origin, body };
   });

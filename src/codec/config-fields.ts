@@ -1,17 +1,9 @@
 /**
  * This file writes and reads what commands hold of config: puts, preconditions, and transactions.
  */
+
+import { type ByteReader, type ByteWriter, putFlag, takeFlag, textRoom } from "../base/byte-cursor.ts";
 import type { Checked, CommandBody, Condition, Guard, Precondition, RangeDelete, Write } from "../machine/command.ts";
-import {
-  commentBytesMax,
-  conditionsMax,
-  labelBytesMax,
-  nameBytesMax,
-  transactionWritesMax,
-  valueBytesMax,
-} from "../machine/limits.ts";
-import { toFence, toRevision } from "../machine/types.ts";
-import { type ByteReader, type ByteWriter, putFlag, takeFlag, textRoom } from "./byte-cursor.ts";
 import {
   anyCount,
   MalformedCommand,
@@ -31,7 +23,16 @@ import {
   takeSigned,
   takeTextOrNull,
   takeValue,
-} from "./command-fields.ts";
+} from "../machine/commands/fields.ts";
+import {
+  commentBytesMax,
+  conditionsMax,
+  labelBytesMax,
+  nameBytesMax,
+  transactionWritesMax,
+  valueBytesMax,
+} from "../machine/limits.ts";
+import { toFence, toRevision } from "../machine/types.ts";
 
 // The place in a list is what is written: append only.
 const preconditionKinds = ["none", "absent", "exists", "modRevision"] as const satisfies readonly Precondition["kind"][];

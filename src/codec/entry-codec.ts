@@ -5,22 +5,6 @@
  * the place after which they stand.
  */
 import { InvariantViolation, unreachable } from "../base/assert.ts";
-import { clusterTimeMsMax, membershipFault, receivedIndexMax, termMax, wallTimeMsMax } from "../raft/ceilings.ts";
-import {
-  type Entry,
-  isNodeId,
-  type LogIndex,
-  type MemberAddress,
-  type Membership,
-  type NodeId,
-  type Payload,
-  type Proposal,
-  type ProposalId,
-  type Term,
-  toClusterTimeMs,
-  toLogIndex,
-  toTerm,
-} from "../raft/types.ts";
 import {
   type ByteReader,
   type ByteWriter,
@@ -39,7 +23,23 @@ import {
   takeNumber,
   takeText,
   textRoom,
-} from "./byte-cursor.ts";
+} from "../base/byte-cursor.ts";
+import { clusterTimeMsMax, membershipFault, receivedIndexMax, termMax, wallTimeMsMax } from "../raft/ceilings.ts";
+import {
+  type Entry,
+  isNodeId,
+  type LogIndex,
+  type MemberAddress,
+  type Membership,
+  type NodeId,
+  type Payload,
+  type Proposal,
+  type ProposalId,
+  type Term,
+  toClusterTimeMs,
+  toLogIndex,
+  toTerm,
+} from "../raft/types.ts";
 
 // These numbers are the wire: never reused, never changed.
 const payloadCodes = {

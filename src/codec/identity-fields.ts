@@ -2,20 +2,10 @@
  * This file writes and reads what commands hold of identity: who asks, and what is granted to whom.
  */
 
+import { type ByteReader, type ByteWriter, putFlag, takeFlag } from "../base/byte-cursor.ts";
 import type { Origin } from "../machine/audit.ts";
 import { type Credential, type Grant, type PrincipalCaller, resourceKinds, verbs } from "../machine/caller.ts";
 import type { CommandBody } from "../machine/command.ts";
-import {
-  addressBytesMax,
-  grantsPerRoleMax,
-  identityNameBytesMax,
-  labelBytesMax,
-  leasesMax,
-  nameBytesMax,
-  requestIdBytesMax,
-  rolesPerPrincipalMax,
-} from "../machine/limits.ts";
-import { type ByteReader, type ByteWriter, putFlag, takeFlag } from "./byte-cursor.ts";
 import {
   anyCount,
   MalformedCommand,
@@ -30,7 +20,17 @@ import {
   takeKind,
   takeName,
   takeTextOrNull,
-} from "./command-fields.ts";
+} from "../machine/commands/fields.ts";
+import {
+  addressBytesMax,
+  grantsPerRoleMax,
+  identityNameBytesMax,
+  labelBytesMax,
+  leasesMax,
+  nameBytesMax,
+  requestIdBytesMax,
+  rolesPerPrincipalMax,
+} from "../machine/limits.ts";
 
 // The place in a list is what is written: append only.
 const credentialKinds = ["token", "certificate", "jwt"] as const satisfies readonly Credential["kind"][];

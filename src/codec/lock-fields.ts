@@ -2,19 +2,8 @@
  * This file writes and reads what commands hold of locks.
  */
 import { unreachable } from "../base/assert.ts";
+import { type ByteReader, type ByteWriter, putByte } from "../base/byte-cursor.ts";
 import type { CommandBody } from "../machine/command.ts";
-import {
-  commentBytesMax,
-  holdersMax,
-  labelBytesMax,
-  leaseTtlMsMax,
-  leaseTtlMsMin,
-  locksTogetherMax,
-  nameBytesMax,
-  waitMsMax,
-} from "../machine/limits.ts";
-import { type LeaseChoice, toFence, toTicket } from "../machine/types.ts";
-import { type ByteReader, type ByteWriter, putByte } from "./byte-cursor.ts";
 import {
   anyCount,
   MalformedCommand,
@@ -27,7 +16,18 @@ import {
   takeLeaseId,
   takeName,
   takeTextOrNull,
-} from "./command-fields.ts";
+} from "../machine/commands/fields.ts";
+import {
+  commentBytesMax,
+  holdersMax,
+  labelBytesMax,
+  leaseTtlMsMax,
+  leaseTtlMsMin,
+  locksTogetherMax,
+  nameBytesMax,
+  waitMsMax,
+} from "../machine/limits.ts";
+import { type LeaseChoice, toFence, toTicket } from "../machine/types.ts";
 
 // The place in a list is what is written: append only.
 const leaseKinds = ["existing", "own"] as const satisfies readonly LeaseChoice["kind"][];

@@ -2,10 +2,10 @@
  * This file writes and reads the fields that some kinds of commands got later. They follow the others, and only where one of them is
  * given, so every other command has the bytes that it always had.
  */
+
+import type { ByteReader, ByteWriter } from "../base/byte-cursor.ts";
+import { putFlag, takeFlag } from "../base/byte-cursor.ts";
 import type { CommandBody } from "../machine/command.ts";
-import { commentBytesMax, lockDelayMsMax, requestIdBytesMax } from "../machine/limits.ts";
-import type { ByteReader, ByteWriter } from "./byte-cursor.ts";
-import { putFlag, takeFlag } from "./byte-cursor.ts";
 import {
   MalformedCommand,
   putBounded,
@@ -14,7 +14,8 @@ import {
   takeBounded,
   takeBoundedText,
   takeTextOrNull,
-} from "./command-fields.ts";
+} from "../machine/commands/fields.ts";
+import { commentBytesMax, lockDelayMsMax, requestIdBytesMax } from "../machine/limits.ts";
 import { putGuard, takeGuard } from "./config-fields.ts";
 
 const reason = { min: 1, max: commentBytesMax };

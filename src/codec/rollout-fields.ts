@@ -1,19 +1,9 @@
 /**
  * This file writes and reads what commands hold of rollouts.
  */
+
+import { type ByteReader, type ByteWriter, putFlag, takeFlag } from "../base/byte-cursor.ts";
 import type { CommandBody } from "../machine/command.ts";
-import {
-  commentBytesMax,
-  labelBytesMax,
-  nameBytesMax,
-  rolloutBytesMax,
-  rolloutLabelsMax,
-  rolloutStepMsMax,
-  rolloutStepsMax,
-} from "../machine/limits.ts";
-import { isReserved } from "../machine/rule-keys.ts";
-import type { RolloutPlan } from "../machine/types.ts";
-import { type ByteReader, type ByteWriter, putFlag, takeFlag } from "./byte-cursor.ts";
 import {
   MalformedCommand,
   putBounded,
@@ -28,7 +18,18 @@ import {
   takeName,
   takeTextOrNull,
   takeValue,
-} from "./command-fields.ts";
+} from "../machine/commands/fields.ts";
+import {
+  commentBytesMax,
+  labelBytesMax,
+  nameBytesMax,
+  rolloutBytesMax,
+  rolloutLabelsMax,
+  rolloutStepMsMax,
+  rolloutStepsMax,
+} from "../machine/limits.ts";
+import { isReserved } from "../machine/rule-keys.ts";
+import type { RolloutPlan } from "../machine/types.ts";
 import { putPrecondition, takePrecondition } from "./config-fields.ts";
 
 type RolloutBody = Extract<CommandBody, { readonly kind: "rolloutStart" | "rolloutEnd" }>;

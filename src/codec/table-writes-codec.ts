@@ -1,6 +1,6 @@
 // The rows that a migrated log entry writes: a count, then for each row its table, its key, its record as JSON
 // (null for a deletion), and the bytes of its value if it is a version of a key.
-import { type TableWrite, tableNames } from "../machine/state/tables.ts";
+
 import {
   createReader,
   createWriter,
@@ -11,8 +11,9 @@ import {
   takeBytes,
   takeInteger,
   writtenBytes,
-} from "./byte-cursor.ts";
-import { MalformedCommand } from "./command-fields.ts";
+} from "../base/byte-cursor.ts";
+import { MalformedCommand } from "../machine/commands/fields.ts";
+import { type TableWrite, tableNames } from "../machine/state/tables.ts";
 
 export function encodeTableWrites(writes: readonly TableWrite[]): Uint8Array {
   const parts = writes.flatMap(({ table, key, record }) => {

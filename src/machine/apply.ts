@@ -10,7 +10,7 @@ import type { Entry, Payload } from "../raft/types.ts";
 import { allRights } from "./caller.ts";
 import type { ChangeBatch } from "./change.ts";
 import type { Command, CommandBody, Outcome } from "./command.ts";
-import { configAdd, configDelete, configPut, presentKey } from "./commands/config-commands.ts";
+import { configAdd, configDelete, configPut, currentVersion } from "./commands/config-commands.ts";
 import { expire } from "./commands/expiry.ts";
 import { historyCompact, historyPin } from "./commands/history-commands.ts";
 import {
@@ -44,7 +44,7 @@ import { compact } from "./config/compaction.ts";
 import { countForPolicies } from "./config/policies.ts";
 import { schemaRefusal } from "./config/schemas.ts";
 import { authorize } from "./identity/authorize.ts";
-import { commandTouches } from "./identity/touches.ts";
+import { commandPermissions } from "./identity/permissions.ts";
 import { type Draft, newDraft } from "./state/draft.ts";
 import { metaKey } from "./state/keys.ts";
 import { forgetRequests, ownRequest, recallRequest, rememberRequest, waitingTicket } from "./state/requests.ts";
@@ -131,7 +131,7 @@ function answerCaller(draft: Draft, command: Command): Outcome {
   const { caller, body } = command;
   draft.asked = command;
   if (caller === null) return answerOnce(draft, command, undefined);
-  const authorized = authorize(draft.tables, { caller, wallTimeMs: draft.wallTimeMs, touches: commandTouches(body) });
+  const authorized = authorize(draft.tables, { caller, wallTimeMs: draft.wallTimeMs, required: commandPermissions(body) });
   if (!authorized.ok) return answerOnce(draft, command, authorized);
   draft.rights = authorized.value;
   const outcome = answerOnce(draft, command, undefined);
@@ -157,7 +157,7 @@ function answerOnce(draft: Draft, command: Command, refused: Outcome | undefined
 
 function runChecked(draft: Draft, command: Command, requestId: string | null): Outcome {
   // A key whose lease is due is deleted first, so that a check of the sum against its schema counts as outdated.
-  if (command.body.kind === "configAdd") presentKey(draft, command.body.key);
+  if (command.body.kind === "configAdd") currentVersion(draft, command.body.key);
   const refusal = schemaRefusal(draft, command);
   return refusal === undefined ? run(draft, command.body, requestId) : err(refusal);
 }

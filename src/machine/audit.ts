@@ -41,7 +41,7 @@ export type Actor = {
 };
 
 /** What was done. */
-export type Deed = {
+export type AuditEvent = {
   readonly action: AuditAction;
   /** The name of the role, principal or lock, or the id of the token, lease, member or store. */
   readonly target: string;
@@ -51,7 +51,7 @@ export type Deed = {
 
 /** A record as it is stored. */
 export type AuditRecord = Actor &
-  Omit<Deed, "action"> & {
+  Omit<AuditEvent, "action"> & {
     /** `asked`: a change of members that somebody has asked for, under `askedKey`. */
     readonly action: AuditAction | "asked";
     /** Unix time of the leader. */
@@ -65,7 +65,7 @@ const auditedKinds: ReadonlySet<CommandBody["kind"]> = new Set([
 ]);
 
 /** Whether a command says from where it was sent, for the trail. Releases and cancels do not: they are many, and rarely told of. */
-export function isForAudit({ kind }: CommandBody): boolean {
+export function isAudited({ kind }: CommandBody): boolean {
   return auditedKinds.has(kind);
 }
 

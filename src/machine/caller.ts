@@ -25,7 +25,7 @@ export function nameOfScope(scope: Scope): string {
 /** Something that may be done to everything in its scope. There are no grants that forbid. */
 export type Grant = { readonly kind: ResourceKind; readonly verbs: readonly Verb[] } & Scope;
 /** Something that is about to be done. */
-export type Touch = { readonly kind: ResourceKind; readonly verb: Verb } & Scope;
+export type Permission = { readonly kind: ResourceKind; readonly verb: Verb } & Scope;
 
 /** How a principal has proven itself. */
 export type Credential =

@@ -4,7 +4,7 @@
 
 import type { Result } from "../base/result.ts";
 import type { AuditAction, AuditRecord } from "./audit.ts";
-import type { AccessRefusal, Grant, RoleRecord, TokenRecord, Touch } from "./caller.ts";
+import type { AccessRefusal, Grant, Permission, RoleRecord, TokenRecord } from "./caller.ts";
 import type { ChangeBatch } from "./change.ts";
 import type { RangeDelete, Refusal } from "./command.ts";
 import type { PastVersion } from "./config/history.ts";
@@ -63,7 +63,7 @@ export type Query =
   /** Who the caller is, and what it may do. */
   | { readonly kind: "self" }
   /** Whether the caller may do something. */
-  | { readonly kind: "permission"; readonly touch: Touch };
+  | { readonly kind: "permission"; readonly touch: Permission };
 
 /** A key and its version at the revision asked for. */
 export type ConfigEntry = { readonly key: string; readonly record: ConfigRecord };

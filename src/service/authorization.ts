@@ -4,10 +4,17 @@
 import { Buffer } from "node:buffer";
 import { hash, timingSafeEqual } from "node:crypto";
 import { err, ok, type Result } from "../base/result.ts";
-import { type AccessRefusal, type Caller, isTrusted, type PrincipalCaller, type Rights, type Touch } from "../machine/caller.ts";
+import {
+  type AccessRefusal,
+  type Caller,
+  isTrusted,
+  type Permission,
+  type PrincipalCaller,
+  type Rights,
+} from "../machine/caller.ts";
 import type { CommandBody, HolderCommand } from "../machine/command.ts";
-import { authorize, judge } from "../machine/identity/authorize.ts";
-import { clusterTouches, commandTouches } from "../machine/identity/touches.ts";
+import { authorize, checkPermissions } from "../machine/identity/authorize.ts";
+import { clusterPermissions, commandPermissions } from "../machine/identity/permissions.ts";
 import { namesUsable } from "../machine/reads/lookups.ts";
 import { readMeta } from "../machine/state/meta.ts";
 import type { TableReader } from "../machine/state/tables.ts";
@@ -74,19 +81,19 @@ export class Authorizer {
   }
 
   /** The rights of the caller, if they cover all that is touched. */
-  rights(caller: Caller, touches: readonly Touch[]): Result<Rights, AccessRefusal> {
+  rights(caller: Caller, touches: readonly Permission[]): Result<Rights, AccessRefusal> {
     const known = this.#known.get(caller);
-    if (known !== undefined && this.stillCounts(known)) return judge(known.rights, touches);
+    if (known !== undefined && this.stillCounts(known)) return checkPermissions(known.rights, touches);
     const checked = this.checkedNow(caller);
-    const found = authorize(this.#tables, { caller, touches: [], wallTimeMs: this.#clock.wallTimeMs() });
+    const found = authorize(this.#tables, { caller, required: [], wallTimeMs: this.#clock.wallTimeMs() });
     if (!found.ok) return found;
     this.#known.set(caller, { ...checked, rights: found.value });
-    return judge(found.value, touches);
+    return checkPermissions(found.value, touches);
   }
 
   /** Whether the caller may ask for a command, by this node's state. */
   allows(caller: Caller, command: CommandBody): boolean {
-    return isTrusted(caller) || this.rights(caller, commandTouches(command)).ok;
+    return isTrusted(caller) || this.rights(caller, commandPermissions(command)).ok;
   }
 
   /** Goes on with a command that the caller may ask for, in the time that is left. Apply checks it again. */
@@ -96,7 +103,7 @@ export class Authorizer {
     goOn: (options: Options) => Promise<Result<Value, ServiceError>>,
   ): Promise<Result<Value, ServiceError>> {
     if (isTrusted(options.caller)) return goOn(options);
-    const touches = commandTouches(command);
+    const touches = commandPermissions(command);
     const look = () => this.rights(options.caller, touches);
     if (look().ok) return goOn(options);
     const deadlineMs = this.#clock.monotonicMs() + options.timeoutMs;
@@ -114,7 +121,7 @@ export class Authorizer {
     goOn: (options: CallOptions) => Promise<Result<Value, ServiceError>>,
   ): Promise<Result<Value, ServiceError>> {
     const answer = await this.whenAllowed(command, options, goOn);
-    const rights = this.rights(options.caller, commandTouches(command));
+    const rights = this.rights(options.caller, commandPermissions(command));
     // A refusal that is not certain yet must not take the place of the reason why it is not.
     return rights.ok || (!answer.ok && answer.error.kind !== "schemaViolation") ? answer : rights;
   }
@@ -158,7 +165,7 @@ export class Authorizer {
 
   /** Whether the caller may change the cluster. Where that cannot be found out there is no leader to change it either. */
   async mayChangeCluster(options: CallOptions): Promise<Result<Rights, NotBegun>> {
-    const found = await this.caughtUp(options, () => this.rights(options.caller, clusterTouches("change")));
+    const found = await this.caughtUp(options, () => this.rights(options.caller, clusterPermissions("change")));
     if (found.ok) return found;
     const { error } = found;
     return err(error.kind === "noLeader" || error.kind === "overloaded" ? { kind: "notLeader", leaderId: null } : error);

@@ -8,7 +8,7 @@ import { err, ok, type Result } from "../base/result.ts";
 import type { AccessRefusal, Caller } from "../machine/caller.ts";
 import type { WatchTarget } from "../machine/change.ts";
 import type { Answers, CommandBody, OutcomeOf } from "../machine/command.ts";
-import { clusterTouches } from "../machine/identity/touches.ts";
+import { clusterPermissions } from "../machine/identity/permissions.ts";
 import type { Query, QueryAnswers } from "../machine/query.ts";
 import { readMeta } from "../machine/state/meta.ts";
 import type { Revision } from "../machine/types.ts";
@@ -317,7 +317,7 @@ export class KeyholdNode implements KeyholdService {
   readonly catchUp: KeyholdService["catchUp"] = (options) => this.#access.catchUp(options);
 
   statusFor({ caller }: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal> {
-    const rights = this.#access.rights(caller, clusterTouches("look"));
+    const rights = this.#access.rights(caller, clusterPermissions("look"));
     return rights.ok ? ok(this.status()) : rights;
   }
 

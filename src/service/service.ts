@@ -17,7 +17,7 @@ import type { TransferProgress } from "../replica/snapshots/snapshot-transfer.ts
 import type { OverloadLimit } from "./overload-limit.ts";
 
 export type { Origin } from "../machine/audit.ts";
-export { type AccessRefusal, anyone, type Caller, type Grant, type Touch, thisNode } from "../machine/caller.ts";
+export { type AccessRefusal, anyone, type Caller, type Grant, type Permission, thisNode } from "../machine/caller.ts";
 export type { Change, ChangeBatch, WatchTarget } from "../machine/change.ts";
 export type {
   Answers,

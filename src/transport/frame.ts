@@ -6,7 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
-import { MalformedBytes } from "../codec/byte-cursor.ts";
+import { MalformedBytes } from "../base/byte-cursor.ts";
 
 /** Bytes of a frame's header: the length of the payload and its checksum. */
 export const frameHeaderBytes = 8;

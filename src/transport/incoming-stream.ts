@@ -3,7 +3,7 @@
  * confirms that they were read. Any fault ends this stream and nothing else.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { MalformedBytes } from "../codec/byte-cursor.ts";
+import { MalformedBytes } from "../base/byte-cursor.ts";
 import type { Message, NodeId } from "../raft/types.ts";
 import type { Claim } from "./claim.ts";
 import { createFrameReader, readFrames } from "./frame.ts";

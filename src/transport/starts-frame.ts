@@ -19,7 +19,7 @@ import {
   takeText,
   textRoom,
   writtenBytes,
-} from "../codec/byte-cursor.ts";
+} from "../base/byte-cursor.ts";
 import { isNodeId, type NodeId } from "../raft/types.ts";
 import { type Claim, isClaim, type SelfClaim } from "./claim.ts";
 import { frameHeaderBytes, sealFrame } from "./frame.ts";

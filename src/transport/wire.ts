@@ -24,7 +24,7 @@ import {
   takeText,
   textRoom,
   writtenBytes,
-} from "../codec/byte-cursor.ts";
+} from "../base/byte-cursor.ts";
 import {
   entriesRoom,
   proposalsRoom,

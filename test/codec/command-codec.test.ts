@@ -4,11 +4,11 @@
  */
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { createWriter, putByte, putBytes, putInteger, putText, writtenBytes } from "../../src/codec/byte-cursor.ts";
+import { createWriter, putByte, putBytes, putInteger, putText, writtenBytes } from "../../src/base/byte-cursor.ts";
 import { commandBytesMax, decodeCommand, encodeCommand } from "../../src/codec/command-codec.ts";
-import { MalformedCommand } from "../../src/codec/command-fields.ts";
-import { isForAudit } from "../../src/machine/audit.ts";
+import { isAudited } from "../../src/machine/audit.ts";
 import type { CommandBody, CommandName, NewCommand } from "../../src/machine/command.ts";
+import { MalformedCommand } from "../../src/machine/commands/fields.ts";
 import { toRevision } from "../../src/machine/types.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
 import { seededRandom } from "../fuzz/frames.ts";
@@ -45,7 +45,7 @@ describe("a command is read as it was written", () => {
         arbitraryCheck,
         fc.option(arbitraryOrigin),
         (by, body, caller, check, from) => {
-          const origins = from === null || !isForAudit(body) ? {} : { origin: from };
+          const origins = from === null || !isAudited(body) ? {} : { origin: from };
           const { request, ...read } = decodeCommand(
             encodeCommand({ caller, request: by, ...check, body, ...(from === null ? {} : { origin: from }) }),
           );

@@ -4,7 +4,7 @@
  */
 import type { Buffer } from "node:buffer";
 import { at } from "../../src/base/at.ts";
-import { MalformedBytes } from "../../src/codec/byte-cursor.ts";
+import { MalformedBytes } from "../../src/base/byte-cursor.ts";
 import { type Message, type NodeId, toNodeId } from "../../src/raft/types.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";
 import { decodeMessage, encodeMessage } from "../../src/transport/wire.ts";

@@ -3,7 +3,7 @@
  */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { MalformedBytes } from "../../src/codec/byte-cursor.ts";
+import { MalformedBytes } from "../../src/base/byte-cursor.ts";
 import {
   createFrameReader,
   frameBytesMax,

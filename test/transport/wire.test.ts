@@ -13,7 +13,7 @@ import {
   putNumber,
   putText,
   writtenBytes,
-} from "../../src/codec/byte-cursor.ts";
+} from "../../src/base/byte-cursor.ts";
 import { receivedIndexMax } from "../../src/raft/ceilings.ts";
 import { type Entry, type Message, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";

@@ -24,7 +24,7 @@ export function configPut(draft: Draft, asked: Extract<CommandBody, { readonly k
   const { principal } = draft.rights;
   // An authenticated caller is the author, whatever the command says.
   const version = principal === null ? asked : { ...asked, author: principal };
-  const previous = presentKey(draft, asked.key);
+  const previous = currentVersion(draft, asked.key);
   const mismatch = checkGuard(draft, asked.guard) ?? checkPrecondition(asked.precondition, previous);
   if (mismatch !== undefined) return err(mismatch);
   return putVersion(draft, { key: asked.key, previous, version }, { isConditional: hasCondition(asked) });
@@ -33,7 +33,7 @@ export function configPut(draft: Draft, asked: Extract<CommandBody, { readonly k
 /** Adds to the number that a key has, and tells the sum. The content type stays, and the lease as well unless another one is given. */
 export function configAdd(draft: Draft, asked: Extract<CommandBody, { readonly kind: "configAdd" }>): OutcomeOf<"configAdd"> {
   const { key, precondition, comment } = asked;
-  const previous = presentKey(draft, key);
+  const previous = currentVersion(draft, key);
   const mismatch = checkPrecondition(precondition, previous);
   if (mismatch !== undefined) return err(mismatch);
   const sum = sumOf(previous?.value, asked, draft.meta.clusterVersion);
@@ -54,7 +54,7 @@ export function putVersion(
   put: Put,
   { isConditional }: { readonly isConditional: boolean },
 ): Result<ConfigWritten, Refusal> {
-  const refusal = policyRefusal(draft, [put], () => isConditional) ?? checkTie(draft, put) ?? checkRoom(draft, growthOf(put));
+  const refusal = policyRefusal(draft, [put], () => isConditional) ?? checkTie(draft, put) ?? checkGrowth(draft, growthOf(put));
   return refusal === undefined ? ok(commitPut(draft, put)) : err(refusal);
 }
 
@@ -72,7 +72,7 @@ export function configDelete(
   command: Extract<CommandBody, { readonly kind: "configDelete" }>,
 ): OutcomeOf<"configDelete"> {
   const { key } = command;
-  const previous = presentKey(draft, key);
+  const previous = currentVersion(draft, key);
   const mismatch = checkGuard(draft, command.guard) ?? checkPrecondition(command.precondition, previous);
   if (mismatch !== undefined) return err(mismatch);
   if (previous === undefined) return err({ kind: "keyNotFound" });
@@ -94,7 +94,7 @@ export function growthOf({ key, previous, version }: Put): number {
 }
 
 /** Why the state has no room for so many bytes more, or undefined. */
-export function checkRoom(draft: Draft, bytes: number): Refusal | undefined {
+export function checkGrowth(draft: Draft, bytes: number): Refusal | undefined {
   return bytes === 0 ? undefined : checkQuota(draft, bytes);
 }
 
@@ -122,7 +122,7 @@ export function writeDelete(
 }
 
 /** The key's newest version; a key on a lease that is due is deleted first. */
-export function presentKey(draft: Draft, key: string): ConfigRecord | undefined {
+export function currentVersion(draft: Draft, key: string): ConfigRecord | undefined {
   const record = draft.tables.get("config", key);
   if (record === undefined || record.leaseId === null) return record;
   if (liveLease(draft.tables, record.leaseId, draft.meta.clusterTimeMs) !== undefined) return record;

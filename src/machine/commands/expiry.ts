@@ -6,12 +6,12 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
 import { hasDeadlines } from "../leases/due.ts";
+import { endDelay, endLease, endWait } from "../leases/endings.ts";
 import { endedBytesMax, endedPerEntryMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import { type DeadlineOwner, deadlinesAfter, keyAfter, leaseKey, parseDeadlineKey, waiterKey } from "../state/keys.ts";
 import type { TableReader } from "../state/tables.ts";
 import { handOverBoundsSinceVersion, restsFoundSinceVersion } from "../versions.ts";
-import { endDelay, endLease, endWait } from "./endings.ts";
 
 /** Ends leases and waits that are due, until none is left or the bounds of one entry are reached. */
 export function expire(draft: Draft): void {

@@ -3,12 +3,12 @@
  * them takes away the last way in: a token that is valid, of a principal with the role `admin`.
  */
 import { err, ok } from "../../base/result.ts";
-import type { Deed } from "../audit.ts";
+import type { AuditEvent } from "../audit.ts";
 import { adminRole } from "../caller.ts";
 import type { CommandBody, IdentityWritten, OutcomeOf, Refusal } from "../command.ts";
-import { noteDone } from "../identity/audit-trail.ts";
+import { findAdminToken, type Without } from "../identity/admin-token.ts";
+import { audit } from "../identity/audit-trail.ts";
 import { isExpired } from "../identity/authorize.ts";
-import { type Without, wayIn } from "../identity/way-in.ts";
 import { principalsMax, rolesMax, tokensMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import type { TableName } from "../state/tables.ts";
@@ -48,7 +48,7 @@ export function principalPut(draft: Draft, { name, roles }: Body<"principalPut">
   const created = present === undefined;
   const full = created ? checkCount(draft, "principals", principalsMax) : undefined;
   if (full !== undefined) return err(full);
-  if (!roles.includes(adminRole) && isLastWay(draft, { principal: name })) return err({ kind: "lastAdmin" });
+  if (!roles.includes(adminRole) && removesLastAdmin(draft, { principal: name })) return err({ kind: "lastAdmin" });
   tables.put("principals", name, { ...present, roles });
   return changed(draft, { created }, { action: "principalPut", target: name, about: roles });
 }
@@ -68,7 +68,7 @@ export function principalLimit(draft: Draft, { name, leasesMax: max }: Body<"pri
 export function principalDelete(draft: Draft, { name }: Body<"principalDelete">): Written {
   const { tables } = draft;
   if (tables.get("principals", name) === undefined) return err({ kind: "principalNotFound", principal: name });
-  if (isLastWay(draft, { principal: name })) return err({ kind: "lastAdmin" });
+  if (removesLastAdmin(draft, { principal: name })) return err({ kind: "lastAdmin" });
   tables.delete("principals", name);
   dropTokens(draft, (token) => token.principal === name);
   return changed(draft, { created: false }, { action: "principalDeleted", target: name, about: [] });
@@ -92,7 +92,7 @@ export function tokenCreate(draft: Draft, command: Body<"tokenCreate">): Written
 export function tokenRevoke(draft: Draft, { id }: Body<"tokenRevoke">): Written {
   const token = draft.tables.get("tokens", id);
   if (token === undefined) return err({ kind: "tokenNotFound", tokenId: id });
-  if (isLastWay(draft, { token: id })) return err({ kind: "lastAdmin" });
+  if (removesLastAdmin(draft, { token: id })) return err({ kind: "lastAdmin" });
   draft.tables.delete("tokens", id);
   return changed(draft, { created: false }, { action: "tokenRevoked", target: id, about: [token.principal] });
 }
@@ -101,7 +101,7 @@ export function tokenRevoke(draft: Draft, { id }: Body<"tokenRevoke">): Written 
 export function identityBegin(draft: Draft, command: Body<"identityBegin">): OutcomeOf<"identityBegin"> {
   const { id, digest, label } = command;
   const { tables, wallTimeMs } = draft;
-  const found = wayIn(tables, { wallTimeMs });
+  const found = findAdminToken(tables, { wallTimeMs });
   if (found !== undefined) return ok(found);
   // There may be a principal of that name which is no admin: its tokens must not become those of an admin.
   dropTokens(draft, (token) => token.principal === firstAdmin);
@@ -111,15 +111,15 @@ export function identityBegin(draft: Draft, command: Body<"identityBegin">): Out
   return ok({ id, label });
 }
 
-function changed(draft: Draft, written: IdentityWritten, deed: Deed): Written {
-  noteDone(draft, deed);
+function changed(draft: Draft, written: IdentityWritten, deed: AuditEvent): Written {
+  audit(draft, deed);
   draft.meta.identityIndex = draft.meta.appliedIndex;
   return ok(written);
 }
 
 /** Whether an admin could come in, and could not any more without these. */
-function isLastWay({ tables, wallTimeMs }: Draft, without: Without): boolean {
-  return wayIn(tables, { wallTimeMs, without }) === undefined && wayIn(tables, { wallTimeMs }) !== undefined;
+function removesLastAdmin({ tables, wallTimeMs }: Draft, without: Without): boolean {
+  return findAdminToken(tables, { wallTimeMs, without }) === undefined && findAdminToken(tables, { wallTimeMs }) !== undefined;
 }
 
 function dropTokens(

@@ -3,16 +3,16 @@
  */
 import { err, ok } from "../../base/result.ts";
 import type { CommandBody, LeaseRenewal, OutcomeOf } from "../command.ts";
-import { noteEnding } from "../identity/audit-trail.ts";
+import { auditForeignEnding } from "../identity/audit-trail.ts";
 import { mayKnow } from "../identity/authorize.ts";
 import { namedLease } from "../leases/due.ts";
+import { endLease } from "../leases/endings.ts";
 import { renewLease, startLease } from "../leases/leases.ts";
 import { begin, commit, type Draft } from "../state/draft.ts";
 import { leaseKey } from "../state/keys.ts";
 import { holdGrowth } from "../state/usage.ts";
 import type { LeaseId } from "../types.ts";
-import { endLease } from "./endings.ts";
-import { checkLeaseCount, makeRoomForLease } from "./lease-limit.ts";
+import { checkLeaseCount, expireIfAtLeaseLimit } from "./lease-limit.ts";
 import { checkQuota } from "./quota.ts";
 
 /** Grants a lease that belongs to no lock. */
@@ -20,7 +20,7 @@ export function leaseGrant(
   draft: Draft,
   command: Extract<CommandBody, { readonly kind: "leaseGrant" }>,
 ): OutcomeOf<"leaseGrant"> {
-  makeRoomForLease(draft);
+  expireIfAtLeaseLimit(draft);
   const refusal = checkLeaseCount(draft);
   if (refusal !== undefined) return err(refusal);
   const { ttlMs, owner } = command;
@@ -40,7 +40,7 @@ export function leaseRevoke(
   const { leaseId } = command;
   const lease = namedLease(draft, leaseId);
   if (lease === undefined) return err({ kind: "leaseNotFound", leaseId });
-  noteEnding(draft, lease, { action: "leaseRevoked", target: leaseId });
+  auditForeignEnding(draft, lease, { action: "leaseRevoked", target: leaseId });
   return ok({ revision: endLease(draft, { leaseId, lease, reason: "revoked", ownReason: "leaseEnded" }).revision });
 }
 

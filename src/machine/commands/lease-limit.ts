@@ -10,7 +10,7 @@ import { expire } from "./expiry.ts";
 /**
  * Ends more of what is due if no other lease may be granted. That can end any hold, so a command calls this before it looks at a lock.
  */
-export function makeRoomForLease(draft: Draft): void {
+export function expireIfAtLeaseLimit(draft: Draft): void {
   if (checkLeaseCount(draft) !== undefined) expire(draft);
 }
 

@@ -6,12 +6,13 @@ import { assert } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { CommandBody, Guard, OutcomeOf, Refusal } from "../command.ts";
-import { noteDone, noteEnding } from "../identity/audit-trail.ts";
+import { audit, auditForeignEnding } from "../identity/audit-trail.ts";
 import { isDue, namedLease, waits } from "../leases/due.ts";
+import { endDelay, endDueWait, endHold, endWait } from "../leases/endings.ts";
 import { checkHoldable } from "../leases/holdings.ts";
 import { remainingMs, renewLease } from "../leases/leases.ts";
 import { holdCountMax, queueLengthMax, settledPerAcquireMax } from "../limits.ts";
-import { admits, type Granted, grant, readLock, updateHold } from "../locks/locks.ts";
+import { canGrant, type Granted, grant, readLock, updateHold } from "../locks/locks.ts";
 import { enqueue, isAwaited } from "../locks/queue.ts";
 import { addChange, begin, commit, type Draft } from "../state/draft.ts";
 import { leaseKey, lockHoldingKey, waiterKey } from "../state/keys.ts";
@@ -19,8 +20,7 @@ import { askGrowth, holdGrowth } from "../state/usage.ts";
 import type { LeaseChoice, LeaseId, LeaseRecord, LockHold, LockRecord, Ticket } from "../types.ts";
 import { termsOf } from "../types.ts";
 import { handOverBoundsSinceVersion } from "../versions.ts";
-import { endDelay, endDueWait, endHold, endWait } from "./endings.ts";
-import { checkLeaseCount, makeRoomForLease } from "./lease-limit.ts";
+import { checkLeaseCount, expireIfAtLeaseLimit } from "./lease-limit.ts";
 import { checkQuota } from "./quota.ts";
 
 type Acquire = Extract<CommandBody, { readonly kind: "lockAcquire" }>;
@@ -28,7 +28,7 @@ type Acquire = Extract<CommandBody, { readonly kind: "lockAcquire" }>;
 /** Grants a free lock, joins the queue of a taken one, or refuses. When the wait ends, the outcome stored under `requestId` is replaced. */
 export function lockAcquire(draft: Draft, command: Acquire, requestId: string | null): OutcomeOf<"lockAcquire"> {
   const { name, lease, waitMs, owner, limit } = command;
-  if (lease.kind === "own") makeRoomForLease(draft);
+  if (lease.kind === "own") expireIfAtLeaseLimit(draft);
   settleHolders(draft, name);
   if (lease.kind === "existing") settleWaitOf(draft, name, lease.leaseId);
   const lock = readLock(draft.tables, name);
@@ -36,10 +36,10 @@ export function lockAcquire(draft: Draft, command: Acquire, requestId: string | 
   if (entered !== undefined) return reenter(draft, entered, command);
   const newest = lock.holders.at(-1);
   // A shared acquire does not overtake waiters, even if the present holders would admit it.
-  const isGranted = admits(lock, limit) && (newest === undefined || !isAwaited(draft, name, newest));
+  const isGranted = canGrant(lock, limit) && (newest === undefined || !isAwaited(draft, name, newest));
   const refusal =
     checkNotHeldBy(draft, { name, lease }) ??
-    (isGranted ? undefined : checkPlace(draft, { lock, waitMs })) ??
+    (isGranted ? undefined : checkCanQueue(draft, { lock, waitMs })) ??
     checkLeaseLimit(draft, lease) ??
     checkQuota(draft, holdGrowth({ name, owner, principal: draft.rights.principal }));
   if (refusal !== undefined) return err(refusal);
@@ -80,13 +80,14 @@ export function lockAcquireAll(
   draft: Draft,
   { names, lease, owner }: Extract<CommandBody, { readonly kind: "lockAcquireAll" }>,
 ): OutcomeOf<"lockAcquireAll"> {
-  if (lease.kind === "own") makeRoomForLease(draft);
+  if (lease.kind === "own") expireIfAtLeaseLimit(draft);
   const firstBatch = draft.batches.length;
   for (const name of names) {
     // Beyond the bound an expired hold keeps its lock until a later entry has ended it.
     if (maySettleMore(draft, firstBatch)) settleHolders(draft, name);
     if (lease.kind === "existing") settleWaitOf(draft, name, lease.leaseId);
-    const taken = checkNotHeldBy(draft, { name, lease }) ?? checkPlace(draft, { lock: readLock(draft.tables, name), waitMs: 0 });
+    const taken =
+      checkNotHeldBy(draft, { name, lease }) ?? checkCanQueue(draft, { lock: readLock(draft.tables, name), waitMs: 0 });
     if (taken !== undefined) return err(taken.kind === "lockHeld" ? { ...taken, name } : taken);
   }
   const { principal } = draft.rights;
@@ -133,7 +134,7 @@ export function lockRelease(
   const found = namedHold(draft, command);
   if (!found.ok) return found;
   const { hold, lease } = found.value;
-  noteEnding(draft, lease, { action: "holdReleased", target: name });
+  auditForeignEnding(draft, lease, { action: "holdReleased", target: name });
   const count = (hold.count ?? 1) - 1;
   if (count > 0) return ok({ revision: updateHold(draft, name, { ...hold, count }), count });
   return ok({ revision: endHold(draft, { name, hold, reason: "released" }) });
@@ -161,7 +162,7 @@ export function lockCancel(
   const isWaiting = record !== undefined && waits(draft.tables, record, draft.meta.clusterTimeMs);
   const lease = isWaiting ? namedLease(draft, record.leaseId) : undefined;
   if (!isWaiting || lease === undefined) return err({ kind: "ticketNotFound", ticket });
-  noteEnding(draft, lease, { action: "waitCancelled", target: name });
+  auditForeignEnding(draft, lease, { action: "waitCancelled", target: name });
   return ok({ revision: endWait(draft, { name, record, reason: "cancelled" }) });
 }
 
@@ -171,7 +172,7 @@ export function lockBreak(draft: Draft, command: Extract<CommandBody, { readonly
   settleHolders(draft, name);
   const hold = readLock(draft.tables, name).holders[0];
   if (hold === undefined) return err({ kind: "notHolder", fence: null });
-  noteDone(draft, { action: "lockBroken", target: name, about: comment === undefined ? [] : [comment] });
+  audit(draft, { action: "lockBroken", target: name, about: comment === undefined ? [] : [comment] });
   return ok({ revision: endHold(draft, { name, hold, reason: "broken", comment }), fence: hold.fence });
 }
 
@@ -238,7 +239,7 @@ function checkNotHeldBy(draft: Draft, acquire: { readonly name: string; readonly
   return { kind: "alreadyHeld", leaseId };
 }
 
-function checkPlace(draft: Draft, place: { readonly lock: LockRecord; readonly waitMs: number }): Refusal | undefined {
+function checkCanQueue(draft: Draft, place: { readonly lock: LockRecord; readonly waitMs: number }): Refusal | undefined {
   const { holders, queueLength, delay } = place.lock;
   const holder = delay?.hold ?? holders[0];
   if (holder === undefined) return undefined;

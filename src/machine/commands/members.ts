@@ -6,7 +6,7 @@ import { ok } from "../../base/result.ts";
 import type { MemberAddress, Membership, NodeId } from "../../raft/types.ts";
 import type { Change } from "../change.ts";
 import type { CommandBody, OutcomeOf } from "../command.ts";
-import { noteAsked, noteMember } from "../identity/audit-trail.ts";
+import { auditMemberChange, recordMembershipRequest } from "../identity/audit-trail.ts";
 import { addChange, begin, commit, type Draft } from "../state/draft.ts";
 import { membersKey } from "../state/keys.ts";
 import { beforeHello } from "../state/meta.ts";
@@ -34,7 +34,7 @@ export function changeMembership(draft: Draft, membership: Membership): void {
   const transaction = begin(draft);
   for (const change of changes) {
     addChange(transaction, change);
-    noteMember(draft, change.kind, change.id);
+    auditMemberChange(draft, change.kind, change.id);
   }
   commit(draft, transaction);
 }
@@ -44,7 +44,7 @@ export function askForChange(
   draft: Draft,
   { ids }: Extract<CommandBody, { readonly kind: "membershipAsk" }>,
 ): OutcomeOf<"membershipAsk"> {
-  noteAsked(draft, ids);
+  recordMembershipRequest(draft, ids);
   return ok({ noted: true });
 }
 

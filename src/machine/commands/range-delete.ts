@@ -11,7 +11,7 @@ import { scan } from "../state/scan.ts";
 import { compareKeys, type TableReader } from "../state/tables.ts";
 import { textBytes } from "../state/usage.ts";
 import { type ConfigRecord, type LeaseId, valueBytesOf } from "../types.ts";
-import { presentKey, writeDelete } from "./config-commands.ts";
+import { currentVersion, writeDelete } from "./config-commands.ts";
 
 type Deletion = { readonly key: string; readonly previous: ConfigRecord };
 
@@ -30,7 +30,7 @@ export function configDeleteRange(draft: Draft, command: RangeDelete): OutcomeOf
   if (!plan.ok) return plan;
   const { deletions, due } = plan.value;
   // These go first, so that the range is empty at the returned revision.
-  for (const key of due) presentKey(draft, key);
+  for (const key of due) currentVersion(draft, key);
   if (deletions.length > 0) {
     const transaction = begin(draft);
     for (const deletion of deletions) writeDelete(draft, transaction, deletion);

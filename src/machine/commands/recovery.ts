@@ -6,7 +6,7 @@ import { ok } from "../../base/result.ts";
 import type { Membership, NodeId } from "../../raft/types.ts";
 import { adminRole } from "../caller.ts";
 import type { CommandBody, OutcomeOf, RecoveryApproval } from "../command.ts";
-import { noteDone } from "../identity/audit-trail.ts";
+import { audit } from "../identity/audit-trail.ts";
 import type { Draft } from "../state/draft.ts";
 import { membersKey } from "../state/keys.ts";
 
@@ -36,7 +36,7 @@ export function identityRecover(draft: Draft, { member, principal, id, digest }:
     tables.put("principals", principal, { roles: [adminRole] });
   }
   tables.put("tokens", id, { principal, digest, expiresAtMs: null, label: "recovered", createdAtMs: wallTimeMs });
-  noteDone(draft, { action: "identityRecovered", target: principal, about: approvedBy });
+  audit(draft, { action: "identityRecovered", target: principal, about: approvedBy });
   meta.identityIndex = meta.appliedIndex;
   return ok({ approvedBy, recovered: true });
 }

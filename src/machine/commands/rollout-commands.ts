@@ -11,7 +11,7 @@ import { isHealthy } from "../config/rollouts.ts";
 import { rolloutsMax, rolloutsPerEntryMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import type { ConfigRecord, Rollout } from "../types.ts";
-import { checkPrecondition, commitPut, presentKey, putVersion } from "./config-commands.ts";
+import { checkPrecondition, commitPut, currentVersion, putVersion } from "./config-commands.ts";
 
 /** Starts a rollout on a key that exists. */
 export function rolloutStart(
@@ -23,7 +23,7 @@ export function rolloutStart(
   if (mismatch !== undefined) return err(mismatch);
   if (previous === undefined) return err({ kind: "keyNotFound" });
   const { healthKey } = plan;
-  if (healthKey !== null && !isHealthy(presentKey(draft, healthKey))) return err({ kind: "rolloutUnhealthy", healthKey });
+  if (healthKey !== null && !isHealthy(currentVersion(draft, healthKey))) return err({ kind: "rolloutUnhealthy", healthKey });
   if (previous.rollout === undefined && (draft.meta.rollouts ?? []).length >= rolloutsMax)
     return err({ kind: "limitReached", limit: "rollouts", max: rolloutsMax });
   const version = { ...previous, author: draft.rights.principal, comment, rollout: { ...plan, step: 0 } };
@@ -63,11 +63,11 @@ export function advanceRollouts(draft: Draft): void {
 
 /** The newest version of a key; a rollout that has failed is aborted first. */
 function settledKey(draft: Draft, key: string): ConfigRecord | undefined {
-  const previous = presentKey(draft, key);
+  const previous = currentVersion(draft, key);
   const healthKey = previous?.rollout?.healthKey ?? null;
   if (previous === undefined || healthKey === null) return previous;
   // A health key whose lease is due goes now, and fails the rollout.
-  presentKey(draft, healthKey);
+  currentVersion(draft, healthKey);
   if (draft.meta.rollouts?.find((running) => running.key === key)?.failed !== true) return previous;
   commitPut(draft, { key, previous, version: aborted(previous, "rollout aborted by its health key") });
   return draft.tables.get("config", key);

@@ -12,7 +12,7 @@ import { liveLease } from "../leases/due.ts";
 import { readLock } from "../locks/locks.ts";
 import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
 import type { ConfigRecord, LeaseId } from "../types.ts";
-import { checkRoom, checkTie, growthOf, holds, type Put, presentKey, writeDelete, writePut } from "./config-commands.ts";
+import { checkGrowth, checkTie, currentVersion, growthOf, holds, type Put, writeDelete, writePut } from "./config-commands.ts";
 
 /** Carries out one of the two lists of writes, in one revision; a write that is refused refuses them all. */
 export function transact(
@@ -26,7 +26,7 @@ export function transact(
   // What is written because a condition did not hold is not guarded by any.
   const isConditional = (key: string) => unmet === null && conditions.some((one) => one.kind === "fence" || one.key === key);
   const refusal =
-    policyRefusal(draft, changes, isConditional) ?? checkTies(draft, puts) ?? checkRoom(draft, sum(puts.map(growthOf)));
+    policyRefusal(draft, changes, isConditional) ?? checkTies(draft, puts) ?? checkGrowth(draft, sum(puts.map(growthOf)));
   if (refusal !== undefined) return err(refusal);
   if (changes.length === 0) return ok({ unmet, revision: draft.meta.revision });
   const transaction = begin(draft);
@@ -69,7 +69,7 @@ type Change = Put | { readonly key: string; readonly previous: ConfigRecord };
 /** Undefined for a deletion of what is not there. */
 function changeOf(draft: Draft, write: Write): Change | undefined {
   const { key } = write;
-  const previous = presentKey(draft, key);
+  const previous = currentVersion(draft, key);
   if (write.kind === "delete") return previous && { key, previous };
   return { key, previous, version: { ...write, author: draft.rights.principal } };
 }

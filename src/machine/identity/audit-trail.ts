@@ -1,7 +1,7 @@
 /**
  * This file keeps the audit trail. What was refused changed nothing, and is logged where it was asked for.
  */
-import { type Actor, type AuditAction, type AuditRing, auditRings, type Deed, ringOf, unknownActor } from "../audit.ts";
+import { type Actor, type AuditAction, type AuditEvent, type AuditRing, auditRings, ringOf, unknownActor } from "../audit.ts";
 import type { Command } from "../command.ts";
 import { auditRecordsMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
@@ -11,32 +11,32 @@ import type { LeaseRecord } from "../types.ts";
 import { auditSinceVersion, endingsAuditedSinceVersion } from "../versions.ts";
 
 /** Adds what the present command has done. Beyond `auditRecordsMax` the oldest record of the same ring goes. */
-export function noteDone(draft: Draft, deed: Deed): void {
+export function audit(draft: Draft, deed: AuditEvent): void {
   note(draft, deed, actorOf(draft.asked));
 }
 
 /** Adds that the present command ends a lease, or a hold or wait on it, unless the lease is its caller's own. */
-export function noteEnding(draft: Draft, lease: LeaseRecord, { action, target }: Omit<Deed, "about">): void {
+export function auditForeignEnding(draft: Draft, lease: LeaseRecord, { action, target }: Omit<AuditEvent, "about">): void {
   const { principal } = draft.rights;
   if (principal === null || principal === lease.principal || draft.meta.clusterVersion < endingsAuditedSinceVersion) return;
   const about = [lease.principal, action === "leaseRevoked" ? lease.ownedByLock : null];
-  noteDone(draft, { action, target, about: about.filter((name) => name !== null) });
+  audit(draft, { action, target, about: about.filter((name) => name !== null) });
 }
 
 /** Notes who asks for a change of these members: the entry that makes it knows no callers. */
-export function noteAsked(draft: Draft, ids: readonly string[]): void {
+export function recordMembershipRequest(draft: Draft, ids: readonly string[]): void {
   const record = { ...actorOf(draft.asked), action: "asked", target: "", about: ids, wallTimeMs: draft.wallTimeMs } as const;
   draft.tables.put("audit", askedKey, record);
 }
 
 /** Adds a change of a member, as done by whoever asked for one last. */
-export function noteMember(draft: Draft, action: AuditAction, id: string): void {
+export function auditMemberChange(draft: Draft, action: AuditAction, id: string): void {
   const asked = draft.tables.get("audit", askedKey);
   const { principal, tokenId, address, requestId } = asked?.about.includes(id) === true ? asked : unknownActor;
   note(draft, { action, target: id, about: [] }, { principal, tokenId, address, requestId });
 }
 
-function note({ tables, meta, wallTimeMs }: Draft, deed: Deed, actor: Actor): void {
+function note({ tables, meta, wallTimeMs }: Draft, deed: AuditEvent, actor: Actor): void {
   if (meta.clusterVersion < auditSinceVersion) return;
   const ring = ringOf(deed.action);
   const number = Math.max(...auditRings.map((each) => newestIn(tables, each).number)) + 1;

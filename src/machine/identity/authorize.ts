@@ -12,12 +12,12 @@ import {
   type Grant,
   isTrusted,
   nameOfScope,
+  type Permission,
   type PrincipalCaller,
   type ResourceKind,
   type Rights,
   resourceKinds,
   type Scope,
-  type Touch,
   verbs,
 } from "../caller.ts";
 import type { WatchTarget } from "../change.ts";
@@ -28,28 +28,31 @@ import type { LeaseRecord } from "../types.ts";
 export const adminGrants: readonly Grant[] = resourceKinds.map((kind) => ({ kind, verbs, prefix: "" }));
 
 /** What is about to happen: who does it, when (Unix time, for tokens that expire), and all that it touches. */
-export type Attempt = { readonly caller: Caller; readonly wallTimeMs: number; readonly touches: readonly Touch[] };
+export type AccessRequest = { readonly caller: Caller; readonly wallTimeMs: number; readonly required: readonly Permission[] };
 
 /** The rights of the caller by these tables, if they cover everything that it touches. */
-export function authorize(tables: TableReader, { caller, wallTimeMs, touches }: Attempt): Result<Rights, AccessRefusal> {
+export function authorize(
+  tables: TableReader,
+  { caller, wallTimeMs, required: touches }: AccessRequest,
+): Result<Rights, AccessRefusal> {
   if (isTrusted(caller)) return ok(allRights);
   const rights = caller.kind === "nobody" ? undefined : rightsOf(tables, caller, wallTimeMs);
-  return rights === undefined ? err({ kind: "unauthenticated" }) : judge(rights, touches);
+  return rights === undefined ? err({ kind: "unauthenticated" }) : checkPermissions(rights, touches);
 }
 
 /** The rights themselves, if they cover all touches: for code that has read them already. */
-export function judge(rights: Rights, touches: readonly Touch[]): Result<Rights, AccessRefusal> {
+export function checkPermissions(rights: Rights, touches: readonly Permission[]): Result<Rights, AccessRefusal> {
   for (const touch of touches) if (!covers(rights, touch)) return err(denied(touch));
   return ok(rights);
 }
 
 /** Whether the rights cover one touch. */
-export function covers({ principal, grants }: Rights, touch: Touch): boolean {
+export function covers({ principal, grants }: Rights, touch: Permission): boolean {
   return principal === null || grants.some((grant) => allows(grant, touch));
 }
 
 /** What a touch that is not covered is refused with. */
-export function denied(touch: Touch): AccessRefusal {
+export function denied(touch: Permission): AccessRefusal {
   const { kind, verb } = touch;
   return { kind: "permissionDenied", verb, resource: kind, name: nameOfScope(touch) };
 }
@@ -146,7 +149,7 @@ function grantsOf(tables: TableReader, role: string): readonly Grant[] {
   return role === adminRole ? adminGrants : (tables.get("roles", role)?.grants ?? []);
 }
 
-function allows(grant: Grant, touch: Touch): boolean {
+function allows(grant: Grant, touch: Permission): boolean {
   return grant.kind === touch.kind && grant.verbs.includes(touch.verb) && includes(grant, touch);
 }
 

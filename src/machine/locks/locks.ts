@@ -45,7 +45,7 @@ export function writeLock(draft: Draft, name: string, lock: LockRecord): void {
 }
 
 /** Whether a lock may have one more holder, who allows `limit`: all that it has must allow it as well. */
-export function admits({ holders, delay }: LockRecord, limit = holdersMax): boolean {
+export function canGrant({ holders, delay }: LockRecord, limit = holdersMax): boolean {
   if (delay !== undefined) return false;
   return holders.length < holders.reduce((least, holder) => Math.min(least, holder.limit ?? 1), limit);
 }
@@ -65,7 +65,7 @@ export function grant(
 ): Granted {
   const { name, ticket, owner, limit } = to;
   const lock = readLock(draft.tables, name);
-  assert(admits(lock, limit), `lock ${JSON.stringify(name)} is granted while fence ${lock.holders[0]?.fence} holds it`);
+  assert(canGrant(lock, limit), `lock ${JSON.stringify(name)} is granted while fence ${lock.holders[0]?.fence} holds it`);
   const fence = toFence(transaction.revision);
   const { leaseId, ttlMs } = leaseFor(draft, transaction, to);
   const hold: LockHold = { fence, leaseId, ticket, owner, grantedAtWallMs: draft.wallTimeMs, ...sharing(limit), ...to.terms };

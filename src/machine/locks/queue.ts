@@ -24,7 +24,7 @@ import {
   toTicket,
   type WaiterRecord,
 } from "../types.ts";
-import { admits, grant, readLock, sharing, writeLock } from "./locks.ts";
+import { canGrant, grant, readLock, sharing, writeLock } from "./locks.ts";
 
 /** Why a wait ended without a grant. */
 export type WaitEndReason = Extract<Change, { readonly kind: "lockDequeued" }>["reason"];
@@ -69,8 +69,8 @@ export function dropWaiter(draft: Draft, transaction: Transaction, end: Waiter &
 
 /** Grants a lock of which a hold ended to the first waiters that are not due, as far as it admits them; each in a transaction of its own. */
 export function handOver(draft: Draft, name: string, ended: LockHold): void {
-  let place = placeOf(ended);
-  while (admits(readLock(draft.tables, name))) {
+  let place = queueStartOf(ended);
+  while (canGrant(readLock(draft.tables, name))) {
     const record = headOf(draft, name, place);
     if (record === undefined || !grantNext(draft, { name, record })) return;
     place = record.ticket;
@@ -81,13 +81,13 @@ export function handOver(draft: Draft, name: string, ended: LockHold): void {
  * After a wait ended: the waiters after it may be admitted now, beside the present holders. A waiter that is due holds up the others until its
  * own end, which comes here again; so each end looks at one row, however many are due.
  */
-export function closeRanks(draft: Draft, name: string, ended: Ticket): void {
+export function grantAfterDequeue(draft: Draft, name: string, ended: Ticket): void {
   for (let after = ended; ; ) {
     const lock = readLock(draft.tables, name);
     const newest = lock.holders.at(-1);
     // Without a holder, whoever waits is due or waits for the end of a lock-delay.
-    if (newest === undefined || !admits(lock)) return;
-    const [first] = draft.tables.range("waiters", { ...waitersOf(name, placeOf(newest)), limit: 1 });
+    if (newest === undefined || !canGrant(lock)) return;
+    const [first] = draft.tables.range("waiters", { ...waitersOf(name, queueStartOf(newest)), limit: 1 });
     const record = first?.[1];
     // An earlier one was there before, and was not admitted.
     if (record === undefined || record.ticket < after || !waits(draft.tables, record, draft.meta.clusterTimeMs)) return;
@@ -98,13 +98,13 @@ export function closeRanks(draft: Draft, name: string, ended: Ticket): void {
 
 /** Whether somebody waits for a lock that has a holder. */
 export function isAwaited(draft: Draft, name: string, newest: LockHold): boolean {
-  return headOf(draft, name, placeOf(newest)) !== undefined;
+  return headOf(draft, name, queueStartOf(newest)) !== undefined;
 }
 
 /** Grants the lock to a waiter if it admits it; returns whether it did. */
 function grantNext(draft: Draft, { name, record }: Waiter): boolean {
   const { leaseId, ticket, owner, requestId, limit = 1 } = record;
-  if (!admits(readLock(draft.tables, name), limit)) return false;
+  if (!canGrant(readLock(draft.tables, name), limit)) return false;
   const transaction = begin(draft);
   leaveQueue(draft, { name, record });
   // The lease that the wait owned now belongs to the hold, with its whole TTL.
@@ -123,7 +123,7 @@ function grantNext(draft: Draft, { name, record }: Waiter): boolean {
 }
 
 /** Waiters before this ticket are gone or due: that of the hold, or its fence when it met no queue. */
-function placeOf(hold: LockHold): Ticket {
+function queueStartOf(hold: LockHold): Ticket {
   return hold.ticket ?? toTicket(hold.fence);
 }
 

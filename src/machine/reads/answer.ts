@@ -11,9 +11,9 @@ import { planRangeDelete } from "../commands/range-delete.ts";
 import { readOldestChanges } from "../config/change-log.ts";
 import { endedVersions, type PastVersion, survivingVersion } from "../config/history.ts";
 import { configAt, configKeysAt } from "../config/reads.ts";
+import { findAdminToken } from "../identity/admin-token.ts";
 import { authorize, covers, maySeeLease, readable } from "../identity/authorize.ts";
-import { queryTouches } from "../identity/touches.ts";
-import { wayIn } from "../identity/way-in.ts";
+import { queryPermissions } from "../identity/permissions.ts";
 import { isDue, liveLease } from "../leases/due.ts";
 import type { ConfigEntry, LeaseView, LockView, Query, QueryAnswers, QueryRefusal } from "../query.ts";
 import { keyAfter, leaseKey, parseLeaseKey } from "../state/keys.ts";
@@ -44,7 +44,7 @@ export function measuredAnswer<Kind extends Query["kind"]>(
   asked: Asked,
 ): { readonly result: Result<QueryAnswers[Kind], QueryRefusal>; readonly cost: ReadCost } {
   const cost = new ReadMeter(tables);
-  const rights = authorize(tables, extended(asked, { touches: queryTouches(query) }));
+  const rights = authorize(tables, extended(asked, { required: queryPermissions(query) }));
   if (!rights.ok) return { result: rights, cost };
   // Each case below answers its own kind; tsc cannot carry that through the switch.
   const result = answerAny(cost, query as Query, extended(asked, { rights: rights.value })) as Result<
@@ -121,7 +121,7 @@ function answerAny(
     case "auditList":
       return ok(pageOf(auditViews(tables, query), smallPage(tables, query, applied)));
     case "wayIn":
-      return ok(wayIn(tables, { wallTimeMs }) ?? null);
+      return ok(findAdminToken(tables, { wallTimeMs }) ?? null);
     case "self":
       return ok(viewSelf(tables, caller, rights));
     case "permission":

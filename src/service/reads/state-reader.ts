@@ -6,7 +6,7 @@ import { ok, type Result } from "../../base/result.ts";
 import { isTrusted } from "../../machine/caller.ts";
 import type { ChangeBatch } from "../../machine/change.ts";
 import type { Guard } from "../../machine/command.ts";
-import { queryTouches } from "../../machine/identity/touches.ts";
+import { queryPermissions } from "../../machine/identity/permissions.ts";
 import type { ConfigEntry, Query, QueryAnswers, QueryRefusal } from "../../machine/query.ts";
 import { measuredAnswer } from "../../machine/reads/answer.ts";
 import { leaseLeftMs } from "../../machine/reads/lookups.ts";
@@ -61,7 +61,7 @@ export class StateReader {
     const hot = key === null ? undefined : this.#hot.get(key);
     const { clock, answers, access } = this.#ports;
     // What is remembered may have been read for others. A query with a key asks for an entry; tsc cannot carry that through.
-    if (hot !== undefined && (isTrusted(caller) || access.rights(caller, queryTouches(asked)).ok))
+    if (hot !== undefined && (isTrusted(caller) || access.rights(caller, queryPermissions(asked)).ok))
       return ok(hot as QueryAnswers[Kind]);
     const elapsedMs = Math.max(0, clock.monotonicMs() - this.#newest.appliedAtMs);
     const { result, cost } = measuredAnswer<Kind>(this.#newest.tables, query, {

@@ -6,7 +6,7 @@ import { ok, type Result } from "../../base/result.ts";
 import { type AccessRefusal, allRights, type Caller, isTrusted, type Rights, thisNode } from "../../machine/caller.ts";
 import type { WatchTarget } from "../../machine/change.ts";
 import { visibleTargets } from "../../machine/identity/authorize.ts";
-import { targetTouches } from "../../machine/identity/touches.ts";
+import { watchPermissions } from "../../machine/identity/permissions.ts";
 import type { Authorizer, Checked } from "../authorization.ts";
 import type { NarrowingOptions, Watch, WatchSnapshot } from "../service.ts";
 
@@ -33,7 +33,7 @@ export class AuthorizedWatches {
 
   /** The rights of the caller, if they cover whole targets. */
   check({ caller, targets }: Pick<Guarded, "caller" | "targets">): Result<Rights, AccessRefusal> {
-    return isTrusted(caller) ? ok(allRights) : this.#access.rights(caller, targets.flatMap(targetTouches));
+    return isTrusted(caller) ? ok(allRights) : this.#access.rights(caller, targets.flatMap(watchPermissions));
   }
 
   /** What of `targets` the caller may read. */

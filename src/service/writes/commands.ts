@@ -3,10 +3,10 @@
  * that are about to be applied. Each command is decoded once on each node: what was checked is kept with its bytes until it is applied.
  */
 import { decodeCommand } from "../../codec/command-codec.ts";
-import { MalformedCommand } from "../../codec/command-fields.ts";
 import { decodeTableWrites } from "../../codec/table-writes-codec.ts";
 import type { AppliedEntry } from "../../machine/apply.ts";
 import type { Command } from "../../machine/command.ts";
+import { MalformedCommand } from "../../machine/commands/fields.ts";
 import type { Entry, Message, NodeId } from "../../raft/types.ts";
 import type { VersionGate } from "../version-check.ts";
 

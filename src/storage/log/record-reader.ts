@@ -2,7 +2,7 @@
  * This file reads the records of a segment and tells apart what may be there: a record, nothing, a write that was torn, or damage.
  */
 
-import { MalformedBytes } from "../../codec/byte-cursor.ts";
+import { MalformedBytes } from "../../base/byte-cursor.ts";
 import type { Cipher } from "../../security/encryption/keyring.ts";
 import {
   countBlankSectors,

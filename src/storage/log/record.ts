@@ -24,7 +24,7 @@ import {
   takeInteger,
   takeText,
   writtenBytes,
-} from "../../codec/byte-cursor.ts";
+} from "../../base/byte-cursor.ts";
 import {
   entriesRoom,
   itemsMax,

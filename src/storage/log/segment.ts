@@ -21,7 +21,7 @@ import {
   takeRange,
   takeText,
   writtenBytes,
-} from "../../codec/byte-cursor.ts";
+} from "../../base/byte-cursor.ts";
 import { flush, flushSync, writeThroughFlag } from "../durable-writes.ts";
 import { CorruptRecord } from "../errors.ts";
 import type { Identity } from "../records.ts";

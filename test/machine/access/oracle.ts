@@ -8,7 +8,7 @@ import { nameOfScope, type PrincipalCaller, type ResourceKind, type Verb } from 
 import type { Change, WatchTarget } from "../../../src/machine/change.ts";
 import type { CommandBody, Outcome } from "../../../src/machine/command.ts";
 import { authorize, visibleTargets } from "../../../src/machine/identity/authorize.ts";
-import { targetTouches } from "../../../src/machine/identity/touches.ts";
+import { watchPermissions } from "../../../src/machine/identity/permissions.ts";
 import type { Query, QueryAnswers } from "../../../src/machine/query.ts";
 import { measuredAnswer } from "../../../src/machine/reads/answer.ts";
 import { leaseKey, metaKey } from "../../../src/machine/state/keys.ts";
@@ -254,10 +254,10 @@ class Judge {
   }
 
   #watch(target: WatchTarget, tables: TableReader): boolean {
-    const rights = authorize(tables, { caller: me, wallTimeMs: 0, touches: [] });
+    const rights = authorize(tables, { caller: me, wallTimeMs: 0, required: [] });
     const visible = rights.ok ? visibleTargets(rights.value, [target]) : rights;
     const [kind, isAsked] = [target.kind as "config" | "lock", selects(target)];
-    const opens = authorize(tables, { caller: me, wallTimeMs: 0, touches: targetTouches(target) }).ok;
+    const opens = authorize(tables, { caller: me, wallTimeMs: 0, required: watchPermissions(target) }).ok;
     for (const name of names) {
       check(!opens || !isAsked(name) || this.#may("read", kind, name), `a watch of it all opens without ${name}`);
       const isShown = visible.ok && visible.value.some((one) => one.kind === kind && selects(one)(name));

@@ -3,7 +3,7 @@
  * bytes changed on their way through the production codec. What a node hears of them must change nothing and end nobody.
  */
 
-import { MalformedBytes } from "../../../src/codec/byte-cursor.ts";
+import { MalformedBytes } from "../../../src/base/byte-cursor.ts";
 import { type Message, toNodeId } from "../../../src/raft/types.ts";
 import { frameHeaderBytes } from "../../../src/transport/frame.ts";
 import { decodeMessage, encodeMessage } from "../../../src/transport/wire.ts";

@@ -6,7 +6,11 @@ export const authorizationMutants: readonly Mutant[] = [
     why: "Any principal can break a lock.",
     caughtBy: "test/machine/access/oracle.test.ts",
     edits: [
-      { file: "src/machine/identity/touches.ts", find: 'return one("lock", "break", body.name);', replace: "return nothing;" },
+      {
+        file: "src/machine/identity/permissions.ts",
+        find: 'return one("lock", "break", body.name);',
+        replace: "return nothing;",
+      },
     ],
   },
   {
@@ -15,7 +19,7 @@ export const authorizationMutants: readonly Mutant[] = [
     caughtBy: "test/machine/access/oracle.test.ts",
     edits: [
       {
-        file: "src/machine/identity/touches.ts",
+        file: "src/machine/identity/permissions.ts",
         find: "[...body.writes, ...body.otherwise].flatMap(writeTouches)",
         replace: "body.writes.flatMap(writeTouches)",
       },
@@ -51,7 +55,7 @@ export const authorizationMutants: readonly Mutant[] = [
     caughtBy: "test/machine/access/oracle.test.ts",
     edits: [
       {
-        file: "src/machine/identity/touches.ts",
+        file: "src/machine/identity/permissions.ts",
         find: 'case "configHistory":',
         replace: 'case "configHistory": if (query.kind !== "config") return nothing;',
       },
@@ -86,7 +90,11 @@ export const authorizationMutants: readonly Mutant[] = [
     why: "A guarded write reveals the fencing token of a lock that the caller cannot read.",
     caughtBy: "test/machine/access/oracle.test.ts",
     edits: [
-      { file: "src/machine/identity/touches.ts", find: '[...touches, ...one("lock", "read", guard.name)]', replace: "touches" },
+      {
+        file: "src/machine/identity/permissions.ts",
+        find: '[...touches, ...one("lock", "read", guard.name)]',
+        replace: "touches",
+      },
     ],
   },
   {

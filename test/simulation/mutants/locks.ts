@@ -70,7 +70,7 @@ export const lockMutants: readonly Mutant[] = [
     caughtBy: "test/machine/locks.test.ts",
     edits: [
       {
-        file: "src/machine/commands/endings.ts",
+        file: "src/machine/leases/endings.ts",
         find: '      endWaiter(draft, transaction, { name, record, reason: "leaseEnded" });\n',
         replace: "",
       },
@@ -108,7 +108,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A new request overtakes the queue when the holder expires.",
     edits: [
       {
-        file: "src/machine/commands/endings.ts",
+        file: "src/machine/leases/endings.ts",
         find: '    if ("hold" in one) handOver(draft, one.name, one.hold);',
         replace:
           '    if ("hold" in one && end.reason !== "expired") handOver(draft, one.name, one.hold);\n    else if ("hold" in one) continue;',
@@ -134,7 +134,7 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/locks/queue.ts",
-        find: "if (!admits(readLock(draft.tables, name), limit)) return false;",
+        find: "if (!canGrant(readLock(draft.tables, name), limit)) return false;",
         replace: "",
       },
     ],

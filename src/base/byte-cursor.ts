@@ -5,7 +5,7 @@
  * high bit set: terms, lengths and most numbers are one or two bytes long. There is one way to write a value, and no other is read.
  */
 import { Buffer, isUtf8 } from "node:buffer";
-import { InvariantViolation } from "../base/assert.ts";
+import { InvariantViolation } from "./assert.ts";
 
 /** Bytes that no node writes, from a peer or from the disk. */
 export class MalformedBytes extends Error {

@@ -10,12 +10,9 @@ import { toClusterTimeMs } from "../../raft/types.ts";
 import type { LeaseEndReason } from "../change.ts";
 import type { Refusal } from "../command.ts";
 import { deleteKey } from "../config/entries.ts";
-import { uncount } from "../leases/allowance.ts";
-import { isDue, liveLease, putDeadline } from "../leases/due.ts";
-import { removeHolding } from "../leases/holdings.ts";
 import { admittedPerEndingMax, endedBytesMax, holdersMax, holdingsPerEndingMax } from "../limits.ts";
 import { dropDelay, dropHold, type HoldEndReason, readLock } from "../locks/locks.ts";
-import { closeRanks, dropWaiter, handOver, type WaitEndReason, type Waiter } from "../locks/queue.ts";
+import { dropWaiter, grantAfterDequeue, handOver, type WaitEndReason, type Waiter } from "../locks/queue.ts";
 import { addChange, begin, commit, type Draft, type Transaction } from "../state/draft.ts";
 import { holdingsOf, leaseDeadlineKey, leaseKey, lockHoldingKey, parseHoldingName, waiterKey } from "../state/keys.ts";
 import { amendRequest } from "../state/requests.ts";
@@ -29,6 +26,9 @@ import {
   toTicket,
 } from "../types.ts";
 import { handOverBoundsSinceVersion } from "../versions.ts";
+import { uncount } from "./allowance.ts";
+import { isDue, liveLease, putDeadline } from "./due.ts";
+import { removeHolding } from "./holdings.ts";
 
 /** A hold or a wait that ended: others may have the lock now. */
 type Freed = { readonly name: string } & ({ readonly hold: LockHold } | { readonly ticket: Ticket });
@@ -72,7 +72,7 @@ export function endLease(draft: Draft, end: LeaseEnd): { readonly revision: Revi
   commit(draft, transaction);
   for (const one of freed) {
     if ("hold" in one) handOver(draft, one.name, one.hold);
-    else closeRanks(draft, one.name, one.ticket);
+    else grantAfterDequeue(draft, one.name, one.ticket);
   }
   return { revision: transaction.revision, ended: 1 + ended };
 }
@@ -126,7 +126,7 @@ export function endWait(draft: Draft, end: Waiter & { readonly reason: WaitEndRe
   endWaiter(draft, transaction, end);
   removeHolding(draft, leaseId, lockHoldingKey(leaseId, name));
   commit(draft, transaction);
-  closeRanks(draft, name, record.ticket);
+  grantAfterDequeue(draft, name, record.ticket);
   return transaction.revision;
 }
 

@@ -8,16 +8,16 @@
  * to write or to acquire.
  */
 import { unreachable } from "../../base/assert.ts";
-import type { ResourceKind, Touch, Verb } from "../caller.ts";
+import type { Permission, ResourceKind, Verb } from "../caller.ts";
 import type { WatchTarget } from "../change.ts";
 import type { CommandBody, Condition, Guard, Write } from "../command.ts";
 import type { Query } from "../query.ts";
 import { schemaScope } from "../rule-keys.ts";
 
-const nothing: readonly Touch[] = [];
+const nothing: readonly Permission[] = [];
 
 /** What a command changes, or says of what is there. */
-export function commandTouches(body: CommandBody): readonly Touch[] {
+export function commandPermissions(body: CommandBody): readonly Permission[] {
   switch (body.kind) {
     case "configPut":
       return guarded(putTouches(body.key), body.guard);
@@ -74,7 +74,7 @@ export function commandTouches(body: CommandBody): readonly Touch[] {
 }
 
 /** What a query reads. Lists of keys and locks read what `readable` leaves of them. */
-export function queryTouches(query: Query): readonly Touch[] {
+export function queryPermissions(query: Query): readonly Permission[] {
   switch (query.kind) {
     case "config":
     case "configVersion":
@@ -82,7 +82,7 @@ export function queryTouches(query: Query): readonly Touch[] {
       return one("config", "read", query.key);
     // A dry run also lists the keys.
     case "rangeDeletePlan":
-      return [...commandTouches(query.command), { kind: "config", verb: "read", prefix: query.command.prefix }];
+      return [...commandPermissions(query.command), { kind: "config", verb: "read", prefix: query.command.prefix }];
     case "lock":
     case "fence":
       return one("lock", "read", query.name);
@@ -109,7 +109,7 @@ export function queryTouches(query: Query): readonly Touch[] {
 }
 
 /** What a watch, or a snapshot, of a target shows. */
-export function targetTouches(target: WatchTarget): readonly Touch[] {
+export function watchPermissions(target: WatchTarget): readonly Permission[] {
   switch (target.kind) {
     case "config":
     case "lock":
@@ -127,7 +127,7 @@ export function targetTouches(target: WatchTarget): readonly Touch[] {
 }
 
 /** What an operation on the cluster itself takes. */
-export function clusterTouches(operation: "look" | "change"): readonly Touch[] {
+export function clusterPermissions(operation: "look" | "change"): readonly Permission[] {
   switch (operation) {
     case "look":
       return all("cluster", "read");
@@ -139,31 +139,31 @@ export function clusterTouches(operation: "look" | "change"): readonly Touch[] {
 }
 
 /** Whether a condition holds is told, and so is a version to whoever tries enough of them. */
-function conditionTouch(condition: Condition): Touch {
+function conditionTouch(condition: Condition): Permission {
   return condition.kind !== "fence"
     ? { kind: "config", verb: "read", exact: condition.key }
     : { kind: "lock", verb: "read", exact: condition.name };
 }
 
-function guarded(touches: readonly Touch[], guard: Guard | undefined): readonly Touch[] {
+function guarded(touches: readonly Permission[], guard: Guard | undefined): readonly Permission[] {
   return guard === undefined ? touches : [...touches, ...one("lock", "read", guard.name)];
 }
 
-function writeTouches({ kind, key }: Write): readonly Touch[] {
+function writeTouches({ kind, key }: Write): readonly Permission[] {
   return kind === "put" ? putTouches(key) : one("config", "delete", key);
 }
 
 /** Whoever sets a schema is told which values break it, and what is wrong with them. */
-function putTouches(key: string): readonly Touch[] {
+function putTouches(key: string): readonly Permission[] {
   const touches = one("config", "write", key);
   const prefix = schemaScope(key);
   return prefix === undefined ? touches : [...touches, { kind: "config", verb: "read", prefix }];
 }
 
-function one(kind: ResourceKind, verb: Verb, exact: string): readonly Touch[] {
+function one(kind: ResourceKind, verb: Verb, exact: string): readonly Permission[] {
   return [{ kind, verb, exact }];
 }
 
-function all(kind: ResourceKind, verb: Verb): readonly Touch[] {
+function all(kind: ResourceKind, verb: Verb): readonly Permission[] {
   return [{ kind, verb, prefix: "" }];
 }

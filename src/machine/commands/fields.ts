@@ -3,9 +3,6 @@
  * is not written. A fault names the field and what was wanted, never the value.
  */
 
-import { nameFault, type TextBytes, textFault } from "../machine/texts.ts";
-import { type LeaseId, leaseIdAt, parseLeaseId, toRevision } from "../machine/types.ts";
-import { isNodeId, type NodeId } from "../raft/types.ts";
 import {
   type ByteReader,
   type ByteWriter,
@@ -21,7 +18,10 @@ import {
   takeInteger,
   takeRange,
   textBetween,
-} from "./byte-cursor.ts";
+} from "../../base/byte-cursor.ts";
+import { isNodeId, type NodeId } from "../../raft/types.ts";
+import { nameFault, type TextBytes, textFault } from "../texts.ts";
+import { type LeaseId, leaseIdAt, parseLeaseId, toRevision } from "../types.ts";
 
 /** The data is no command. Before it is proposed that is the sender's fault; in the log such an entry is skipped. */
 export class MalformedCommand extends Error {

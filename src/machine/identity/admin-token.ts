@@ -9,7 +9,7 @@ import { isExpired } from "./authorize.ts";
 export type Without = { readonly principal?: string; readonly token?: string };
 
 /** A token by which an admin can come in at a Unix time, other than by what is about to go. */
-export function wayIn(
+export function findAdminToken(
   tables: TableReader,
   { wallTimeMs, without = {} }: { readonly wallTimeMs: number; readonly without?: Without },
 ): { readonly id: string; readonly label: string | null } | undefined {
