@@ -5,18 +5,17 @@ import type { Authentication } from "./auth/authenticate.ts";
 import { JwtConnections } from "./auth/jwt-connections.ts";
 import type { Contract } from "./contract/contract.ts";
 import { type Problem, problemReply } from "./contract/problem.ts";
-import { bindEtcdFace } from "./etcd/routes.ts";
-import { createAdmission } from "./http/connection-errors.ts";
+import { bindEtcdRoutes } from "./etcd/routes.ts";
+import { createHeadCheck } from "./http/connection-errors.ts";
 import { preflightReply } from "./http/cors.ts";
 import { createHostCheck } from "./http/hosts.ts";
 import { type AppResponse, createNativeClasses, type NativeClasses } from "./http/native-classes.ts";
-import type { Pages } from "./http/page-files.ts";
+import { bindPages, type Pages } from "./http/pages.ts";
 import { createResponder } from "./http/responder.ts";
 import type { ApiLimits } from "./limits/defaults.ts";
 import { createFlowControl } from "./limits/flow-control.ts";
 import type { Metrics } from "./metrics/registry.ts";
 import type { ApiPorts, Logger } from "./ports.ts";
-import { bindPages } from "./rest/cluster/page-routes.ts";
 import { bindFallbacks, bindRestRoutes } from "./rest/routes.ts";
 import type { WatchContext } from "./watch/context.ts";
 
@@ -83,10 +82,10 @@ export function createApp(options: AppOptions): App {
   const classes = createNativeClasses(routes, ports.clock);
   bindRestRoutes(routes, context, { document, noLeaderAdvice, version, auth, certificateDaysLeft, hasPeerCertificate });
   if (options.pages !== undefined) bindPages(routes, options.pages, responder);
-  if (options.etcdFace === true) bindEtcdFace(routes, context, noLeaderAdvice);
+  if (options.etcdFace === true) bindEtcdRoutes(routes, context, noLeaderAdvice);
   bindFallbacks(routes, context);
 
-  const checkHead = createAdmission(context, createHostCheck({ names: hostNames, ownUrl: () => ownApiUrl(service) }));
+  const checkHead = createHeadCheck(context, createHostCheck({ names: hostNames, ownUrl: () => ownApiUrl(service) }));
   return {
     context,
     classes,

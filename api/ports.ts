@@ -57,10 +57,10 @@ export type NodeCall = {
 };
 
 /** `headers` are flat: name, value, name, value. */
-export type NodeAnswer = { readonly status: number; readonly headers: readonly string[]; readonly body: string };
+export type NodeResponse = { readonly status: number; readonly headers: readonly string[]; readonly body: string };
 
 /** There was no answer. `left` is false when not a byte of the request was sent, so that it was certainly not carried out. */
-export type NodeUnanswered = { readonly left: boolean };
+export type NodeCallError = { readonly left: boolean };
 
 /** Calls another node. Settles within `timeoutMs`; follows no redirect, and refuses an answer that is too long. */
-export type CallNode = (call: NodeCall) => Promise<Result<NodeAnswer, NodeUnanswered>>;
+export type CallNode = (call: NodeCall) => Promise<Result<NodeResponse, NodeCallError>>;

@@ -5,10 +5,10 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { Intake } from "../src/intake/intake.ts";
 import { type App, type AppOptions, createApp } from "./app.ts";
 import type { Problem } from "./contract/problem.ts";
-import { refuseBelowRoutes, unknownExpectation } from "./http/connection-errors.ts";
+import { handleConnectionErrors, unknownExpectation } from "./http/connection-errors.ts";
 import { closeServer, type ListenOptions, listen } from "./http/listen.ts";
 import type { AppResponse } from "./http/native-classes.ts";
-import { type ApiTls, securePort } from "./http/tls-listener.ts";
+import { type ApiTls, enableTls } from "./http/tls-listener.ts";
 import { acceptUpgrades } from "./http/upgrades.ts";
 import { createMetrics, type Metrics } from "./metrics/registry.ts";
 import { createWatchGateway } from "./watch/watch-gateway.ts";
@@ -45,7 +45,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
   addGauges(intake, context);
   const gateway = createWatchGateway(context);
   acceptUpgrades(server, { context, gateway, checkHead, intake });
-  const endHandshakes = securePort(server, options.tls, context);
+  const endHandshakes = enableTls(server, options.tls, context);
   const address = await listen(server, options.listen).catch((error: unknown) => {
     gateway.close();
     api.close();
@@ -99,7 +99,7 @@ function serve(api: App, intake: Intake<AppResponse>): Server {
   server.maxHeadersCount = 0;
   server.on("connection", (socket) => intake.attach(socket));
   server.on("checkExpectation", (request, response) => handle(request, response, unknownExpectation()));
-  refuseBelowRoutes(server, { context, intake });
+  handleConnectionErrors(server, { context, intake });
   return server;
 }
 

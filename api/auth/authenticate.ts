@@ -26,7 +26,7 @@ const forwardedPrincipal = "keyhold-forwarded-principal";
  * The caller that a header or a handshake names, or why it is refused. `credentials` are as in `Authorization`; without any, the certificate
  * with which `request` came counts. Without identity there is nothing to wait for.
  */
-export function callerOf(
+export function authenticateCaller(
   credentials: string | undefined,
   request: Pick<IncomingMessage, "headers" | "socket"> | null,
   { auth, service, jwts, resumptions }: AuthContext,
@@ -41,11 +41,11 @@ export function callerOf(
   const identified =
     verified?.then((jwt) => (jwt.ok ? service.identify(jwt.value, { timeoutMs }) : jwt)) ??
     service.identify(proof, { timeoutMs });
-  return resumptions.callers.after(identified).then((found) => (found.ok ? found : err(serviceProblem(found.error, 0))));
+  return resumptions.callers.after(identified).then((found) => (found.ok ? found : err(serviceProblem(found.error))));
 }
 
 /** The headers by which another node recognizes the caller of `request`. */
-export function credentialsOf(
+export function forwardedCredentials(
   request: IncomingMessage,
   { service }: Pick<AuthContext, "service">,
 ): Readonly<Record<string, string>> {

@@ -12,7 +12,7 @@ const quietMs = 10_000;
 const keysMax = 1_024;
 
 /** Who was refused what. */
-export type Refused = Pick<Origin, "address"> & {
+export type DeniedRequest = Pick<Origin, "address"> & {
   /** 401 or 403. */
   readonly status: number;
   /** Undefined when it was not found out. */
@@ -23,10 +23,10 @@ export type Refused = Pick<Origin, "address"> & {
 };
 
 /** Returns what is to be told of refusals. `nowMs` never falls. */
-export function refusedAccess(options: {
+export function createDeniedLog(options: {
   readonly logger: Pick<Logger, "warn">;
   readonly nowMs: () => number;
-}): (refused: Refused) => void {
+}): (refused: DeniedRequest) => void {
   const { logger, nowMs } = options;
   const repeats = new Repeats({ quietMs, keysMax });
   return ({ status, caller, route, address, requestId }) => {

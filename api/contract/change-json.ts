@@ -3,8 +3,7 @@
  */
 import { unreachable } from "../../src/base/assert.ts";
 import type { Change, ChangeBatch } from "../../src/service/service.ts";
-import { type JsonPiece, joinPieces } from "./json-pieces.ts";
-import { configFieldsPieces } from "./wire-format.ts";
+import { configFieldsPieces, type JsonPiece, joinPieces } from "./wire-format.ts";
 
 /** The changes of one revision as JSON, in a buffer of its own. */
 export function batchJson(batch: ChangeBatch): Buffer {

@@ -9,20 +9,18 @@ import addFormatsModule from "ajv-formats";
 import type { components, operations } from "../../openapi/generated/types.ts";
 import { assert } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { holdsLoneSurrogate } from "./json-text.ts";
-import { keyFault } from "./key-path.ts";
+import { keyError } from "./key-path.ts";
 import {
-  type ContractFault,
   compileParameters,
-  faultOf,
+  firstError,
   type JsonSchema,
   type ParameterObject,
   type ParameterSet,
   type SchemaSource,
   splitQuery,
+  type ValidationError,
 } from "./parameters.ts";
 
-export type { ContractFault } from "./parameters.ts";
 /** The id of an operation of the document. */
 export type OperationId = keyof operations;
 /** The schemas of the document, as generated types. */
@@ -55,8 +53,8 @@ export type Operation<Id extends OperationId = OperationId> = {
   readonly hasBody: boolean;
   /** `x-permission`: what it takes of its caller; `open` when it takes nothing, not even a token. */
   readonly permission: string;
-  parameters(request: IncomingMessage, path: Record<string, string>): Result<Parameters<Id>, ContractFault>;
-  checkBody(body: unknown): Result<BodyOf<Id>, ContractFault>;
+  parameters(request: IncomingMessage, path: Record<string, string>): Result<Parameters<Id>, ValidationError>;
+  checkBody(body: unknown): Result<BodyOf<Id>, ValidationError>;
 };
 
 /** The compiled document. */
@@ -64,9 +62,9 @@ export type Contract = {
   readonly operations: readonly Operation[];
   operation<Id extends OperationId>(id: Id): Operation<Id>;
   /** A check for a named schema, for what does not come over REST; compiled when it is first used. */
-  schema<Name extends keyof Schemas>(name: Name): (value: unknown) => Result<Schemas[Name], ContractFault>;
+  schema<Name extends keyof Schemas>(name: Name): (value: unknown) => Result<Schemas[Name], ValidationError>;
   /** As `schema`, for a part of a body whose text was checked (json-text.ts). */
-  part<Name extends keyof Schemas>(name: Name): (value: unknown) => Result<Schemas[Name], ContractFault>;
+  part<Name extends keyof Schemas>(name: Name): (value: unknown) => Result<Schemas[Name], ValidationError>;
 };
 
 type OperationObject = {
@@ -121,7 +119,7 @@ export function createContract(document: object): Contract {
     schema<Name extends keyof Schemas>(name: Name) {
       const validate = once(() => compileNamed(name));
       // Bodies of routes were checked as text (json-text.ts); here values are already parsed.
-      return (value: unknown) => (holdsLoneSurrogate(value) ? err(notUnicode) : checked<Schemas[Name]>(validate(), value));
+      return (value: unknown) => (hasLoneSurrogate(value) ? err(notUnicode) : checked<Schemas[Name]>(validate(), value));
     },
     part<Name extends keyof Schemas>(name: Name) {
       const validate = once(() => compileNamed(name));
@@ -130,7 +128,7 @@ export function createContract(document: object): Contract {
   };
 }
 
-const notUnicode: ContractFault = { in: "body", path: "", message: "contains an unpaired surrogate" };
+const notUnicode: ValidationError = { in: "body", path: "", message: "contains an unpaired surrogate" };
 
 function compileOperation(options: {
   readonly template: string;
@@ -185,7 +183,7 @@ function readParameters(
   sets: Sets,
   request: IncomingMessage,
   pathTexts: Record<string, string>,
-): Result<Parameters<OperationId>, ContractFault> {
+): Result<Parameters<OperationId>, ValidationError> {
   const url = request.url ?? "";
   const queryAt = url.indexOf("?");
   const texts = queryAt === -1 ? ok(noTexts) : splitQuery(url.slice(queryAt + 1), sets.query.has);
@@ -202,8 +200,8 @@ function readParameters(
 
 function readQuery(
   sets: Sets,
-  texts: Result<ReadonlyMap<string, string>, ContractFault>,
-): Result<Record<string, unknown>, ContractFault> {
+  texts: Result<ReadonlyMap<string, string>, ValidationError>,
+): Result<Record<string, unknown>, ValidationError> {
   const query = texts.ok ? sets.query.read((name) => texts.value.get(name)) : texts;
   return query.ok || sets.refuses ? query : sets.query.read(() => undefined);
 }
@@ -215,12 +213,12 @@ function readQuery(
 function withNameFromQuery(
   pathTexts: Record<string, string>,
   queryTexts: ReadonlyMap<string, string>,
-): Result<Record<string, string>, ContractFault> {
+): Result<Record<string, string>, ValidationError> {
   for (const [parameter, name] of queryTexts) {
     if (!Object.hasOwn(pathTexts, parameter)) continue;
     const fault = (message: string) => err({ in: "path", path: parameter, message } as const);
     if (pathTexts[parameter] !== "-") return fault(`must be - when the query string has ${parameter}`);
-    const invalid = keyFault(name);
+    const invalid = keyError(name);
     return invalid === null ? ok({ ...pathTexts, [parameter]: name }) : fault(`is not valid. ${invalid.replace(/\.$/, "")}`);
   }
   return ok(pathTexts);
@@ -232,8 +230,8 @@ function headerText(value: string | string[] | undefined): string | undefined {
   return Array.isArray(value) ? value.join(", ") : value;
 }
 
-function checked<Value>(validate: ValidateFunction, value: unknown): Result<Value, ContractFault> {
-  return validate(value) ? ok(value as Value) : err(faultOf(validate, "body"));
+function checked<Value>(validate: ValidateFunction, value: unknown): Result<Value, ValidationError> {
+  return validate(value) ? ok(value as Value) : err(firstError(validate, "body"));
 }
 
 /** Follows `$ref`s within the document to their target. */
@@ -261,4 +259,23 @@ function absolute(schema: unknown): unknown {
       key === "$ref" && typeof value === "string" && value.startsWith("#") ? documentId + value : absolute(value),
     ]),
   );
+}
+
+const loneSurrogate = /\p{Surrogate}/u;
+
+/** Whether a string in parsed JSON, property names included, contains half a surrogate pair. */
+export function hasLoneSurrogate(value: unknown): boolean {
+  const left: unknown[] = [value];
+  while (left.length > 0) {
+    const next = left.pop();
+    if (typeof next === "string") {
+      if (loneSurrogate.test(next)) return true;
+    } else if (typeof next === "object" && next !== null && !ArrayBuffer.isView(next)) {
+      for (const [name, inner] of Object.entries(next)) {
+        if (loneSurrogate.test(name)) return true;
+        left.push(inner);
+      }
+    }
+  }
+  return false;
 }

@@ -69,30 +69,6 @@ function decode(
   }
 }
 
-/** Whether a string in parsed JSON, property names included, contains half a surrogate pair. */
-export function holdsLoneSurrogate(value: unknown): boolean {
-  const left: unknown[] = [value];
-  while (left.length > 0) {
-    const next = left.pop();
-    if (typeof next === "string") {
-      if (isLoneSurrogateIn(next)) return true;
-    } else if (typeof next === "object" && next !== null && !ArrayBuffer.isView(next)) {
-      for (const [name, inner] of Object.entries(next)) {
-        if (isLoneSurrogateIn(name)) return true;
-        left.push(inner);
-      }
-    }
-  }
-  return false;
-}
-
-/** Whether `text` contains half a surrogate pair, and so is not valid Unicode. */
-function isLoneSurrogateIn(text: string): boolean {
-  return loneSurrogate.test(text);
-}
-
-const loneSurrogate = /\p{Surrogate}/u;
-
 function messageOf(cause: unknown): string {
   // V8 quotes the text that it could not parse, and may cut a surrogate pair.
   const message = cause instanceof Error ? cause.message.slice(0, 200) : "";

@@ -38,7 +38,7 @@ export function normaliseKeyPath(method: string, url: string): Result<string, st
 }
 
 /** What is wrong with `key`, as a sentence; null when it is a key. */
-export function keyFault(key: string): string | null {
+export function keyError(key: string): string | null {
   const fault = nameFault(key);
   if (fault !== null) return sentenceOf(fault);
   for (const segment of key.split("/")) {
@@ -73,7 +73,7 @@ function rewrite(url: string, root: string, ends: { readonly keyEnd: number; rea
   } catch {
     return err("The path is not valid percent-encoded UTF-8.");
   }
-  const fault = keyFault(key);
+  const fault = keyError(key);
   if (fault !== null) return err(fault);
   return ok(root + encodeURIComponent(key) + url.slice(ends.keyEnd));
 }

@@ -10,17 +10,17 @@ import { err, ok, type Result } from "../../src/base/result.ts";
 /** A JSON Schema (2020-12) as it is in the document. */
 export type JsonSchema = { readonly [keyword: string]: unknown };
 /** Where a parameter is sent. */
-export type ParameterPlace = "path" | "query" | "header";
+export type ParameterLocation = "path" | "query" | "header";
 /** A parameter as the document declares it. */
 export type ParameterObject = {
   readonly name: string;
-  readonly in: ParameterPlace;
+  readonly in: ParameterLocation;
   readonly required?: boolean;
   readonly schema: JsonSchema;
 };
 
 /** What is wrong with a request: its place, and the rest of a sentence. */
-export type ContractFault = { readonly in: ParameterPlace | "body"; readonly path: string; readonly message: string };
+export type ValidationError = { readonly in: ParameterLocation | "body"; readonly path: string; readonly message: string };
 
 /** What a compiled set needs from the document: how to follow a `$ref`, and how to compile a schema that may hold some. */
 export type SchemaSource = {
@@ -34,14 +34,14 @@ type Reader = { readonly name: string; readonly lowerName: string; readonly kind
 /** The parameters of one place, ready to be read from many requests. */
 export type ParameterSet = {
   /** `text` gives each parameter's text, undefined when the request has none. */
-  read(text: (name: string, lowerName: string) => string | undefined): Result<Record<string, unknown>, ContractFault>;
+  read(text: (name: string, lowerName: string) => string | undefined): Result<Record<string, unknown>, ValidationError>;
   has(name: string): boolean;
 };
 
 /** Compiles the parameters of `place` among `parameters`. */
 export function compileParameters(
   parameters: readonly ParameterObject[],
-  place: ParameterPlace,
+  place: ParameterLocation,
   source: SchemaSource,
 ): ParameterSet {
   const own = parameters.filter((parameter) => parameter.in === place);
@@ -60,8 +60,8 @@ export function compileParameters(
     required: own.filter((parameter) => parameter.required === true).map((parameter) => parameter.name),
   });
   const names = new Set(own.map((parameter) => parameter.name));
-  const check = (values: Record<string, unknown>): Result<Record<string, unknown>, ContractFault> =>
-    validate(values) ? ok(values) : err(faultOf(validate, place));
+  const check = (values: Record<string, unknown>): Result<Record<string, unknown>, ValidationError> =>
+    validate(values) ? ok(values) : err(firstError(validate, place));
   // Most requests have no query and none of these headers: their result is computed once.
   const nothing = check(Object.freeze(defaultsOf(readers)));
   return {
@@ -85,7 +85,7 @@ function defaultsOf(readers: readonly Reader[]): Record<string, unknown> {
 }
 
 /** The pairs of a query string, or which parameter is unknown or repeated. */
-export function splitQuery(query: string, known: (name: string) => boolean): Result<Map<string, string>, ContractFault> {
+export function splitQuery(query: string, known: (name: string) => boolean): Result<Map<string, string>, ValidationError> {
   try {
     // URLSearchParams accepts malformed escapes; this throws.
     decodeURIComponent(query);
@@ -102,7 +102,7 @@ export function splitQuery(query: string, known: (name: string) => boolean): Res
 }
 
 /** The first error that a validator found. */
-export function faultOf(validate: ValidateFunction, place: ContractFault["in"]): ContractFault {
+export function firstError(validate: ValidateFunction, place: ValidationError["in"]): ValidationError {
   const found = validate.errors?.[0];
   if (found === undefined) return { in: place, path: "", message: "is not valid" };
   const extra = found.keyword === "additionalProperties" ? `/${String(found.params["additionalProperty"])}` : "";

@@ -1,74 +1,371 @@
-/**
- * This file holds the one table from errors to the problems that clients receive. Status and title belong to the code and
- * come from keyhold.yaml; the detail describes this case.
- */
-
+// Every error that a client can receive, as RFC 9457 problem details. The OpenAPI spec gives each code its status and title. The
+// tables and functions here choose the code and describe the occurrence.
 import { problems } from "../../openapi/generated/problems.ts";
 import { unreachable } from "../../src/base/assert.ts";
-import type { ServiceError } from "../../src/service/service.ts";
+import type {
+  LeadershipTransferResult,
+  MembershipError,
+  MembershipResult,
+  SchemaViolation,
+  ServiceError,
+} from "../../src/service/service.ts";
 import type { Reply } from "../http/reply.ts";
-import { type Description, describeAccess } from "./access-problem.ts";
-import { describeHold } from "./hold-problem.ts";
-import type { ContractFault } from "./parameters.ts";
-import { type RateLimited, rateLimited } from "./refused-request.ts";
-import { retry, retryExtension, retryHeaders } from "./retry.ts";
-import { describeRule } from "./rule-problem.ts";
+import type { ValidationError } from "./parameters.ts";
+import { lockHolderShape } from "./wire-format.ts";
 
-/** A code of the contract. Its status and title are the document's own. */
 export type ProblemCode = keyof typeof problems;
 
-/** An error answer before it is written (RFC 9457). */
-export type Problem = Description & { readonly code: ProblemCode };
+export type Problem = {
+  readonly code: ProblemCode;
+  /** For people: what failed, the limit or the actual value, and what to do. */
+  readonly detail: string;
+  /** Further members of the JSON body. */
+  readonly extensions?: Readonly<Record<string, unknown>>;
+  /** Sent in the body, and in whole seconds as `Retry-After`. */
+  readonly retryAfterMs?: number;
+  /** A flat list of names and values. */
+  readonly headers?: readonly string[];
+};
 
-/** The error code for each error of the service. */
-export const codeByServiceError = {
-  unauthenticated: "unauthenticated",
-  permissionDenied: "permission_denied",
-  roleNotFound: "role_not_found",
-  principalNotFound: "principal_not_found",
-  tokenNotFound: "token_not_found",
-  roleInUse: "role_in_use",
-  roleFixed: "role_fixed",
-  lastAdmin: "last_admin",
-  revisionMismatch: "revision_mismatch",
-  keyNotFound: "key_not_found",
-  notANumber: "invalid_request",
-  outOfRange: "out_of_range",
-  leaseNotFound: "lease_not_found",
-  lockHeld: "lock_held",
-  alreadyHeld: "already_held",
-  waitTimeout: "wait_timeout",
-  leaseGone: "lease_gone",
-  waitCancelled: "wait_cancelled",
-  notHolder: "not_holder",
-  ticketNotFound: "ticket_not_found",
-  requestMismatch: "request_mismatch",
-  requestForgotten: "outcome_unknown",
-  schemaViolation: "schema_violation",
-  preconditionRequired: "precondition_required",
-  commentRequired: "invalid_request",
-  prefixFull: "prefix_full",
-  approvalRequired: "approval_required",
-  rolloutNotFound: "rollout_not_found",
-  rolloutUnhealthy: "rollout_unhealthy",
-  limitReached: "limit_reached",
-  rangeTooLarge: "too_large",
-  quotaExceeded: "quota_exceeded",
-  compacted: "compacted",
-  futureRevision: "future_revision",
-  noLeader: "no_leader",
-  outcomeUnknown: "outcome_unknown",
-  overloaded: "overloaded",
-  shuttingDown: "shutting_down",
-  revisionNotReached: "revision_not_reached",
-  upgradeInProgress: "upgrade_in_progress",
-  recovering: "recovering",
-} as const satisfies Record<ServiceError["kind"], ProblemCode>;
+/** `describe` returns the problem without its code, or only the detail. */
+type Definition<Failure> = { readonly code: ProblemCode; readonly describe: (error: Failure) => Omit<Problem, "code"> | string };
+type Table<Failure extends { readonly kind: string }> = {
+  readonly [Kind in Failure["kind"]]: Definition<Failure & { readonly kind: Kind }>;
+};
 
-/** For `Retry-After` of a node that cannot serve: about one election. */
+function define<Failure>(code: ProblemCode, describe: Definition<Failure>["describe"]): Definition<Failure> {
+  return { code, describe };
+}
+
+/** About one election. */
 const unavailableRetryMs = 1_000;
-/** For `Retry-After` of a full queue, which drains in milliseconds, or not at all. */
+/** A full queue drains within milliseconds, or not at all. */
 const overloadedRetryMs = 200;
+/** A membership change commits within milliseconds unless a voter is slow. */
+const membershipRetryMs = 1_000;
+
+/** The errors of the service. Authentication errors do not reveal what is wrong with a token, nor whether a forbidden name exists. */
+export const serviceErrors: Table<ServiceError> = {
+  unauthenticated: define("unauthenticated", () => ({
+    detail:
+      "Send a valid token as Authorization: Bearer khk_... An administrator can create one with `keyhold token create`. If a JWT was rejected, the node's log has the reason.",
+    headers: ["WWW-Authenticate", "Bearer"],
+  })),
+  permissionDenied: define("permission_denied", (error) => {
+    const { verb, resource: kind, name } = error;
+    const what = name === "" ? `all resources of kind ${kind}` : `${kind} ${JSON.stringify(name)}`;
+    return { detail: `None of the caller's roles grants ${verb} on ${what}.`, extensions: { verb, kind, name } };
+  }),
+  roleNotFound: define("role_not_found", (error) => `The role ${JSON.stringify(error.role)} does not exist.`),
+  principalNotFound: define("principal_not_found", (error) => `The principal ${JSON.stringify(error.principal)} does not exist.`),
+  tokenNotFound: define("token_not_found", (error) => `No token has the id ${error.tokenId}.`),
+  roleInUse: define("role_in_use", (error) => ({
+    detail: `The role is assigned to ${JSON.stringify(error.principal)}, and possibly to other principals. Remove it from them first.`,
+    extensions: { principal: error.principal },
+  })),
+  roleFixed: define(
+    "role_fixed",
+    (error) => `The built-in role ${error.role} grants every permission and cannot be changed or deleted.`,
+  ),
+  lastAdmin: define(
+    "last_admin",
+    () => "This change would leave no valid token with the admin role. Create another admin token first.",
+  ),
+  revisionMismatch: define("revision_mismatch", (error) => ({
+    detail:
+      error.actual === null
+        ? "The key does not exist."
+        : `The precondition failed: the key's current modRevision is ${error.actual}.`,
+    extensions: { actual: error.actual },
+    headers: error.actual === null ? [] : ["ETag", `"${error.actual}"`],
+  })),
+  keyNotFound: define("key_not_found", () => "The key does not exist."),
+  notANumber: define("invalid_request", () => {
+    const detail = "Cannot add to this key: its value is not an integer within ±(2^53 - 1).";
+    return { detail, extensions: { errors: [{ path: "path/key", message: detail }] } };
+  }),
+  outOfRange: define("out_of_range", (error) => {
+    const { value, min, max } = error;
+    return {
+      detail: `The key's value is ${value}, and the sum would be outside the range ${min} to ${max}.`,
+      extensions: { value, min, max },
+    };
+  }),
+  leaseNotFound: define("lease_not_found", (error) => ({
+    detail: `Lease ${error.leaseId} does not exist. It may have expired or been revoked.`,
+    extensions: { leaseId: error.leaseId },
+  })),
+  lockHeld: define("lock_held", (error) => {
+    const remainingMs = Math.max(0, Math.ceil(error.remainingMs));
+    const { name, delayed } = error;
+    const hold = `The lock${name === undefined ? "" : ` ${JSON.stringify(name)}`}`;
+    const fate = delayed
+      ? `is in its lock delay (fence ${error.holder.fence} was lost, the delay ends in ${remainingMs} ms)`
+      : `is held (fence ${error.holder.fence}, expires in ${remainingMs} ms unless renewed)`;
+    return {
+      detail: `${hold} ${fate}. Waiters in the queue: ${error.queueLength}.`,
+      extensions: {
+        name,
+        delayed,
+        holder: lockHolderShape(error.holder),
+        remainingMs,
+        queueLength: error.queueLength,
+      },
+      retryAfterMs: remainingMs,
+    };
+  }),
+  alreadyHeld: define("already_held", (error) => ({
+    detail: `Lease ${error.leaseId} already holds this lock or is waiting for it.`,
+    extensions: { leaseId: error.leaseId },
+  })),
+  waitTimeout: define("wait_timeout", (error) => ({
+    detail: `The lock was not granted to ticket ${error.ticket} within waitMs.`,
+    extensions: { ticket: error.ticket },
+  })),
+  leaseGone: define("lease_gone", (error) => ({
+    detail: `Lease ${error.leaseId} expired or was revoked, so its queue position was lost. Acquire again with a new Idempotency-Key.`,
+    extensions: { leaseId: error.leaseId },
+  })),
+  waitCancelled: define("wait_cancelled", (error) => ({
+    detail: `The wait with ticket ${error.ticket} was cancelled.`,
+    extensions: { ticket: error.ticket },
+  })),
+  notHolder: define("not_holder", (error) => ({
+    detail: error.fence === null ? "The lock is not held." : `The lock is now held with fence ${error.fence}.`,
+    extensions: { holderFence: error.fence },
+  })),
+  ticketNotFound: define("ticket_not_found", (error) => ({
+    detail: `This lock has no waiter with ticket ${error.ticket}. The wait may have ended or been granted.`,
+    extensions: { ticket: error.ticket },
+  })),
+  requestMismatch: define(
+    "request_mismatch",
+    () =>
+      "This Idempotency-Key was already used for a different request. Use a new key, or retry the original request unchanged.",
+  ),
+  requestForgotten: define("outcome_unknown", () => ({
+    detail:
+      "This attempt did nothing, but an earlier attempt may have run and the cluster no longer remembers it. Read the affected data to find out.",
+    extensions: { forgotten: true },
+  })),
+  schemaViolation: define("schema_violation", (error) => ({
+    detail: violationsText(error.violations),
+    extensions: { violations: error.violations },
+  })),
+  preconditionRequired: define("precondition_required", (error) => {
+    const wanted = "Send If-Match with the ETag of the version that you read, or If-None-Match: * to create a key.";
+    return { detail: `The policy for ${JSON.stringify(error.prefix)} requires a precondition on every write. ${wanted}` };
+  }),
+  commentRequired: define("invalid_request", (error) => {
+    const detail = `The policy for ${JSON.stringify(error.prefix)} requires a comment on every write. Send one in Keyhold-Comment.`;
+    return { detail, extensions: { errors: [{ path: "header/Keyhold-Comment", message: detail }] } };
+  }),
+  prefixFull: define("prefix_full", (error) => {
+    const { prefix, unit, used, limit } = error;
+    const detail = `The keys under ${JSON.stringify(prefix)} use ${used} of the ${limit} ${unit} that its policy allows. Delete keys to free space.`;
+    return { detail, extensions: { prefix, unit, used, limit } };
+  }),
+  approvalRequired: define("approval_required", (error) => {
+    const { prefix } = error;
+    const way =
+      "Stage it at _staged/{key} (keyhold staged put), then have a different principal approve it (POST /v1/approve/{key}).";
+    return {
+      detail: `The policy for ${JSON.stringify(prefix)} requires approval for every change. ${way}`,
+      extensions: { prefix },
+    };
+  }),
+  rolloutNotFound: define("rollout_not_found", () => "This key has no active rollout. Its history shows how the last one ended."),
+  rolloutUnhealthy: define("rollout_unhealthy", (error) => {
+    const { healthKey } = error;
+    return {
+      detail: `The health key ${JSON.stringify(healthKey)} must have the value true. Otherwise the rollout would be aborted immediately.`,
+      extensions: { healthKey },
+    };
+  }),
+  limitReached: define("limit_reached", (error) => ({
+    detail: `The limit ${error.limit} (${error.max}) has been reached.`,
+    extensions: { limit: error.limit, max: error.max },
+    retryAfterMs: unavailableRetryMs,
+  })),
+  rangeTooLarge: define("too_large", (error) => ({
+    detail: `Nothing was deleted. The range has more than ${error.keysMax} keys, ${error.keyBytesMax} bytes of key names or ${error.bytesMax} bytes of values. Delete narrower prefixes one at a time.`,
+    extensions: { bytesMax: error.bytesMax },
+  })),
+  quotaExceeded: define("quota_exceeded", (error) => ({
+    detail: `Nothing was written. The store uses ${error.used} bytes of its ${error.limit}-byte quota. Delete keys to free space.`,
+    extensions: { used: error.used, limit: error.limit },
+  })),
+  compacted: define("compacted", (error) => ({
+    detail: `The requested revision has been compacted. The oldest available revision is ${error.compactRevision}.`,
+    extensions: { compactRevision: error.compactRevision },
+  })),
+  futureRevision: define("future_revision", (error) => ({
+    detail: `The requested revision does not exist yet. The latest revision is ${error.revision}.`,
+    extensions: { revision: error.revision },
+  })),
+  noLeader: define("no_leader", () => ({
+    detail: "Nothing was written. This node cannot reach a leader. Retry, and check that a quorum of voters is running.",
+    retryAfterMs: unavailableRetryMs,
+  })),
+  outcomeUnknown: define(
+    "outcome_unknown",
+    () =>
+      "The write may or may not take effect. Retry with the same Idempotency-Key to learn the outcome, or read the affected data.",
+  ),
+  overloaded: define("overloaded", (error) => {
+    const { limit, max, retryMs = overloadedRetryMs } = error;
+    const why =
+      limit === "jwtKeys"
+        ? "This node has not been able to fetch the JWT signing keys yet"
+        : `The node has reached its limit ${limit} (${max})`;
+    return {
+      detail: `Nothing was written. ${why}. Retry later.`,
+      extensions: { limit, max },
+      retryAfterMs: retryMs,
+    };
+  }),
+  shuttingDown: define("shutting_down", () => ({
+    detail: "Nothing was written. This node is shutting down. Retry on another node.",
+    retryAfterMs: unavailableRetryMs,
+  })),
+  revisionNotReached: define("revision_not_reached", (error) => ({
+    detail: `This node is at revision ${error.actual}, and did not reach revision ${error.wanted} in time.`,
+    extensions: { wanted: error.wanted, actual: error.actual },
+  })),
+  upgradeInProgress: define("upgrade_in_progress", (error) => ({
+    detail: `Nothing was written. This operation requires cluster version ${error.needs}. The cluster stays at version ${error.clusterVersion} until every member is upgraded.`,
+    extensions: { needs: error.needs, clusterVersion: error.clusterVersion },
+    retryAfterMs: unavailableRetryMs,
+  })),
+  recovering: define("recovering", () => ({
+    detail: "This node lost part of its data and has not recovered it from a leader yet. Retry on another node.",
+    retryAfterMs: unavailableRetryMs,
+  })),
+};
+
+/** A follower forwards a membership change instead of rejecting it, so `notLeader` never reaches a client. */
+type RejectedChange = Exclude<MembershipError, { readonly kind: "notLeader" }> & ChangedMember;
+
+/** The member that a change names, and the learner that replaces it. */
+export type ChangedMember = { readonly id: string; readonly learner?: string };
+
+/** The reasons for which a leader rejects a membership change. */
+export const membershipErrors: Table<RejectedChange> = {
+  changeInProgress: define("change_in_progress", () => ({
+    detail: "Another membership change, or the new leader's first entry, is not committed yet. Retry shortly.",
+    retryAfterMs: membershipRetryMs,
+  })),
+  leadershipTransfer: define("transfer_in_progress", () => ({
+    detail: "A leadership transfer is in progress. Retry when the new leader has taken over.",
+    retryAfterMs: membershipRetryMs,
+  })),
+  idReused: define(
+    "id_reused",
+    (error) =>
+      `${error.id} was removed from this cluster, and ids cannot be reused. Start the node with a new id and an empty data directory.`,
+  ),
+  tooManyMembers: define("too_many_members", (error) => ({
+    detail: `The cluster has reached its limit of ${error.max} members, including learners. Remove one first.`,
+    extensions: { max: error.max },
+  })),
+  tooManyIds: define("membership_limit", (error) => ({
+    detail: `The cluster has reached its limit of ${error.max} member ids, including those of removed members. No more members can be added.`,
+    extensions: { max: error.max },
+  })),
+  impossible: define("invalid_request", (error) => invalidRequest(`The resulting membership would be invalid: ${error.fault}.`)),
+  alreadyMember: define(
+    "already_member",
+    (error) => `${error.learner ?? error.id} is already a ${error.as}, at ${error.address.peerUrl} and ${error.address.apiUrl}.`,
+  ),
+  addressTaken: define("already_member", (error) => `Member ${error.by} already uses this address.`),
+  badAddress: define("invalid_request", (error) => invalidRequest(`${error.field} ${error.fault}.`, `body/${error.field}`)),
+  notMember: define("not_member", (error) => {
+    const missing = error.learner === undefined ? "member" : "voter";
+    return { detail: `${error.id} is not a ${missing} of this cluster. GET /v1/cluster lists the members.` };
+  }),
+  notLearner: define(
+    "not_learner",
+    (error) => `${error.learner ?? error.id} is not a learner. Add it as a learner first, and let it catch up.`,
+  ),
+  notCaughtUp: define("not_caught_up", (error) => ({
+    detail: `${error.learner ?? error.id} is ${error.lagEntries} entries behind, or is not responding. Check that it is running, and retry when its lagEntries in GET /v1/cluster is small.`,
+    extensions: { lagEntries: error.lagEntries, behindEntries: error.lagEntries },
+  })),
+  lastVoter: define("last_voter", (error) => `${error.id} is the only voter. Add and promote another node first.`),
+  noLiveMajority: define("no_live_majority", (error) => ({
+    detail: `The cluster would lose its quorum: the voters would be ${error.voters.join(", ")}, and the leader cannot reach ${error.unreachable.join(", ")}. Start or remove the unreachable voters first. With force, the cluster stops until they return.`,
+    extensions: { unreachable: error.unreachable },
+  })),
+  instanceUnknown: define("instance_unknown", (error) => ({
+    detail: `${error.learner ?? error.id} has not registered its data directory yet, so the cluster could not detect a replaced one. Check that it is running, and retry.`,
+    retryAfterMs: membershipRetryMs,
+  })),
+};
+
+function lookUp<Failure extends { readonly kind: string }>(table: Table<Failure>, error: Failure): Problem {
+  const { code, describe } = table[error.kind as Failure["kind"]];
+  const description = describe(error);
+  return typeof description === "string" ? { code, detail: description } : { code, ...description };
+}
+
+export function serviceProblem(error: ServiceError | RateLimited): Problem {
+  return error.kind === "rateLimited" ? rateLimited(error) : lookUp(serviceErrors, error);
+}
+
+export function membershipProblem(error: RejectedChange): Problem {
+  return lookUp(membershipErrors, error);
+}
+
+/** The problem for a membership change that was proposed and did not commit in time. */
+export function changeProblem(end: Exclude<MembershipResult, { readonly kind: "made" | "unchanged" | "refused" }>): Problem {
+  switch (end.kind) {
+    case "lost":
+      return noLeaderProblem("The leader changed before the change was committed. Nothing was changed.");
+    case "outcomeUnknown":
+      return outcomeUnknownProblem(
+        "The change was not committed in time, but may still take effect. Check GET /v1/cluster, or retry: retrying is safe.",
+      );
+    case "shuttingDown":
+      return serviceProblem(end);
+    default:
+      return unreachable(end);
+  }
+}
+
+/** The problem for a leadership transfer that failed; `to` is null when no successor was named. */
+export function transferProblem(
+  end: Exclude<LeadershipTransferResult, { readonly kind: "transferred" | "notLeader" }>,
+  to: string | null,
+): Problem {
+  switch (end.kind) {
+    case "noTarget":
+      return {
+        code: "no_transfer_target",
+        detail:
+          to === null
+            ? "No other voter has responded recently."
+            : `${to} is not a voter, or has not responded recently. GET /v1/cluster lists the voters.`,
+      };
+    case "inProgress":
+      return {
+        code: "transfer_in_progress",
+        detail: "A leadership transfer is already in progress.",
+        retryAfterMs: membershipRetryMs,
+      };
+    case "timedOut":
+      return {
+        code: "transfer_timed_out",
+        detail:
+          "The target did not take over within an election timeout, so this node is still the leader. Check that the target is running and caught up.",
+      };
+    case "outcomeUnknown":
+      return outcomeUnknownProblem("The transfer may still complete. GET /v1/cluster shows the current leader.");
+    case "shuttingDown":
+      return serviceProblem(end);
+    default:
+      return unreachable(end);
+  }
+}
 
 /** A request that the document or the API does not allow; `path` is the place of the fault, such as `query/limit`. */
 export function invalidRequest(detail: string, path = ""): Problem {
@@ -76,7 +373,7 @@ export function invalidRequest(detail: string, path = ""): Problem {
 }
 
 /** `invalid_request` for a fault that a check against the document found. */
-export function invalidByContract(fault: ContractFault): Problem {
+export function validationProblem(fault: ValidationError): Problem {
   const where =
     fault.in === "body" ? `The body${fault.path === "" ? "" : ` at ${fault.path}`}` : `The ${fault.in} parameter ${fault.path}`;
   return {
@@ -106,11 +403,11 @@ export function methodNotAllowed(method: string, allow: readonly string[]): Prob
   };
 }
 
-/** A body that is too large; `what` names it, and `wayOut` says what to do instead. */
-export function tooLarge(options: { readonly what: string; readonly bytesMax: number; readonly wayOut: string }): Problem {
+/** A body that is too large; `what` names it, and `hint` says what to do instead. */
+export function tooLarge(options: { readonly what: string; readonly bytesMax: number; readonly hint: string }): Problem {
   return {
     code: "too_large",
-    detail: `${options.what} exceeds the limit of ${options.bytesMax} bytes. ${options.wayOut}`,
+    detail: `${options.what} exceeds the limit of ${options.bytesMax} bytes. ${options.hint}`,
     extensions: { bytesMax: options.bytesMax },
   };
 }
@@ -130,12 +427,7 @@ export function internalProblem(): Problem {
 
 /** The answer of `/readyz` when a check fails; `checks` are all checks, left out when undefined. */
 export function notReady(detail: string, checks: readonly object[] | undefined): Problem {
-  return {
-    code: "not_ready",
-    detail,
-    extensions: { ...retryExtension(unavailableRetryMs), ...(checks === undefined ? {} : { checks }) },
-    headers: retryHeaders(unavailableRetryMs),
-  };
+  return { code: "not_ready", detail, extensions: { checks }, retryAfterMs: unavailableRetryMs };
 }
 
 /** The value of `key` refers to another one that cannot be put in its place; `why` follows its name. */
@@ -146,7 +438,7 @@ export function referenceBroken(key: string, reference: string, why: string): Pr
 
 /** Nothing was changed, because no leader could be asked. */
 export function noLeaderProblem(detail: string): Problem {
-  return { code: "no_leader", detail, ...retry(unavailableRetryMs) };
+  return { code: "no_leader", detail, retryAfterMs: unavailableRetryMs };
 }
 
 /** The change may or may not happen. */
@@ -162,184 +454,84 @@ export function forwardLoop(hop: {
 }): Problem {
   const known = hop.leaderId === null ? "it knows of no leader" : `its leader is ${hop.leaderId}`;
   const detail = `${hop.sender} forwarded the request to ${hop.nodeId}, which is not the leader (${known}). Nothing was changed. Retry the request.`;
-  return { code: "forward_loop", detail, ...retry(unavailableRetryMs) };
+  return { code: "forward_loop", detail, retryAfterMs: unavailableRetryMs };
 }
 
-/** The problem with `Retry-After`; `retryMs` is also in its JSON. */
-export function withRetry(problem: Pick<Problem, "code" | "detail">, retryMs: number): Problem {
-  return { ...problem, ...retry(retryMs) };
+/** The request comes from a web page of another origin. */
+export function originNotAllowed(origin: string): Problem {
+  const detail = `The origin ${printable(origin)} is not allowed. To allow it, add its host and port to KEYHOLD_ALLOWED_HOSTS.`;
+  return { code: "origin_not_allowed", detail };
 }
 
-/** The problem for an error of the service. `newestRevision` is this node's. */
-export function serviceProblem(error: ServiceError | RateLimited, newestRevision: number): Problem {
-  if (error.kind === "rateLimited") return rateLimited(error);
-  return { code: codeByServiceError[error.kind], ...describe(error, newestRevision) };
+/** The request is for a host name that is not this node's. */
+export function misdirectedRequest(host: string): Problem {
+  const detail = `The host ${printable(host)} is not allowed. Use one of this node's own addresses, or add the name to KEYHOLD_ALLOWED_HOSTS.`;
+  return { code: "misdirected_request", detail };
 }
 
-function describe(error: ServiceError, newestRevision: number): Description {
-  switch (error.kind) {
-    case "revisionMismatch":
-      return {
-        detail:
-          error.actual === null
-            ? "The key does not exist."
-            : `The precondition failed: the key's current modRevision is ${error.actual}.`,
-        extensions: { actual: error.actual },
-        headers: error.actual === null ? [] : ["ETag", `"${error.actual}"`],
-      };
-    case "keyNotFound":
-      return { detail: "The key does not exist." };
-    case "compacted":
-      return {
-        detail: `The requested revision has been compacted. The oldest available revision is ${error.compactRevision}.`,
-        extensions: { compactRevision: error.compactRevision },
-      };
-    case "futureRevision":
-      return {
-        detail: `The requested revision does not exist yet. The latest revision is ${newestRevision}.`,
-        extensions: { revision: newestRevision },
-      };
-    case "requestForgotten":
-      return {
-        detail:
-          "This attempt did nothing, but an earlier attempt may have run and the cluster no longer remembers it. Read the affected data to find out.",
-        extensions: { forgotten: true },
-      };
-    case "requestMismatch":
-      return {
-        detail:
-          "This Idempotency-Key was already used for a different request. Use a new key, or retry the original request unchanged.",
-      };
-    case "rangeTooLarge":
-      return {
-        detail: `Nothing was deleted. The range has more than ${error.keysMax} keys, ${error.keyBytesMax} bytes of key names or ${error.bytesMax} bytes of values. Delete narrower prefixes one at a time.`,
-        extensions: { bytesMax: error.bytesMax },
-      };
-    case "limitReached":
-      return {
-        detail: `The limit ${error.limit} (${error.max}) has been reached.`,
-        extensions: { limit: error.limit, max: error.max, ...retryExtension(unavailableRetryMs) },
-        headers: retryHeaders(unavailableRetryMs),
-      };
-    case "notANumber":
-    case "outOfRange":
-    case "schemaViolation":
-    case "preconditionRequired":
-    case "commentRequired":
-    case "prefixFull":
-    case "approvalRequired":
-    case "rolloutNotFound":
-    case "rolloutUnhealthy":
-      return describeRule(error);
-    case "quotaExceeded":
-      return {
-        detail: `Nothing was written. The store uses ${error.used} bytes of its ${error.limit}-byte quota. Delete keys to free space.`,
-        extensions: { used: error.used, limit: error.limit },
-      };
-    case "unauthenticated":
-    case "permissionDenied":
-    case "roleNotFound":
-    case "principalNotFound":
-    case "tokenNotFound":
-    case "roleInUse":
-    case "roleFixed":
-    case "lastAdmin":
-      return describeAccess(error);
-    case "noLeader":
-    case "outcomeUnknown":
-    case "overloaded":
-    case "shuttingDown":
-    case "revisionNotReached":
-    case "upgradeInProgress":
-    case "recovering":
-      return describeUnavailable(error);
-    case "leaseNotFound":
-    case "lockHeld":
-    case "alreadyHeld":
-    case "waitTimeout":
-    case "leaseGone":
-    case "waitCancelled":
-    case "notHolder":
-    case "ticketNotFound":
-      return describeHold(error);
-    default:
-      return unreachable(error);
-  }
+/** The request is for `wanted`, and what it names means something else in the store of this node. */
+export function storeChanged(wanted: string, present: string): Problem {
+  const detail = `Nothing was done. The request is for store ${printable(wanted)}, but this is store ${present}. Fencing tokens, leases and revisions from another store are not valid here.`;
+  return { code: "store_changed", detail };
 }
 
-type Unavailable = Extract<
-  ServiceError,
-  {
-    readonly kind:
-      | "noLeader"
-      | "outcomeUnknown"
-      | "overloaded"
-      | "shuttingDown"
-      | "revisionNotReached"
-      | "upgradeInProgress"
-      | "recovering";
-  }
->;
+/** A bound of one principal that is used up: after `retryAfterMs` (> 0) there is room again. */
+export type UsedUp = {
+  readonly limit: "requestsPerSecond" | "bytesPerSecond";
+  readonly max: number;
+  readonly retryAfterMs: number;
+};
 
-function describeUnavailable(error: Unavailable): Description {
-  switch (error.kind) {
-    case "noLeader":
-      return {
-        detail: "Nothing was written. This node cannot reach a leader. Retry, and check that a quorum of voters is running.",
-        ...retry(unavailableRetryMs),
-      };
-    case "outcomeUnknown":
-      return {
-        detail:
-          "The write may or may not take effect. Retry with the same Idempotency-Key to learn the outcome, or read the affected data.",
-      };
-    case "overloaded": {
-      const { limit, max, retryMs = overloadedRetryMs } = error;
-      const why =
-        limit === "jwtKeys"
-          ? "This node has not been able to fetch the JWT signing keys yet"
-          : `The node has reached its limit ${limit} (${max})`;
-      return {
-        detail: `Nothing was written. ${why}. Retry later.`,
-        extensions: { limit, max, ...retryExtension(retryMs) },
-        headers: retryHeaders(retryMs),
-      };
-    }
-    case "shuttingDown":
-      return { detail: "Nothing was written. This node is shutting down. Retry on another node.", ...retry(unavailableRetryMs) };
-    case "revisionNotReached":
-      return {
-        detail: `This node is at revision ${error.actual}, and did not reach revision ${error.wanted} in time.`,
-        extensions: { wanted: error.wanted, actual: error.actual },
-      };
-    case "upgradeInProgress":
-      return {
-        detail: `Nothing was written. This operation requires cluster version ${error.needs}. The cluster stays at version ${error.clusterVersion} until every member is upgraded.`,
-        extensions: { needs: error.needs, clusterVersion: error.clusterVersion, ...retryExtension(unavailableRetryMs) },
-        headers: retryHeaders(unavailableRetryMs),
-      };
-    case "recovering":
-      return {
-        detail: "This node lost part of its data and has not recovered it from a leader yet. Retry on another node.",
-        ...retry(unavailableRetryMs),
-      };
-    default:
-      return unreachable(error);
-  }
+/** The same beside the errors of the service. */
+export type RateLimited = UsedUp & { readonly kind: "rateLimited" };
+
+/** The principal has used up its budget; nothing was done. */
+export function rateLimited({ limit, max, retryAfterMs }: UsedUp): Problem {
+  const detail = `Nothing was done. The principal exceeded the rate limit ${limit} (${max} per node). Retry later.`;
+  return { code: "rate_limited", detail, extensions: { limit, max }, retryAfterMs };
 }
 
-/** The problem as a JSON object, with status and title from the document. */
-export function problemShape(problem: Problem): Readonly<Record<string, unknown>> {
-  const { code, detail, extensions } = problem;
+/** A bound on what stays open, as answers name it. */
+export type PlaceLimit = {
+  readonly limit: "watchesPerNode" | "watchesPerPrincipal" | "waitersPerNode" | "waitersPerPrincipal";
+  readonly max: number;
+};
+
+/** So much is open on this node already; nothing was done. */
+export function tooManyOpen({ limit, max }: PlaceLimit): Problem {
+  const detail = `Nothing was done. The limit ${limit} (${max}) has been reached. Close a watch or a wait first, or use another node.`;
+  return { code: "limit_reached", detail, extensions: { limit, max }, retryAfterMs: unavailableRetryMs };
+}
+
+/** Header bytes may be anything: only printable ASCII of them is shown. */
+function printable(text: string): string {
+  return JSON.stringify(text.slice(0, 100).replaceAll(/[^\x20-\x7e]/g, "?"));
+}
+
+/** One sentence for each of the first violations. */
+function violationsText(violations: readonly SchemaViolation[]): string {
+  if (violations.length === 0)
+    return "An earlier attempt of this request failed schema validation. Use a new Idempotency-Key to try again.";
+  const sentences = violations.slice(0, 3).map(({ key, prefix, path, message }) => {
+    const place = path === "" ? "" : ` at ${path}`;
+    return `${JSON.stringify(key)}${place} ${message} (schema for ${JSON.stringify(prefix)}).`;
+  });
+  return sentences.join(" ");
+}
+
+/** The JSON body of a problem. */
+export function problemShape({ code, detail, extensions, retryAfterMs }: Problem): Readonly<Record<string, unknown>> {
   const { title, status } = problems[code];
-  return { type: `urn:keyhold:problem:${code}`, title, status, detail, code, ...extensions };
+  const retry = retryAfterMs === undefined ? {} : { retryAfterMs };
+  return { type: `urn:keyhold:problem:${code}`, title, status, detail, code, ...extensions, ...retry };
 }
 
-/** The problem as an answer. */
 export function problemReply(problem: Problem): Reply {
+  const { code, retryAfterMs, headers = [] } = problem;
+  const retry = retryAfterMs === undefined ? [] : ["Retry-After", String(Math.max(1, Math.ceil(retryAfterMs / 1_000)))];
   return {
-    status: problems[problem.code].status,
-    headers: ["Content-Type", "application/problem+json", ...(problem.headers ?? [])],
+    status: problems[code].status,
+    headers: ["Content-Type", "application/problem+json", ...headers, ...retry],
     body: JSON.stringify(problemShape(problem)),
   };
 }

@@ -17,7 +17,6 @@ import type {
   Rollout,
 } from "../../src/service/service.ts";
 import type { Schemas } from "./contract.ts";
-import type { JsonPiece } from "./json-pieces.ts";
 
 /** Bytes from which on a JSON value stays a buffer; below, another buffer costs more than a short string. */
 const piecesFromBytes = 1024;
@@ -253,4 +252,16 @@ export function renewalsShape({ renewals }: Answers["leaseRenew"]): Answers["lea
 /** Time left, in whole milliseconds rounded down: never more than there is. */
 export function remaining(ms: number): number {
   return Math.max(0, Math.floor(ms));
+}
+
+/** A part of a JSON text; bytes are UTF-8. */
+export type JsonPiece = string | Buffer;
+
+/** All pieces in one buffer of its own. */
+export function joinPieces(pieces: readonly JsonPiece[]): Buffer {
+  const bytes = pieces.reduce((sum, piece) => sum + (typeof piece === "string" ? Buffer.byteLength(piece) : piece.length), 0);
+  const joined = Buffer.allocUnsafe(bytes);
+  let at = 0;
+  for (const piece of pieces) at += typeof piece === "string" ? joined.write(piece, at) : piece.copy(joined, at);
+  return joined;
 }

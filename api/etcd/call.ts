@@ -16,11 +16,10 @@ import {
 } from "../../src/service/service.ts";
 import type { AuthContext } from "../auth/authenticate.ts";
 import type { Diagnostics, RouteContext, Shutdown } from "../context.ts";
-import { serviceProblem } from "../contract/problem.ts";
-import type { RateLimited } from "../contract/refused-request.ts";
+import { type RateLimited, serviceProblem } from "../contract/problem.ts";
 import type { AppResponse } from "../http/native-classes.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
-import { type Fault, refuse, refuseWith } from "./errors.ts";
+import { type EtcdError, reject, rejectWithProblem } from "./errors.ts";
 import type { KeyRange } from "./keys.ts";
 
 export type EtcdContext = RouteContext & AuthContext & Diagnostics & Shutdown & FlowControl;
@@ -32,20 +31,20 @@ export type Call = {
   readonly response: AppResponse;
   readonly leftMs: () => number;
   /** Bytes of keys and values that its answer has so far. */
-  readonly answered: { bytes: number };
+  readonly responseSize: { bytes: number };
 };
 
 /** Bytes of keys and values in one answer: what clients of gRPC read by default. */
 const answerBytesMax = 4 * 1024 * 1024;
 
 /** Whether the answer is still within that. */
-export function hasRoom({ answered }: Call): boolean {
+export function fitsResponse({ responseSize: answered }: Call): boolean {
   return answered.bytes <= answerBytesMax;
 }
 
 /** Refuses a call whose answer would be too large. */
-export function tooLarge(): Err<Fault> {
-  return refuse(
+export function tooLarge(): Err<EtcdError> {
+  return reject(
     "resourceExhausted",
     `The response would exceed ${answerBytesMax} bytes of keys and values. Set a limit on the range, and read it in pages.`,
   );
@@ -62,8 +61,8 @@ export function readOptions({ caller, leftMs, response }: Call, consistency: Rea
 }
 
 /** A refusal of the service, as a call is told. */
-export function refused(error: ServiceError | RateLimited, { context }: Pick<Call, "context">): Err<Fault> {
-  return refuseWith(serviceProblem(error, context.service.position().revision));
+export function rejectWithServiceError(error: ServiceError | RateLimited): Err<EtcdError> {
+  return rejectWithProblem(serviceProblem(error));
 }
 
 /** What each answer says of the node, and of the state that it shows. Revisions of another `cluster_id` mean nothing here. */
@@ -85,12 +84,12 @@ export function idOf(name: string): string {
 const ids = new Map<string, string>();
 
 /** The newest revision: of this node, or one that has everything that was acknowledged anywhere before the call. */
-export async function presentRevision(call: Call, consistency: ReadOptions["consistency"]): Promise<Result<Revision, Fault>> {
+export async function currentRevision(call: Call, consistency: ReadOptions["consistency"]): Promise<Result<Revision, EtcdError>> {
   const { service } = call.context;
   // Whatever is asked, it is the read index that counts.
   const asked = { kind: "permission", touch: { kind: "config", verb: "read", prefix: "" } } as const;
   const confirmed = await service.read(asked, readOptions(call, consistency));
-  return confirmed.ok ? ok(service.position().revision) : refused(confirmed.error, call);
+  return confirmed.ok ? ok(service.position().revision) : rejectWithServiceError(confirmed.error);
 }
 
 /**
@@ -101,7 +100,7 @@ export async function leaveRevisionZero(call: Call): Promise<void> {
   const { service } = call.context;
   if (service.position().revision > 0 || service.status().leaderId === null) return;
   const own = { ...call, caller: thisNode };
-  const present = await presentRevision(own, "linearizable");
+  const present = await currentRevision(own, "linearizable");
   if (!present.ok || present.value > 0) return;
   // A failure is left for the call itself to report. The lease expires if it is not revoked.
   const granted = await service.execute<"leaseGrant">({ kind: "leaseGrant", ttlMs: 1_000, owner: null }, writeOptions(own));
@@ -110,26 +109,26 @@ export async function leaveRevisionZero(call: Call): Promise<void> {
 }
 
 /** The entry of a key as it was at a revision; null when there was none. */
-export async function entryAt(key: string, revision: Revision, call: Call): Promise<Result<ConfigEntry | null, Fault>> {
+export async function entryAt(key: string, revision: Revision, call: Call): Promise<Result<ConfigEntry | null, EtcdError>> {
   const found = await call.context.service.read({ kind: "config", key, revision }, readOptions(call, "stale"));
-  return found.ok ? found : refused(found.error, call);
+  return found.ok ? found : rejectWithServiceError(found.error);
 }
 
 /** Shows every entry of a range as it was at a revision, in the order of keys; no more once the answer is too large. */
 export async function visitEntries(
   range: KeyRange,
   { revision, call, visit }: { readonly revision: Revision; readonly call: Call; readonly visit: (entry: ConfigEntry) => void },
-): Promise<Result<void, Fault>> {
+): Promise<Result<void, EtcdError>> {
   const { service, limits } = call.context;
   for (let { after } = range; ; ) {
     const query = { kind: "configList", prefix: range.prefix, after, revision, limit, bytesMax: limits.pageBytesMax } as const;
     const page = await service.read(query, readOptions(call, "stale"));
-    if (!page.ok) return refused(page.error, call);
+    if (!page.ok) return rejectWithServiceError(page.error);
     for (const entry of page.value.items) if (range.includes(entry.key)) visit(entry);
     after = page.value.next;
-    if (after === null || range.endsBy(after) || !hasRoom(call)) return ok(undefined);
+    if (after === null || range.endsBy(after) || !fitsResponse(call)) return ok(undefined);
     if (call.leftMs() <= 1 || call.response.destroyed)
-      return refuse(
+      return reject(
         "deadlineExceeded",
         "The range has too many keys to read within the request timeout. Request smaller ranges.",
       );

@@ -2,9 +2,9 @@
  * This file tells etcd's clients about the node and its cluster, and lets them sign in.
  */
 import { ok, type Result } from "../../src/base/result.ts";
-import { callerOf } from "../auth/authenticate.ts";
-import { type Call, headerOf, idOf, refused } from "./call.ts";
-import { type Fault, refuse } from "./errors.ts";
+import { authenticateCaller } from "../auth/authenticate.ts";
+import { type Call, headerOf, idOf, rejectWithServiceError } from "./call.ts";
+import { type EtcdError, reject } from "./errors.ts";
 import { message, type Read, text } from "./proto-json.ts";
 
 /** The version of etcd whose gateway this is like: clients choose by it what they ask for, and under which path. */
@@ -14,9 +14,9 @@ const version = "3.5.0";
 export const versions = { etcdserver: version, etcdcluster: version };
 
 /** Answers `/maintenance/status`. */
-export async function status(_request: unknown, call: Call): Promise<Result<object, Fault>> {
+export async function status(_request: unknown, call: Call): Promise<Result<object, EtcdError>> {
   const seen = call.context.service.statusFor(call);
-  if (!seen.ok) return refused(seen.error, call);
+  if (!seen.ok) return rejectWithServiceError(seen.error);
   const { leaderId, commitIndex, appliedIndex, term, stateBytes, members, nodeId } = seen.value;
   return ok({
     header: headerOf(call),
@@ -32,9 +32,9 @@ export async function status(_request: unknown, call: Call): Promise<Result<obje
 }
 
 /** Answers `/cluster/member/list`. */
-export async function memberList(_request: unknown, call: Call): Promise<Result<object, Fault>> {
+export async function memberList(_request: unknown, call: Call): Promise<Result<object, EtcdError>> {
   const seen = call.context.service.statusFor(call);
-  if (!seen.ok) return refused(seen.error, call);
+  if (!seen.ok) return rejectWithServiceError(seen.error);
   const members = seen.value.members.map(({ id, address, kind }) => ({
     ID: idOf(id),
     name: id,
@@ -52,19 +52,19 @@ export const authenticateRequest = message({ name: text, password: text });
 export async function authenticate(
   { name, password }: Read<typeof authenticateRequest>,
   call: Call,
-): Promise<Result<object, Fault>> {
+): Promise<Result<object, EtcdError>> {
   const { context, leftMs } = call;
   if (context.auth === "off")
-    return refuse(
+    return reject(
       "failedPrecondition",
       "Authentication is not enabled on this node.",
       "etcdserver: authentication is not enabled",
     );
-  const found = await callerOf(`Bearer ${password}`, null, context, leftMs());
+  const found = await authenticateCaller(`Bearer ${password}`, null, context, leftMs());
   if (found.ok && found.value.kind === "principal" && found.value.name === name)
     return ok({ header: headerOf(call), token: password });
   // Clients expect 400 here, which by itself is not logged as a refusal.
-  context.responder.noteStatus(call.response, 401);
+  context.responder.logIfDenied(call.response, 401);
   const detail = "Authentication failed. The password must be a Keyhold token of the named principal.";
-  return refuse("invalidArgument", detail, "etcdserver: authentication failed, invalid user ID or password");
+  return reject("invalidArgument", detail, "etcdserver: authentication failed, invalid user ID or password");
 }

@@ -3,7 +3,7 @@
  */
 import { ok, type Result } from "../../src/base/result.ts";
 import type { ConfigRecord } from "../../src/service/service.ts";
-import { type Fault, refuse } from "./errors.ts";
+import { type EtcdError, reject } from "./errors.ts";
 import { nameOf, numberOf } from "./keys.ts";
 import { bytes, integer, message, oneOf, type Read } from "./proto-json.ts";
 
@@ -25,9 +25,9 @@ type CompareRequest = Read<typeof compareRequest>;
 export type Comparison = { readonly key: string; readonly request: CompareRequest };
 
 /** The comparison that is asked for, if it is one of a single key. */
-export function comparisonOf(request: CompareRequest): Result<Comparison, Fault> {
+export function comparisonOf(request: CompareRequest): Result<Comparison, EtcdError> {
   if (request.range_end.length > 0)
-    return refuse("unimplemented", "Range comparisons are not supported in a transaction. Compare single keys.");
+    return reject("unimplemented", "Range comparisons are not supported in a transaction. Compare single keys.");
   const key = nameOf(request.key);
   return key.ok ? ok({ key: key.value, request }) : key;
 }

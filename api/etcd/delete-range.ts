@@ -3,16 +3,16 @@ import { type ConfigEntry, type RangeDelete, type Revision, transactionWritesMax
 import {
   before,
   type Call,
-  hasRoom,
+  currentRevision,
+  fitsResponse,
   headerOf,
-  presentRevision,
   readOptions,
-  refused,
+  rejectWithServiceError,
   tooLarge,
   visitEntries,
   writeOptions,
 } from "./call.ts";
-import { type Fault, refuse, refuseWith } from "./errors.ts";
+import { type EtcdError, reject, rejectWithProblem } from "./errors.ts";
 import { bytesOf, type KeyRange, keyValue, nameOf, rangeOf, textFrom } from "./keys.ts";
 import type { deleteRequest, Operation } from "./operations.ts";
 import type { Read } from "./proto-json.ts";
@@ -23,7 +23,7 @@ type DeleteRequest = Read<typeof deleteRequest>;
 const zero = Buffer.of(0);
 
 /** Answers `/kv/deleterange`. All keys are deleted in one revision, or none. */
-export async function deleteRange(request: DeleteRequest, call: Call): Promise<Result<object, Fault>> {
+export async function deleteRange(request: DeleteRequest, call: Call): Promise<Result<object, EtcdError>> {
   const { key, range_end: end } = request;
   const name = nameOf(key);
   // A range that can hold only one key needs no permission for a prefix.
@@ -38,7 +38,7 @@ export async function deleteRange(request: DeleteRequest, call: Call): Promise<R
   const turn = await call.context.wideTransactions(call.leftMs(), async () =>
     ok(await execute(command, { request, range }, call)),
   );
-  if (!turn.ok) return refuseWith(turn.error);
+  if (!turn.ok) return rejectWithProblem(turn.error);
   return turn.value ?? deleteListed(range, request, call);
 }
 
@@ -47,57 +47,57 @@ async function execute(
   command: RangeDelete,
   { request, range }: { readonly request: DeleteRequest; readonly range: KeyRange },
   call: Call,
-): Promise<Result<object, Fault> | null> {
+): Promise<Result<object, EtcdError> | null> {
   const { service } = call.context;
   if (request.prev_kv) {
     // Fail before deleting anything if the caller cannot get the previous values.
-    const present = await presentRevision(call, "linearizable");
+    const present = await currentRevision(call, "linearizable");
     const readable = present.ok ? await previousIn(range, present.value, call) : present;
     if (!readable.ok) return readable;
     const touch = { kind: "config", verb: "read", prefix: range.prefix } as const;
     const asked = await service.read({ kind: "permission", touch }, readOptions(call, "stale"));
-    if (!asked.ok) return refused(asked.error, call);
+    if (!asked.ok) return rejectWithServiceError(asked.error);
     if (!asked.value.allowed)
-      return refused({ kind: "permissionDenied", verb: "read", resource: "config", name: range.prefix }, call);
+      return rejectWithServiceError({ kind: "permissionDenied", verb: "read", resource: "config", name: range.prefix });
   }
   const done = await service.execute<"configDeleteRange">(command, writeOptions(call));
-  if (!done.ok) return done.error.kind === "upgradeInProgress" ? null : refused(done.error, call);
+  if (!done.ok) return done.error.kind === "upgradeInProgress" ? null : rejectWithServiceError(done.error);
   const { revision, deleted } = done.value;
   const previous = request.prev_kv && deleted > 0 ? await previousIn(range, before(revision), call) : ok([]);
   if (previous.ok) return ok({ header: headerOf(call, revision), deleted, prev_kvs: previous.value });
   // Reported as an unknown outcome, because a rejection would say that nothing was deleted.
   const detail = `The keys were deleted at revision ${revision}, but their previous values cannot be returned.`;
-  return refuse("deadlineExceeded", `${detail} ${previous.error.detail}`);
+  return reject("deadlineExceeded", `${detail} ${previous.error.detail}`);
 }
 
-async function previousIn(range: KeyRange, revision: Revision, call: Call): Promise<Result<readonly object[], Fault>> {
+async function previousIn(range: KeyRange, revision: Revision, call: Call): Promise<Result<readonly object[], EtcdError>> {
   const entries: ConfigEntry[] = [];
-  call.answered.bytes = 0;
+  call.responseSize.bytes = 0;
   const visit = (entry: ConfigEntry): void => {
-    call.answered.bytes += bytesOf(entry);
+    call.responseSize.bytes += bytesOf(entry);
     entries.push(entry);
   };
   const visited = await visitEntries(range, { revision, call, visit });
   if (!visited.ok) return visited;
-  return hasRoom(call) ? ok(entries.map((entry) => keyValue(entry))) : tooLarge();
+  return fitsResponse(call) ? ok(entries.map((entry) => keyValue(entry))) : tooLarge();
 }
 
 /**
  * Deletes a range during a rolling upgrade, while some member cannot apply a range delete. It lists the keys and deletes them in a
  * transaction, so a key that is created in between stays.
  */
-async function deleteListed(range: KeyRange, request: DeleteRequest, call: Call): Promise<Result<object, Fault>> {
-  const revision = await presentRevision(call, "linearizable");
+async function deleteListed(range: KeyRange, request: DeleteRequest, call: Call): Promise<Result<object, EtcdError>> {
+  const revision = await currentRevision(call, "linearizable");
   if (!revision.ok) return revision;
   const keys: string[] = [];
   const visited = await visitEntries(range, { revision: revision.value, call, visit: ({ key }) => void keys.push(key) });
   if (!visited.ok) return visited;
   if (keys.length <= transactionWritesMax) return deleteKeys(keys, request, call);
   const limit = `Until all members are upgraded, one request can delete at most ${transactionWritesMax}.`;
-  return refuse("invalidArgument", `The range has ${keys.length} keys. ${limit}`);
+  return reject("invalidArgument", `The range has ${keys.length} keys. ${limit}`);
 }
 
-async function deleteKeys(keys: readonly string[], request: DeleteRequest, call: Call): Promise<Result<object, Fault>> {
+async function deleteKeys(keys: readonly string[], request: DeleteRequest, call: Call): Promise<Result<object, EtcdError>> {
   const success = keys.map((key): Operation => ({ kind: "delete", key, isPreviousShown: request.prev_kv }));
   const done = await transact({ comparisons: [], success, failure: [] }, call);
   if (!done.ok) return done;

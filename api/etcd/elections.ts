@@ -3,19 +3,18 @@
  */
 import { type Err, ok, type Result } from "../../src/base/result.ts";
 import { type LockHold, labelBytesMax, labelFault, type Watch } from "../../src/service/service.ts";
-import { type Call, headerOf, refused, writeOptions } from "./call.ts";
-import { type Fault, refuse } from "./errors.ts";
-import { acquire, type Hold, holderOf, holdOfKey, keyOfHold, recordOfHold } from "./holds.ts";
+import { type Call, headerOf, rejectWithServiceError, writeOptions } from "./call.ts";
+import { type EtcdError, reject } from "./errors.ts";
 import { base64, keyValue, nameOf, numberOf } from "./keys.ts";
-import { unlock } from "./locks.ts";
-import { Bell, type MessageSource, type Messages } from "./message-stream.ts";
+import { acquire, type Hold, holderOf, holdOfKey, keyOfHold, recordOfHold, unlock } from "./locks.ts";
+import { type MessageSource, type Messages, Notifier } from "./message-stream.ts";
 import { bytes, id, message, optional, type Read } from "./proto-json.ts";
 
 /** What `/election/campaign` takes. */
 export const campaignRequest = message({ name: bytes, lease: id, value: bytes });
 
 /** Answers `/election/campaign` once the client leads. */
-export async function campaign(request: Read<typeof campaignRequest>, call: Call): Promise<Result<object, Fault>> {
+export async function campaign(request: Read<typeof campaignRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const name = nameOf(request.name);
   if (!name.ok) return name;
   const owner = ownerIn(request.value);
@@ -31,12 +30,12 @@ export async function campaign(request: Read<typeof campaignRequest>, call: Call
 export const resignRequest = message({ leader: optional(message({ key: bytes })) });
 
 /** Answers `/election/resign`. */
-export async function resign({ leader }: Read<typeof resignRequest>, call: Call): Promise<Result<object, Fault>> {
+export async function resign({ leader }: Read<typeof resignRequest>, call: Call): Promise<Result<object, EtcdError>> {
   return leader === undefined ? leaderMissing() : unlock(leader, call);
 }
 
-function leaderMissing(): Err<Fault> {
-  return refuse("unknown", "Send the `leader` that the campaign returned.", '"leader" field must be provided');
+function leaderMissing(): Err<EtcdError> {
+  return reject("unknown", "Send the `leader` that the campaign returned.", '"leader" field must be provided');
 }
 
 /** What names one election. */
@@ -46,7 +45,7 @@ export const electionRequest = message({ name: bytes });
 export const proclaimRequest = message({ leader: optional(message({ key: bytes })), value: bytes });
 
 /** Answers `/election/proclaim`. */
-export async function proclaim({ leader, value }: Read<typeof proclaimRequest>, call: Call): Promise<Result<object, Fault>> {
+export async function proclaim({ leader, value }: Read<typeof proclaimRequest>, call: Call): Promise<Result<object, EtcdError>> {
   if (leader === undefined) return leaderMissing();
   const hold = holdOfKey(leader.key);
   if (!hold.ok) return hold;
@@ -56,45 +55,45 @@ export async function proclaim({ leader, value }: Read<typeof proclaimRequest>, 
   const done = await call.context.service.execute<"lockProclaim">(command, writeOptions(call));
   if (done.ok) return ok({ header: headerOf(call) });
   return done.error.kind === "notHolder"
-    ? refuse("unknown", "This candidate is not the leader.", "election: not leader")
-    : refused(done.error, call);
+    ? reject("unknown", "This candidate is not the leader.", "election: not leader")
+    : rejectWithServiceError(done.error);
 }
 
-function ownerIn(value: Buffer): Result<string, Fault> {
+function ownerIn(value: Buffer): Result<string, EtcdError> {
   const owner = value.toString("utf8");
   const isOwner = Buffer.from(owner).equals(value) && labelFault(owner) === null;
   return isOwner
     ? ok(owner)
-    : refuse("invalidArgument", `A leader's value must be valid UTF-8 of at most ${labelBytesMax} bytes.`);
+    : reject("invalidArgument", `A leader's value must be valid UTF-8 of at most ${labelBytesMax} bytes.`);
 }
 
 /** Answers `/election/leader`. */
-export async function leader(request: Read<typeof electionRequest>, call: Call): Promise<Result<object, Fault>> {
+export async function leader(request: Read<typeof electionRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const name = nameOf(request.name);
   if (!name.ok) return name;
   const holder = await holderOf(name.value, call);
   if (!holder.ok) return holder;
-  if (holder.value === null) return refuse("unknown", `The election ${name.value} has no leader.`, "election: no leader");
+  if (holder.value === null) return reject("unknown", `The election ${name.value} has no leader.`, "election: no leader");
   return ok(leaderAnswer({ ...holder.value, name: name.value }, call));
 }
 
 /** Answers `/election/observe`: who leads, now and whenever that changes. */
-export async function observe(request: Read<typeof electionRequest>, call: Call): Promise<Result<MessageSource, Fault>> {
+export async function observe(request: Read<typeof electionRequest>, call: Call): Promise<Result<MessageSource, EtcdError>> {
   const name = nameOf(request.name);
   if (!name.ok) return name;
-  const bell = new Bell();
+  const bell = new Notifier();
   const targets = [{ kind: "lock", key: name.value }] as const;
-  const opened = call.context.service.openWatch({ caller: call.caller, targets, from: null, onReady: bell.ring });
-  if (!opened.ok) return refused(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, call);
+  const opened = call.context.service.openWatch({ caller: call.caller, targets, from: null, onReady: bell.notify });
+  if (!opened.ok) return rejectWithServiceError(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error);
   return ok((signal) => follow(name.value, { watch: opened.value, bell, signal, call }));
 }
 
-type Followed = { readonly watch: Watch; readonly bell: Bell; readonly signal: AbortSignal; readonly call: Call };
+type Followed = { readonly watch: Watch; readonly bell: Notifier; readonly signal: AbortSignal; readonly call: Call };
 
 async function* follow(name: string, { watch, bell, signal, call }: Followed): Messages {
   const { ports, limits, resumptions } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
-  signal.addEventListener("abort", bell.ring, { once: true });
+  signal.addEventListener("abort", bell.notify, { once: true });
   let announced: LockHold | undefined;
   try {
     for (; !signal.aborted; await resumptions.streams.turn()) {
@@ -106,10 +105,10 @@ async function* follow(name: string, { watch, bell, signal, call }: Followed): M
       }
       // Whatever has changed since, the lock is looked at again.
       const changes = watch.next({ batchesMax, bytesMax });
-      if (!changes.ok) return refused(changes.error, call).error;
+      if (!changes.ok) return rejectWithServiceError(changes.error).error;
       if (changes.value.length === 0 && !signal.aborted) await bell.wait(ports.timers, progressIntervalMs);
     }
-    return refused({ kind: "shuttingDown" }, call).error;
+    return rejectWithServiceError({ kind: "shuttingDown" }).error;
   } finally {
     watch.close();
   }

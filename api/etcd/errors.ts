@@ -23,10 +23,10 @@ const codes = {
 } as const;
 
 /** Why a call is refused. Clients compare `error`; `detail` is for people. */
-export type Fault = { readonly kind: keyof typeof codes; readonly error: string; readonly detail: string };
+export type EtcdError = { readonly kind: keyof typeof codes; readonly error: string; readonly detail: string };
 
 /** By the status that a problem has in `/v1`. Others say that the request can never be right. */
-const kindByStatus: { readonly [status: number]: Fault["kind"] } = {
+const kindByStatus: { readonly [status: number]: EtcdError["kind"] } = {
   401: "unauthenticated",
   403: "permissionDenied",
   404: "notFound",
@@ -53,28 +53,28 @@ const known: { readonly [Code in ProblemCode]?: string } = {
 };
 
 /** Refuses a call with a problem of `/v1`. */
-export function refuseWith({ code, detail }: Problem): Err<Fault> {
+export function rejectWithProblem({ code, detail }: Problem): Err<EtcdError> {
   const kind = code === "future_revision" ? "outOfRange" : (kindByStatus[problems[code].status] ?? "invalidArgument");
-  return refuse(kind, detail, known[code]);
+  return reject(kind, detail, known[code]);
 }
 
 /** Refuses a call; `error` where clients know a text for it. */
-export function refuse(kind: Fault["kind"], detail: string, error = detail): Err<Fault> {
+export function reject(kind: EtcdError["kind"], detail: string, error = detail): Err<EtcdError> {
   return err({ kind, error, detail });
 }
 
 /** Clients match `error` or `message` against etcd's texts, so Keyhold's own explanation has a field of its own. */
-function faultShape({ kind, error, detail }: Fault): object {
+function faultShape({ kind, error, detail }: EtcdError): object {
   return { error, code: codes[kind].code, message: error, ...(detail === error ? {} : { detail }) };
 }
 
 /** The fault as the last message of a stream, whose status was sent long ago. */
-export function faultMessage({ kind, error }: Fault): string {
+export function streamErrorJson({ kind, error }: EtcdError): string {
   return JSON.stringify({ error: { grpc_code: codes[kind].code, http_code: codes[kind].status, message: error } });
 }
 
 /** The fault as an answer. */
-export function faultReply(fault: Fault): Reply {
+export function errorReply(fault: EtcdError): Reply {
   const headers = ["Content-Type", "application/json"];
   return { status: codes[fault.kind].status, headers, body: JSON.stringify(faultShape(fault)) };
 }

@@ -2,7 +2,7 @@
  * This file lists what etcd's clients can call, by path, and what answers it.
  */
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { tooManyOpen } from "../contract/refused-request.ts";
+import { tooManyOpen } from "../contract/problem.ts";
 import type { Reply } from "../http/reply.ts";
 import { openInPlace } from "../limits/places.ts";
 import { type Call, leaveRevisionZero } from "./call.ts";
@@ -19,7 +19,7 @@ import {
   resign,
   resignRequest,
 } from "./elections.ts";
-import { type Fault, refuse, refuseWith } from "./errors.ts";
+import { type EtcdError, reject, rejectWithProblem } from "./errors.ts";
 import { compaction, compactionRequest, put, transaction, transactionRequest } from "./kv.ts";
 import { grant, grantRequest, keepAlive, leaseRequest, leases, revoke, timeToLive, timeToLiveRequest } from "./leases.ts";
 import { lock, lockRequest, unlock, unlockRequest } from "./locks.ts";
@@ -31,7 +31,7 @@ import { watch, watchRequest } from "./watch.ts";
 
 /** A call that can be made; `isLarge`: its answer may have megabytes, and waits until others have read theirs. */
 export type GatewayCall = {
-  readonly answer: (json: unknown, call: Call) => Promise<Result<Reply, Fault>>;
+  readonly handle: (json: unknown, call: Call) => Promise<Result<Reply, EtcdError>>;
   readonly isLarge: boolean;
   /** Its request may hold values. Other requests are small, since many of them stay in memory for as long as they wait. */
   readonly takesValues: boolean;
@@ -69,7 +69,7 @@ export const gatewayCalls: { readonly [path: string]: GatewayCall } = {
 export const unsupportedCall = unary(
   message({}),
   async () =>
-    refuse("unimplemented", "Keyhold does not serve this etcd call. Manage users, members and snapshots with the keyhold CLI."),
+    reject("unimplemented", "Keyhold does not serve this etcd call. Manage users, members and snapshots with the keyhold CLI."),
   { mayBeFirst: true },
 );
 
@@ -79,7 +79,7 @@ export const signIn = unary(authenticateRequest, authenticate, { mayBeFirst: tru
 /** A call with one request and one response. `mayBeFirst`: it can run at revision 0, because it creates a revision or has no caller. */
 function unary<Request>(
   reader: Reader<Request>,
-  answer: (request: Request, call: Call) => Promise<Result<object, Fault>>,
+  answer: (request: Request, call: Call) => Promise<Result<object, EtcdError>>,
   { isLarge = false, takesValues = false, isAlwaysServed = false, waitsForOthers = false, mayBeFirst = false } = {},
 ): GatewayCall {
   return {
@@ -87,7 +87,7 @@ function unary<Request>(
     takesValues,
     isAlwaysServed,
     waitsForOthers,
-    async answer(json, call) {
+    async handle(json, call) {
       const request = readMessage(reader, json);
       if (!request.ok) return request;
       if (!mayBeFirst) await leaveRevisionZero(call);
@@ -100,14 +100,14 @@ function unary<Request>(
 /** A call whose answers have no end. */
 function streamed<Request>(
   reader: Reader<Request>,
-  open: (request: Request, call: Call) => Promise<Result<MessageSource, Fault>>,
+  open: (request: Request, call: Call) => Promise<Result<MessageSource, EtcdError>>,
 ): GatewayCall {
   return {
     isLarge: false,
     takesValues: false,
     isAlwaysServed: false,
     waitsForOthers: false,
-    async answer(json, call) {
+    async handle(json, call) {
       const request = readMessage(reader, json);
       if (!request.ok) return request;
       await leaveRevisionZero(call);
@@ -117,7 +117,7 @@ function streamed<Request>(
         return source.ok ? ok(new MessageStream(source.value, context)) : source;
       });
       if (stream.ok) return ok({ status: 200, headers: jsonHeaders, body: "", stream: stream.value });
-      return "limit" in stream.error ? refuseWith(tooManyOpen(stream.error)) : err(stream.error);
+      return "limit" in stream.error ? rejectWithProblem(tooManyOpen(stream.error)) : err(stream.error);
     },
   };
 }

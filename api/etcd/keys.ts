@@ -6,8 +6,8 @@ import { isUtf8 } from "node:buffer";
 import { ok, type Result } from "../../src/base/result.ts";
 import { type ConfigEntry, type LeaseId, nameBytesMax, parseLeaseId } from "../../src/service/service.ts";
 import { parseJson } from "../contract/json-text.ts";
-import { keyFault } from "../contract/key-path.ts";
-import { type Fault, refuse } from "./errors.ts";
+import { keyError } from "../contract/key-path.ts";
+import { type EtcdError, reject } from "./errors.ts";
 import { bytes, type Reader } from "./proto-json.ts";
 
 /** A key or the end of a range. One byte more than a name is allowed, because clients add a zero to a key to mean "after it". */
@@ -18,12 +18,12 @@ export const keyBytes: Reader<Buffer> = (json, refuse) => {
 };
 
 /** The name that these bytes are, or why they are none. */
-export function nameOf(key: Buffer): Result<string, Fault> {
-  if (key.length === 0) return refuse("invalidArgument", "The key must not be empty.", "etcdserver: key is not provided");
-  if (!isUtf8(key)) return refuse("invalidArgument", "The key must be valid UTF-8.");
+export function nameOf(key: Buffer): Result<string, EtcdError> {
+  if (key.length === 0) return reject("invalidArgument", "The key must not be empty.", "etcdserver: key is not provided");
+  if (!isUtf8(key)) return reject("invalidArgument", "The key must be valid UTF-8.");
   const name = key.toString("utf8");
-  const fault = keyFault(name);
-  return fault === null ? ok(name) : refuse("invalidArgument", fault);
+  const fault = keyError(name);
+  return fault === null ? ok(name) : reject("invalidArgument", fault);
 }
 
 /** Keys from one to before another, in the order of their bytes. */
@@ -107,10 +107,10 @@ export function contentTypeOf(value: Buffer): string {
 const [openBrace, openBracket] = [0x7b, 0x5b];
 
 /** The lease that an id names. */
-export function leaseOf(id: string): Result<LeaseId, Fault> {
+export function leaseOf(id: string): Result<LeaseId, EtcdError> {
   const leaseId = parseLeaseId(`l${id}`);
   const detail = `Lease ${id} does not exist.`;
-  return leaseId === undefined ? refuse("notFound", detail, "etcdserver: requested lease not found") : ok(leaseId);
+  return leaseId === undefined ? reject("notFound", detail, "etcdserver: requested lease not found") : ok(leaseId);
 }
 
 /** The number of a lease; 0 for none. */

@@ -6,22 +6,22 @@ import { ok, type Result } from "../../src/base/result.ts";
 import { type LeaseId, leaseTtlMsMax, parseLeaseId, type Revision, thisNode } from "../../src/service/service.ts";
 import { originOf } from "../http/origin.ts";
 import { executeForHolder } from "../limits/holder-writes.ts";
-import { type Call, headerOf, presentRevision, readOptions, refused, writeOptions } from "./call.ts";
-import { type Fault, refuse } from "./errors.ts";
+import { type Call, currentRevision, headerOf, readOptions, rejectWithServiceError, writeOptions } from "./call.ts";
+import { type EtcdError, reject } from "./errors.ts";
 import { base64, leaseOf, numberOf } from "./keys.ts";
-import { Bell } from "./message-stream.ts";
+import { Notifier } from "./message-stream.ts";
 import { flag, id, integer, message, type Read } from "./proto-json.ts";
 
 /** What `/lease/grant` takes: seconds, and no `ID`, since the cluster gives it. */
 export const grantRequest = message({ TTL: integer, ID: id });
 
 /** Answers `/lease/grant`. A second at least, as etcd raises what is too short. */
-export async function grant({ TTL: seconds, ID: id }: Read<typeof grantRequest>, call: Call): Promise<Result<object, Fault>> {
+export async function grant({ TTL: seconds, ID: id }: Read<typeof grantRequest>, call: Call): Promise<Result<object, EtcdError>> {
   if (id !== "0")
-    return refuse("invalidArgument", "Client-chosen lease ids are not supported. Omit ID, and the cluster assigns one.");
+    return reject("invalidArgument", "Client-chosen lease ids are not supported. Omit ID, and the cluster assigns one.");
   const ttlMs = Math.max(1, seconds) * 1000;
   if (ttlMs > leaseTtlMsMax)
-    return refuse(
+    return reject(
       "outOfRange",
       `The lease TTL exceeds the limit of ${leaseTtlMsMax / 1000} s.`,
       "etcdserver: too large lease TTL",
@@ -30,7 +30,7 @@ export async function grant({ TTL: seconds, ID: id }: Read<typeof grantRequest>,
     { kind: "leaseGrant", ttlMs, owner: null },
     writeOptions(call),
   );
-  if (!granted.ok) return refused(granted.error, call);
+  if (!granted.ok) return rejectWithServiceError(granted.error);
   const { leaseId, revision } = granted.value;
   return ok({ header: headerOf(call, revision), ID: numberOf(leaseId), TTL: ttlMs / 1000 });
 }
@@ -40,7 +40,7 @@ export const leaseRequest = message({ ID: id });
 type LeaseRequest = Read<typeof leaseRequest>;
 
 /** Answers `/lease/revoke`. */
-export async function revoke({ ID: id }: LeaseRequest, call: Call): Promise<Result<object, Fault>> {
+export async function revoke({ ID: id }: LeaseRequest, call: Call): Promise<Result<object, EtcdError>> {
   const leaseId = leaseOf(id);
   if (!leaseId.ok) return leaseId;
   const revoked = await executeForHolder<"leaseRevoke">(
@@ -48,18 +48,18 @@ export async function revoke({ ID: id }: LeaseRequest, call: Call): Promise<Resu
     { ...writeOptions(call), origin: originOf(call.response.req, call.context) },
     call.context,
   );
-  if (!revoked.ok) return refused(revoked.error, call);
+  if (!revoked.ok) return rejectWithServiceError(revoked.error);
   const ended = await endOf(leaseId.value, revoked.value.revision, call);
   return ended.ok ? ok({ header: headerOf(call, ended.value) }) : ended;
 }
 
 /** Waits for the revision that deletes the last key of a revoked lease. A lease with many keys ends over several entries. */
-async function endOf(leaseId: LeaseId, from: Revision, call: Call): Promise<Result<Revision, Fault>> {
+async function endOf(leaseId: LeaseId, from: Revision, call: Call): Promise<Result<Revision, EtcdError>> {
   const { service, ports } = call.context;
-  const bell = new Bell();
+  const bell = new Notifier();
   const targets = [{ kind: "lease", key: leaseId, events: ["leaseEnded"] }] as const;
-  const watch = service.openWatch({ caller: thisNode, targets, from, onReady: bell.ring });
-  const unfinished = refuse(
+  const watch = service.openWatch({ caller: thisNode, targets, from, onReady: bell.notify });
+  const unfinished = reject(
     "deadlineExceeded",
     `The lease was revoked at revision ${from}, but some of its keys may still exist.`,
   );
@@ -77,27 +77,27 @@ async function endOf(leaseId: LeaseId, from: Revision, call: Call): Promise<Resu
 }
 
 /** Answers `/lease/keepalive`. A lease that has ended has no `TTL`. */
-export async function keepAlive({ ID: id }: LeaseRequest, call: Call): Promise<Result<object, Fault>> {
+export async function keepAlive({ ID: id }: LeaseRequest, call: Call): Promise<Result<object, EtcdError>> {
   // The gateway has a stream of answers here.
   const answer = (ttlMs: number) => ok({ result: { header: headerOf(call), ID: id, TTL: secondsOf(ttlMs) } });
   const leaseId = leaseOf(id);
   if (!leaseId.ok) return answer(0);
   const command = { kind: "leaseRenew", leaseIds: [leaseId.value] } as const;
   const renewed = await executeForHolder<"leaseRenew">(command, writeOptions(call), call.context);
-  return renewed.ok ? answer(renewed.value.renewals[0]?.ttlMs ?? 0) : refused(renewed.error, call);
+  return renewed.ok ? answer(renewed.value.renewals[0]?.ttlMs ?? 0) : rejectWithServiceError(renewed.error);
 }
 
 /** What `/lease/timetolive` takes; `keys`: whether to list those that end with the lease. */
 export const timeToLiveRequest = message({ ID: id, keys: flag });
 
 /** Answers `/lease/timetolive`. */
-export async function timeToLive(request: Read<typeof timeToLiveRequest>, call: Call): Promise<Result<object, Fault>> {
+export async function timeToLive(request: Read<typeof timeToLiveRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const { ID: id, keys: areKeysShown } = request;
   const leaseId = leaseOf(id);
   const found = leaseId.ok
     ? await call.context.service.read({ kind: "lease", leaseId: leaseId.value }, readOptions(call, "linearizable"))
     : ok(null);
-  if (!found.ok) return refused(found.error, call);
+  if (!found.ok) return rejectWithServiceError(found.error);
   if (found.value === null) return ok({ header: headerOf(call), ID: id, TTL: -1 });
   const { remainingMs, record, holdings } = found.value;
   const keys = holdings.flatMap((holding) => (areKeysShown && holding.kind === "config" ? base64(holding.key) : []));
@@ -105,15 +105,15 @@ export async function timeToLive(request: Read<typeof timeToLiveRequest>, call: 
 }
 
 /** Answers `/lease/leases`. */
-export async function leases(_request: unknown, call: Call): Promise<Result<object, Fault>> {
-  const present = await presentRevision(call, "linearizable");
+export async function leases(_request: unknown, call: Call): Promise<Result<object, EtcdError>> {
+  const present = await currentRevision(call, "linearizable");
   if (!present.ok) return present;
   const found: object[] = [];
   let after: LeaseId | undefined;
   do {
     const query = { kind: "leaseList", after: after ?? null, limit: pageLimit } as const;
     const page = await call.context.service.read<"leaseList">(query, readOptions(call, "stale"));
-    if (!page.ok) return refused(page.error, call);
+    if (!page.ok) return rejectWithServiceError(page.error);
     found.push(...page.value.items.map(({ leaseId }) => ({ ID: numberOf(leaseId) })));
     after = page.value.next === null ? undefined : parseLeaseId(page.value.next);
   } while (after !== undefined);

@@ -1,18 +1,166 @@
 /**
- * This file answers etcd's lock service by the locks of this one.
+ * This file takes and gives back locks for etcd's clients, which know a hold by a key: its lock, its lease and its fence. There is no such key in
+ * config.
  */
-import { ok, type Result } from "../../src/base/result.ts";
-import { type Call, headerOf } from "./call.ts";
-import type { Fault } from "./errors.ts";
-import { acquire, holdOfKey, keyOfHold, release } from "./holds.ts";
-import { nameOf } from "./keys.ts";
+
+import { err, ok, type Result } from "../../src/base/result.ts";
+import {
+  type ConfigRecord,
+  type Fence,
+  type LeaseId,
+  type LockHold,
+  type ServiceError,
+  thisNode,
+  toFence,
+  toRevision,
+  waitMsMax,
+} from "../../src/service/service.ts";
+import { keyError } from "../contract/key-path.ts";
+import { tooManyOpen } from "../contract/problem.ts";
+import { executeForHolder } from "../limits/holder-writes.ts";
+import { signalOf } from "../rest/locks/lock-routes.ts";
+import { type Call, headerOf, readOptions, rejectWithServiceError, writeOptions } from "./call.ts";
+import { type EtcdError, reject, rejectWithProblem } from "./errors.ts";
+import { base64, leaseOf, nameOf, numberOf } from "./keys.ts";
 import { bytes, id, message, type Read } from "./proto-json.ts";
+
+/** A hold of a lock. */
+export type Hold = { readonly name: string; readonly leaseId: LeaseId; readonly fence: Fence };
+
+/** Milliseconds of a lease that is asked for by naming none, as etcd gives one. */
+const ownTtlMs = 60_000;
+/** Milliseconds after which a wait is told to the cluster again, so that it is known to be alive. */
+const holdMs = 30_000;
+
+/** Waits for a lock, for as long as the client does. `lease` 0 begins one; a lease that has the lock already has it still. */
+export async function acquire(
+  { name, lease, owner }: { readonly name: string; readonly lease: string; readonly owner: string | null },
+  call: Call,
+): Promise<Result<Hold, EtcdError>> {
+  const leaseId = lease === "0" ? ok(null) : leaseOf(lease);
+  if (!leaseId.ok) return leaseId;
+  const place = call.context.waiters.enter(call.caller);
+  if (!place.ok) return rejectWithProblem(tooManyOpen(place.error));
+  const hold = await takeUp({ name, leaseId: leaseId.value, owner, signal: signalOf(call.response) }, call).finally(place.value);
+  return hold.ok ? hold : rejectWithServiceError(hold.error);
+}
+
+/** Who asks for which lock; without a lease, one begins with the wait. `signal` is aborted when the client has gone. */
+type Asked = {
+  readonly name: string;
+  readonly leaseId: LeaseId | null;
+  readonly owner: string | null;
+  readonly signal: AbortSignal;
+};
+
+/** A client that has lost an answer asks again with its lease, which may hold the lock by then, or still wait for it. */
+async function takeUp(asked: Asked, call: Call): Promise<Result<Hold, ServiceError>> {
+  const { name, leaseId } = asked;
+  const first = await waitFor(asked, call);
+  if (first.ok || first.error.kind !== "alreadyHeld" || leaseId === null) return first;
+  const { service } = call.context;
+  const lease = await service.read({ kind: "lease", leaseId }, readOptions(call, "linearizable"));
+  if (!lease.ok) return lease;
+  for (const holding of lease.value?.holdings ?? []) {
+    if (holding.kind !== "waiter" || holding.name !== name) continue;
+    const cancelled = await service.execute<"lockCancel">(
+      { kind: "lockCancel", name, ticket: holding.ticket },
+      writeOptions(call),
+    );
+    if (cancelled.ok) return waitFor(asked, call);
+  }
+  const lock = await service.read({ kind: "lock", name, queueLimit: 0 }, readOptions(call, "linearizable"));
+  if (!lock.ok) return lock;
+  const held = lock.value.holders.find((holder) => holder.leaseId === leaseId);
+  if (held === undefined) return waitFor(asked, call);
+  const hold = { name, leaseId, fence: held.fence };
+  const { owner } = asked;
+  if (owner === null || owner === held.owner) return ok(hold);
+  const proclaimed = await service.execute<"lockProclaim">({ kind: "lockProclaim", ...hold, owner }, writeOptions(call));
+  return proclaimed.ok ? ok(hold) : proclaimed;
+}
+
+/** Waits in the queue, and leaves it when the client has gone. */
+async function waitFor({ name, leaseId, owner, signal }: Asked, call: Call): Promise<Result<Hold, ServiceError>> {
+  const { service, ports, limits } = call.context;
+  const choice = leaseId === null ? ({ kind: "own", ttlMs: ownTtlMs } as const) : ({ kind: "existing", leaseId } as const);
+  const command = { kind: "lockAcquire", name, lease: choice, waitMs: waitMsMax, owner, limit: 1 } as const;
+  const write = { caller: call.caller, requestId: null, timeoutMs: limits.requestTimeoutMs };
+  const wait = { ...write, requestId: ports.newId(), holdMs, signal };
+  let acquired = await service.acquire(command, wait);
+  while (acquired.ok && acquired.value.kind === "queued" && !signal.aborted) acquired = await service.acquire(command, wait);
+  if (!acquired.ok) return acquired;
+  const place = acquired.value;
+  if (place.kind === "granted" && !signal.aborted) return ok({ name, leaseId: place.leaseId, fence: place.fence });
+  // A lease that only this request knows ends with it, whether it waits or has just been granted the lock. A hold on a lease of the client
+  // stays: the client may have asked again meanwhile, and been told that it has the lock.
+  if (leaseId === null) await service.execute<"leaseRevoke">({ kind: "leaseRevoke", leaseId: place.leaseId }, write);
+  else if (place.kind === "queued")
+    await service.execute<"lockCancel">({ kind: "lockCancel", name, ticket: place.ticket }, write);
+  return err({ kind: "outcomeUnknown" });
+}
+
+/** The first holder of a lock; null when there is none. */
+export async function holderOf(name: string, call: Call): Promise<Result<LockHold | null, EtcdError>> {
+  const options = { ...readOptions(call, "linearizable"), timeoutMs: call.context.limits.requestTimeoutMs };
+  const lock = await call.context.service.read({ kind: "lock", name, queueLimit: 0 }, options);
+  if (!lock.ok) return rejectWithServiceError(lock.error);
+  return ok(lock.value.holders[0] ?? null);
+}
+
+/** Gives a hold back. One that is over already is no fault: it is what was asked for. */
+export async function release(hold: Hold, call: Call): Promise<Result<object, EtcdError>> {
+  const released = await executeForHolder<"lockRelease">({ kind: "lockRelease", ...hold }, writeOptions(call), call.context);
+  return released.ok || released.error.kind === "notHolder"
+    ? ok({ header: headerOf(call) })
+    : rejectWithServiceError(released.error);
+}
+
+/** The key by which clients know a hold. */
+export function keyOfHold({ name, leaseId, fence }: Hold): string {
+  return base64(`${name}/${numberOf(leaseId)}/${fence}`);
+}
+
+/** The version that etcd would store under the key of a hold. Its creation revision is the fence. */
+export function recordOfHold({ fence, leaseId, owner }: LockHold): ConfigRecord {
+  const revision = toRevision(fence);
+  const metadata = { contentType: "text/plain", author: null, comment: null, wallTimeMs: 0 };
+  return { value: Buffer.from(owner ?? ""), version: 1, createRevision: revision, modRevision: revision, leaseId, ...metadata };
+}
+
+/**
+ * The current hold that has this key, or null. etcd's clients compare and read that key to find out whether they still own the lock. To
+ * be called for a key that is not in config. It requires permission to read the lock only if there is such a hold, because an ordinary
+ * key such as `orders/7/12` has the same form.
+ */
+export async function holdAt(key: string, call: Call): Promise<Result<(Hold & LockHold) | null, EtcdError>> {
+  const named = holdOfKey(Buffer.from(key));
+  if (!named.ok) return ok(null);
+  const { name, leaseId, fence } = named.value;
+  const { service } = call.context;
+  const found = await service.read({ kind: "fence", name, fence }, readOptions({ ...call, caller: thisNode }, "stale"));
+  if (!found.ok) return rejectWithServiceError(found.error);
+  if (found.value.kind !== "held" || found.value.hold.leaseId !== leaseId) return ok(null);
+  const allowed = await service.read({ kind: "fence", name, fence }, readOptions(call, "stale"));
+  return allowed.ok ? ok({ ...found.value.hold, name }) : rejectWithServiceError(allowed.error);
+}
+
+/** The hold that such a key names. */
+export function holdOfKey(key: Buffer): Result<Hold, EtcdError> {
+  if (key.length === 0) return reject("invalidArgument", "The key must not be empty.", "etcdserver: key is not provided");
+  const parts = /^(.+)\/([0-9]+)\/([0-9]{1,15})$/s.exec(key.toString("utf8"));
+  const [, name = "", lease = "", fence = ""] = parts ?? [];
+  const leaseId = leaseOf(lease);
+  if (parts === null || keyError(name) !== null || !leaseId.ok)
+    return reject("invalidArgument", "This key was not returned by a lock or campaign request.");
+  return ok({ name, leaseId: leaseId.value, fence: toFence(Number(fence)) });
+}
 
 /** What `/lock/lock` takes. */
 export const lockRequest = message({ name: bytes, lease: id });
 
 /** Answers `/lock/lock` once the lock is held. */
-export async function lock(request: Read<typeof lockRequest>, call: Call): Promise<Result<object, Fault>> {
+export async function lock(request: Read<typeof lockRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const name = nameOf(request.name);
   if (!name.ok) return name;
   const hold = await acquire({ name: name.value, lease: request.lease, owner: null }, call);
@@ -23,7 +171,7 @@ export async function lock(request: Read<typeof lockRequest>, call: Call): Promi
 export const unlockRequest = message({ key: bytes });
 
 /** Answers `/lock/unlock`. */
-export async function unlock({ key }: Read<typeof unlockRequest>, call: Call): Promise<Result<object, Fault>> {
+export async function unlock({ key }: Read<typeof unlockRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const hold = holdOfKey(key);
   return hold.ok ? release(hold.value, call) : hold;
 }

@@ -4,21 +4,21 @@
 import type { Diagnostics, Shutdown } from "../context.ts";
 import type { BodyStream } from "../http/reply.ts";
 import type { ApiPorts } from "../ports.ts";
-import { type Fault, faultMessage } from "./errors.ts";
+import { type EtcdError, streamErrorJson } from "./errors.ts";
 import { messageText } from "./proto-json.ts";
 
 type Context = Shutdown & Diagnostics;
 
 /** Messages, and at their end why there are no more, unless the last of them has said so. */
-export type Messages = AsyncGenerator<object, Fault | undefined, void>;
+export type Messages = AsyncGenerator<object, EtcdError | undefined, void>;
 
 /** Makes messages until it is over, or `signal` is aborted because the client has gone or the node is closing. */
 export type MessageSource = (signal: AbortSignal) => Messages;
 
 /** Lets one wait for a call that may come at any time. A call that nobody waits for is forgotten, so look before waiting. */
-export class Bell {
+export class Notifier {
   #answer = (): void => undefined;
-  readonly ring = (): void => this.#answer();
+  readonly notify = (): void => this.#answer();
 
   /** Settles with true at the next call, and with false after `timeoutMs`. */
   wait(timers: ApiPorts["timers"], timeoutMs: number): Promise<boolean> {
@@ -91,7 +91,7 @@ export class MessageStream implements BodyStream {
   }
 }
 
-function partOf(next: IteratorResult<object, Fault | undefined>): Uint8Array | null {
+function partOf(next: IteratorResult<object, EtcdError | undefined>): Uint8Array | null {
   if (next.done !== true) return Buffer.from(`${messageText({ result: next.value })}\n`);
-  return next.value === undefined ? null : Buffer.from(`${faultMessage(next.value)}\n`);
+  return next.value === undefined ? null : Buffer.from(`${streamErrorJson(next.value)}\n`);
 }

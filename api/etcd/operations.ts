@@ -3,7 +3,7 @@
  */
 import { ok, type Result } from "../../src/base/result.ts";
 import type { ConfigRecord, Write } from "../../src/service/service.ts";
-import { type Fault, refuse } from "./errors.ts";
+import { type EtcdError, reject } from "./errors.ts";
 import { contentTypeOf, keyBytes, leaseOf, nameOf } from "./keys.ts";
 import { bytes, flag, id, message, optional, type Read } from "./proto-json.ts";
 import { type RangeRequest, rangeRequest } from "./range.ts";
@@ -42,7 +42,7 @@ type Put = {
 };
 
 /** The operation of a request. */
-export function operationOf(request: Read<typeof operationRequest>): Result<Operation, Fault> {
+export function operationOf(request: Read<typeof operationRequest>): Result<Operation, EtcdError> {
   const { request_range: range, request_put: put, request_delete_range: deletion } = request;
   if (put !== undefined) return putOf(put);
   if (range !== undefined) {
@@ -50,23 +50,23 @@ export function operationOf(request: Read<typeof operationRequest>): Result<Oper
     return key.ok ? ok({ kind: "range", request: range }) : key;
   }
   const kinds = "Each operation in a transaction must be a put, a range or a delete.";
-  if (request.request_txn !== undefined) return refuse("unimplemented", `${kinds} Nested transactions are not supported.`);
-  if (deletion === undefined) return refuse("invalidArgument", kinds, "etcdserver: key not found");
+  if (request.request_txn !== undefined) return reject("unimplemented", `${kinds} Nested transactions are not supported.`);
+  if (deletion === undefined) return reject("invalidArgument", kinds, "etcdserver: key not found");
   if (deletion.range_end.length > 0)
-    return refuse("unimplemented", "Range deletes are not supported in a transaction. Delete single keys.");
+    return reject("unimplemented", "Range deletes are not supported in a transaction. Delete single keys.");
   const key = nameOf(deletion.key);
   return key.ok ? ok({ kind: "delete", key: key.value, isPreviousShown: deletion.prev_kv }) : key;
 }
 
 /** The operation of a put. */
-export function putOf(request: Read<typeof putRequest>): Result<Put, Fault> {
+export function putOf(request: Read<typeof putRequest>): Result<Put, EtcdError> {
   const { value, ignore_value: keepsValue, ignore_lease: keepsLease } = request;
   const key = nameOf(request.key);
   if (!key.ok) return key;
   if (keepsValue && value.length > 0)
-    return refuse("invalidArgument", "A put with ignore_value must not have a value.", "etcdserver: value is provided");
+    return reject("invalidArgument", "A put with ignore_value must not have a value.", "etcdserver: value is provided");
   if (keepsLease && request.lease !== "0")
-    return refuse("invalidArgument", "A put with ignore_lease must not have a lease.", "etcdserver: lease is provided");
+    return reject("invalidArgument", "A put with ignore_lease must not have a lease.", "etcdserver: lease is provided");
   return ok({
     kind: "put",
     key: key.value,
@@ -89,12 +89,12 @@ export function dependsOn(operation: Operation): string | undefined {
 }
 
 /** What the operation writes where the key has this version; null when it changes nothing. */
-export function writeOf(operation: WriteOperation, present: ConfigRecord | null): Result<Write | null, Fault> {
+export function writeOf(operation: WriteOperation, present: ConfigRecord | null): Result<Write | null, EtcdError> {
   const { key } = operation;
   if (operation.kind === "delete") return ok(present === null ? null : { kind: "delete", key });
   const { value = present?.value, lease } = operation;
   if (value === undefined || (lease === undefined && present === null))
-    return refuse(
+    return reject(
       "invalidArgument",
       `The key ${key} does not exist, so ignore_value and ignore_lease cannot be used.`,
       "etcdserver: key not found",

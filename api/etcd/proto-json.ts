@@ -4,7 +4,7 @@
  */
 import { ExactNumber } from "../../src/base/exact-json.ts";
 import { type Err, ok, type Result } from "../../src/base/result.ts";
-import { type Fault, refuse } from "./errors.ts";
+import { type EtcdError, reject } from "./errors.ts";
 
 /** Turns JSON into a value; undefined and null are the default. `refuse` is told what is wrong, with etcd's text if clients know one, and the value is of no use then. */
 export type Reader<Value> = (json: unknown, refuse: (what: string, error?: string) => void) => Value;
@@ -96,10 +96,10 @@ function camelCase(name: string): string {
 }
 
 /** `json` as `read` reads it, or what is wrong first. */
-export function readMessage<Value>(read: Reader<Value>, json: unknown): Result<Value, Fault> {
-  let wrong: Err<Fault> | undefined;
+export function readMessage<Value>(read: Reader<Value>, json: unknown): Result<Value, EtcdError> {
+  let wrong: Err<EtcdError> | undefined;
   const value = read(json, (what, error) => {
-    wrong ??= refuse("invalidArgument", `${what}.`, error);
+    wrong ??= reject("invalidArgument", `${what}.`, error);
   });
   return wrong ?? ok(value);
 }

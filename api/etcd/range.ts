@@ -3,10 +3,20 @@
  */
 import { ok, type Result } from "../../src/base/result.ts";
 import { type ConfigEntry, type ConfigRecord, type Revision, toRevision } from "../../src/service/service.ts";
-import { type Call, entryAt, hasRoom, headerOf, presentRevision, readOptions, refused, tooLarge, visitEntries } from "./call.ts";
-import type { Fault } from "./errors.ts";
-import { holdAt, recordOfHold } from "./holds.ts";
+import {
+  type Call,
+  currentRevision,
+  entryAt,
+  fitsResponse,
+  headerOf,
+  readOptions,
+  rejectWithServiceError,
+  tooLarge,
+  visitEntries,
+} from "./call.ts";
+import type { EtcdError } from "./errors.ts";
 import { bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts";
+import { holdAt, recordOfHold } from "./locks.ts";
 import { flag, integer, message, oneOf, type Read } from "./proto-json.ts";
 
 /** What to read. */
@@ -29,15 +39,15 @@ export const rangeRequest = message({
 export type RangeRequest = Read<typeof rangeRequest>;
 
 /** Answers `/kv/range`. */
-export async function range(request: RangeRequest, call: Call): Promise<Result<object, Fault>> {
-  const present = await presentRevision(call, request.serializable ? "stale" : "linearizable");
+export async function range(request: RangeRequest, call: Call): Promise<Result<object, EtcdError>> {
+  const present = await currentRevision(call, request.serializable ? "stale" : "linearizable");
   if (!present.ok) return present;
   const found = await readRange(request, present.value, call);
   return found.ok ? ok({ header: headerOf(call, present.value), ...found.value }) : found;
 }
 
 /** Reads a range at the revision in the request, or at `present` if the request has none. */
-export async function readRange(request: RangeRequest, present: Revision, call: Call): Promise<Result<object, Fault>> {
+export async function readRange(request: RangeRequest, present: Revision, call: Call): Promise<Result<object, EtcdError>> {
   const { limit: asked, count_only: countOnly, keys_only: keysOnly, sort_order: order, sort_target: target } = request;
   const limit = asked > 0 ? asked : Number.POSITIVE_INFINITY;
   const isInOrder = order !== "DESCEND" && target === "KEY";
@@ -46,36 +56,36 @@ export async function readRange(request: RangeRequest, present: Revision, call: 
   const kept: ConfigEntry[] = [];
   const keepFirst = (): void => {
     if (!isInOrder) kept.sort((a, b) => (order === "DESCEND" ? -1 : 1) * compare[target](a, b));
-    for (const entry of kept.splice(limit)) call.answered.bytes -= weigh(entry);
+    for (const entry of kept.splice(limit)) call.responseSize.bytes -= weigh(entry);
   };
   let [count, passed] = [0, 0];
   const visit = (entry: ConfigEntry): void => {
     count += 1;
-    if (countOnly || !hasRoom(call) || !passes(entry.record, request)) return;
+    if (countOnly || !fitsResponse(call) || !passes(entry.record, request)) return;
     passed += 1;
     if (isInOrder && passed > limit) return;
-    call.answered.bytes += weigh(entry);
+    call.responseSize.bytes += weigh(entry);
     kept.push(dropsValues ? { key: entry.key, record: { ...entry.record, value: noValue } } : entry);
-    if (kept.length > 2 * limit || !hasRoom(call)) keepFirst();
+    if (kept.length > 2 * limit || !fitsResponse(call)) keepFirst();
   };
   const visited = await visitAll(request, { present, call, visit });
   if (!visited.ok) return visited;
   keepFirst();
-  if (!hasRoom(call)) return tooLarge();
+  if (!fitsResponse(call)) return tooLarge();
   return ok({ kvs: kept.map((entry) => keyValue(entry, { keysOnly })), more: passed > limit, count });
 }
 
 const noValue = new Uint8Array(0);
 
 /** Fails if the range cannot be read: because of its revision or the caller's permissions. A transaction checks this before it writes. */
-export async function checkRange(request: RangeRequest, present: Revision, call: Call): Promise<Result<unknown, Fault>> {
+export async function checkRange(request: RangeRequest, present: Revision, call: Call): Promise<Result<unknown, EtcdError>> {
   const { key, range_end: end } = request;
-  if (request.revision > present) return refused({ kind: "futureRevision", revision: present }, call);
+  if (request.revision > present) return rejectWithServiceError({ kind: "futureRevision", revision: present });
   const revision = request.revision > 0 ? toRevision(request.revision) : present;
   if (end.length === 0) return entryAt(key.toString("utf8"), revision, call);
   const query = { kind: "configList", prefix: rangeOf(key, end).prefix, after: null, revision, limit: 1, bytesMax: 1 } as const;
   const page = await call.context.service.read(query, readOptions(call, "stale"));
-  return page.ok ? page : refused(page.error, call);
+  return page.ok ? page : rejectWithServiceError(page.error);
 }
 
 /** Whether a read of `request` shows the key. */
@@ -85,7 +95,7 @@ export function covers({ key, range_end: end }: Pick<RangeRequest, "key" | "rang
 
 type Visit = { readonly present: Revision; readonly call: Call; readonly visit: (entry: ConfigEntry) => void };
 
-async function visitAll(request: RangeRequest, { present, call, visit }: Visit): Promise<Result<void, Fault>> {
+async function visitAll(request: RangeRequest, { present, call, visit }: Visit): Promise<Result<void, EtcdError>> {
   const { key, range_end: end } = request;
   const revision = request.revision > 0 ? toRevision(request.revision) : present;
   if (end.length > 0 && key.length > 0) return visitEntries(rangeOf(key, end), { revision, call, visit });

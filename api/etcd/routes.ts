@@ -5,27 +5,26 @@
 import type { Express, Request, Response } from "express";
 import { ok, type Result } from "../../src/base/result.ts";
 import { readinessOf } from "../../src/service/service.ts";
-import { callerOf } from "../auth/authenticate.ts";
+import { authenticateCaller } from "../auth/authenticate.ts";
 import { parseJson } from "../contract/json-text.ts";
-import { serviceProblem } from "../contract/problem.ts";
-import { rateLimited } from "../contract/refused-request.ts";
+import { rateLimited, serviceProblem } from "../contract/problem.ts";
 import type { AppResponse } from "../http/native-classes.ts";
 import type { Reply } from "../http/reply.ts";
 import { takeBytes } from "../http/request-body.ts";
-import { timeLimitOf } from "../http/request-timeout.ts";
+import { requestTimeoutOf } from "../http/request-timeout.ts";
 import { plainBytesMax } from "../rest/bulk-turns.ts";
 import { timeLeft } from "../rest/handler.ts";
 import { unsupportedPrecondition } from "../rest/preconditions.ts";
 import type { EtcdContext } from "./call.ts";
 import { versions } from "./cluster.ts";
-import { type Fault, faultReply, refuseWith } from "./errors.ts";
+import { type EtcdError, errorReply, rejectWithProblem } from "./errors.ts";
 import { type GatewayCall, gatewayCalls, jsonHeaders, signIn, unsupportedCall } from "./gateway.ts";
 
 /** Bytes of a request besides its values. */
 const fieldBytesMax = 16 * 1024;
 
 /** Adds the paths of the gateway to `app`. */
-export function bindEtcdFace(app: Express, context: EtcdContext, noLeaderAdvice: () => string | undefined): void {
+export function bindEtcdRoutes(app: Express, context: EtcdContext, noLeaderAdvice: () => string | undefined): void {
   const bind = (path: string, asked: GatewayCall, callerOf: CallerOf): void => {
     const route = `/v3${path}`;
     app.post(route, async (request: Request, expressResponse: Response) => {
@@ -49,12 +48,17 @@ export function bindEtcdFace(app: Express, context: EtcdContext, noLeaderAdvice:
   });
 }
 
-type CallerOf = (request: Request, context: EtcdContext, timeoutMs: number) => ReturnType<typeof callerOf>;
+type CallerOf = (request: Request, context: EtcdContext, timeoutMs: number) => ReturnType<typeof authenticateCaller>;
 
 /** etcd's clients send the token alone; ours say `Bearer` before it. */
 const callerOfToken: CallerOf = (request, context, timeoutMs) => {
   const { authorization: token } = request.headers;
-  return callerOf(token === undefined || /^bearer /i.test(token) ? token : `Bearer ${token}`, request, context, timeoutMs);
+  return authenticateCaller(
+    token === undefined || /^bearer /i.test(token) ? token : `Bearer ${token}`,
+    request,
+    context,
+    timeoutMs,
+  );
 };
 
 type Served = {
@@ -67,13 +71,13 @@ type Served = {
 async function serve(asked: GatewayCall, served: Served): Promise<void> {
   const { response, context } = served;
   const { answers, responder } = context;
-  const leftMs = timeLeft(timeLimitOf(served.request, context.limits), context);
+  const leftMs = timeLeft(requestTimeoutOf(served.request, context.limits), context);
   const mustWait = asked.isLarge && !answers.hasRoomForLarge(false);
   const isCalled = mustWait && (await answers.waitForRoom(response, leftMs()));
   try {
     const full = { kind: "overloaded", limit: "sendingBytes", max: context.limits.answers.sendingBytesMax } as const;
-    const answer = mustWait && !isCalled ? refuseWith(serviceProblem(full, 0)) : await answerOf(asked, served, leftMs);
-    if (answer !== null) responder.send(response, answer.ok ? answer.value : faultReply(answer.error));
+    const answer = mustWait && !isCalled ? rejectWithProblem(serviceProblem(full)) : await answerOf(asked, served, leftMs);
+    if (answer !== null) responder.send(response, answer.ok ? answer.value : errorReply(answer.error));
   } finally {
     if (isCalled) answers.callNext();
   }
@@ -84,38 +88,38 @@ async function answerOf(
   asked: GatewayCall,
   { request, response, callerOf, context }: Served,
   leftMs: () => number,
-): Promise<Result<Reply, Fault> | null> {
+): Promise<Result<Reply, EtcdError> | null> {
   const caller = await callerOf(request, context, leftMs());
-  if (!caller.ok) return refuseWith(caller.error);
+  if (!caller.ok) return rejectWithProblem(caller.error);
   response.caller = caller.value;
   const usedUp = context.budgets.take(caller.value, { response, isAlwaysServed: asked.isAlwaysServed });
-  if (usedUp !== undefined) return refuseWith(rateLimited(usedUp));
+  if (usedUp !== undefined) return rejectWithProblem(rateLimited(usedUp));
   const unsupported = unsupportedPrecondition(request.headers, {});
-  if (unsupported !== undefined) return refuseWith(unsupported);
+  if (unsupported !== undefined) return rejectWithProblem(unsupported);
   const base64Bytes = asked.takesValues ? Math.ceil((context.limits.valueBytesMax * 4) / 3) : 0;
   const size = {
     bytesMax: base64Bytes + fieldBytesMax,
     what: "The request",
-    wayOut: "Store large data in a blob store, and keep its address here.",
+    hint: "Store large data in a blob store, and keep its address here.",
   };
   const body = await takeBytes({ request, response }, size, context.bodies);
   if (body === null) return null;
-  if (!body.ok) return refuseWith(body.error);
+  if (!body.ok) return rejectWithProblem(body.error);
   if (response.route === "/v3/kv/txn" || body.value.length > plainBytesMax) {
     const turn = await context.bulkTurns({ bytes: body.value.length, timeoutMs: leftMs() });
-    if (!turn.ok) return refuseWith(turn.error);
+    if (!turn.ok) return rejectWithProblem(turn.error);
   }
   const json = body.value.length === 0 ? ok({}) : parseJson(body.value);
-  if (!json.ok) return refuseWith(json.error);
+  if (!json.ok) return rejectWithProblem(json.error);
   const { shedding } = context;
   if (shedding.isFull() && !asked.isAlwaysServed) {
-    const refusal = refuseWith(shedding.refuse());
+    const refusal = rejectWithProblem(shedding.refuse());
     await shedding.holdBack({ timeoutMs: leftMs(), bytes: body.value });
     return refusal;
   }
   const leave = asked.waitsForOthers ? undefined : shedding.enter();
   try {
-    return await asked.answer(json.value, { context, caller: caller.value, response, leftMs, answered: { bytes: 0 } });
+    return await asked.handle(json.value, { context, caller: caller.value, response, leftMs, responseSize: { bytes: 0 } });
   } finally {
     leave?.();
   }

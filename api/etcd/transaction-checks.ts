@@ -3,9 +3,9 @@
  */
 import type { Err } from "../../src/base/result.ts";
 import { conditionsMax } from "../../src/service/service.ts";
-import { type Call, readOptions, refused } from "./call.ts";
+import { type Call, readOptions, rejectWithServiceError } from "./call.ts";
 import type { Comparison } from "./compare.ts";
-import { type Fault, refuse } from "./errors.ts";
+import { type EtcdError, reject } from "./errors.ts";
 import { dependsOn, isWrite, type Operation } from "./operations.ts";
 import { covers } from "./range.ts";
 
@@ -20,26 +20,26 @@ export type Transaction = {
 export const tooManyOperations = "etcdserver: too many operations in txn request";
 
 /** All keys on whose versions it depends what happens, whichever way it goes. */
-export function keysSeen({ comparisons, success, failure }: Transaction): ReadonlySet<string> {
+export function dependenciesOf({ comparisons, success, failure }: Transaction): ReadonlySet<string> {
   const ofOperations = [...success, ...failure].flatMap((operation) => dependsOn(operation) ?? []);
   return new Set([...comparisons.map(({ key }) => key), ...ofOperations]);
 }
 
 /** Why the transaction can never be made; undefined when it can. */
-export function checkTransaction(transaction: Transaction): Err<Fault> | undefined {
-  const seen = keysSeen(transaction).size;
+export function checkTransaction(transaction: Transaction): Err<EtcdError> | undefined {
+  const seen = dependenciesOf(transaction).size;
   if (seen > conditionsMax) {
     const detail = `The transaction depends on ${seen} keys, but the limit is ${conditionsMax}.`;
-    return refuse("invalidArgument", detail, tooManyOperations);
+    return reject("invalidArgument", detail, tooManyOperations);
   }
   return checkList(transaction.success) ?? checkList(transaction.failure);
 }
 
-function checkList(operations: readonly Operation[]): Err<Fault> | undefined {
+function checkList(operations: readonly Operation[]): Err<EtcdError> | undefined {
   const writes = operations.filter(isWrite);
   // As in etcd, a key may be deleted twice.
   if (writes.some((put) => put.kind === "put" && writes.some((other) => other !== put && other.key === put.key)))
-    return refuse(
+    return reject(
       "invalidArgument",
       "A transaction must not write the same key twice.",
       "etcdserver: duplicate key given in txn request",
@@ -50,7 +50,7 @@ function checkList(operations: readonly Operation[]): Err<Fault> | undefined {
     return touches(operations.slice(0, place)) && touches(operations.slice(place + 1));
   });
   return isBetween
-    ? refuse(
+    ? reject(
         "unimplemented",
         "A transaction must read a range before or after all of its writes to that range, not between them.",
       )
@@ -61,13 +61,14 @@ function checkList(operations: readonly Operation[]): Err<Fault> | undefined {
  * Refuses a caller that may not make the writes of both branches: which one is taken must not depend on who asks, and neither must what is said of a deletion that finds
  * nothing. What is read is asked about where it is read.
  */
-export async function checkRights({ success, failure }: Transaction, call: Call): Promise<Err<Fault> | undefined> {
+export async function checkPermissions({ success, failure }: Transaction, call: Call): Promise<Err<EtcdError> | undefined> {
   if (call.caller.kind !== "principal") return undefined;
   for (const { kind, key } of [...success, ...failure].filter(isWrite)) {
     const touch = { kind: "config", verb: kind === "put" ? "write" : "delete", exact: key } as const;
     const asked = await call.context.service.read({ kind: "permission", touch }, readOptions(call, "stale"));
-    if (!asked.ok) return refused(asked.error, call);
-    if (!asked.value.allowed) return refused({ kind: "permissionDenied", verb: touch.verb, resource: "config", name: key }, call);
+    if (!asked.ok) return rejectWithServiceError(asked.error);
+    if (!asked.value.allowed)
+      return rejectWithServiceError({ kind: "permissionDenied", verb: touch.verb, resource: "config", name: key });
   }
   return undefined;
 }

@@ -7,14 +7,23 @@ import { type Err, ok, type Result } from "../../src/base/result.ts";
 import type { Condition, ConfigRecord, Guard, Revision, Write } from "../../src/service/service.ts";
 import { checkBlindWrites } from "../rest/blind-writes.ts";
 import { narrowKeysMax } from "../rest/few-at-once.ts";
-import { before, type Call, entryAt, hasRoom, presentRevision, refused, tooLarge, writeOptions } from "./call.ts";
+import {
+  before,
+  type Call,
+  currentRevision,
+  entryAt,
+  fitsResponse,
+  rejectWithServiceError,
+  tooLarge,
+  writeOptions,
+} from "./call.ts";
 import { holds } from "./compare.ts";
-import { type Fault, refuse, refuseWith } from "./errors.ts";
-import { holdAt, recordOfHold } from "./holds.ts";
+import { type EtcdError, reject, rejectWithProblem } from "./errors.ts";
 import { bytesOf, keyValue } from "./keys.ts";
+import { holdAt, recordOfHold } from "./locks.ts";
 import { isWrite, type Operation, type WriteOperation, writeOf } from "./operations.ts";
 import { checkRange, covers, readRange } from "./range.ts";
-import { checkRights, checkTransaction, keysSeen, type Transaction } from "./transaction-checks.ts";
+import { checkPermissions, checkTransaction, dependenciesOf, type Transaction } from "./transaction-checks.ts";
 
 /** What a transaction did. */
 export type Transacted = {
@@ -30,8 +39,8 @@ export type Transacted = {
 };
 
 /** Carries a transaction out. */
-export async function transact(transaction: Transaction, call: Call): Promise<Result<Transacted, Fault>> {
-  const fault = checkTransaction(transaction) ?? (await checkRights(transaction, call));
+export async function transact(transaction: Transaction, call: Call): Promise<Result<Transacted, EtcdError>> {
+  const fault = checkTransaction(transaction) ?? (await checkPermissions(transaction, call));
   if (fault !== undefined) return fault;
   const { comparisons, success, failure } = transaction;
   // A put that keeps the value is a small request that copies up to a MiB.
@@ -41,13 +50,13 @@ export async function transact(transaction: Transaction, call: Call): Promise<Re
   for (;;) {
     // A turn for each round: one that loses again and again must not keep others out.
     const turn = await (isWide ? call.context.wideTransactions(call.leftMs(), round) : round());
-    if (!turn.ok) return refuseWith(turn.error);
+    if (!turn.ok) return rejectWithProblem(turn.error);
     if (turn.value !== null) return turn.value;
   }
 }
 
 /** Null when something that it depends on has changed before it was written. */
-async function tryOnce(transaction: Transaction, call: Call): Promise<Result<Transacted, Fault> | null> {
+async function tryOnce(transaction: Transaction, call: Call): Promise<Result<Transacted, EtcdError> | null> {
   const seen = await look(transaction, call);
   if (!seen.ok) return seen;
   const succeeded = transaction.comparisons.every((one) => holds(one, seen.value.records.get(one.key) ?? null));
@@ -55,7 +64,7 @@ async function tryOnce(transaction: Transaction, call: Call): Promise<Result<Tra
   const writes = operations.filter(isWrite);
   const { records, guards } = seen.value;
   if (writes.some(({ key }) => guards.has(key)))
-    return refuse("unimplemented", "The key of a lock or a leader cannot be changed or deleted. Use unlock, resign or proclaim.");
+    return reject("unimplemented", "The key of a lock or a leader cannot be changed or deleted. Use unlock, resign or proclaim.");
   for (const operation of operations) {
     const readable = isWrite(operation) ? ok(true) : await checkRange(operation.request, seen.value.revision, call);
     if (!readable.ok) return readable;
@@ -66,7 +75,7 @@ async function tryOnce(transaction: Transaction, call: Call): Promise<Result<Tra
   const looksConditional = (key: string) => records.has(key) || guards.size > 0;
   const blind = writes.map(({ key }) => key).filter((key) => looksConditional(key) && !compared.has(key) && !isGuarded);
   const mayBeBlind = await checkBlindWrites(blind, call.leftMs(), call.context);
-  if (!mayBeBlind.ok) return refused(mayBeBlind.error, call);
+  if (!mayBeBlind.ok) return rejectWithServiceError(mayBeBlind.error);
   const revision = await write(operations, seen.value, call);
   if (!revision.ok) return revision;
   if (revision.value === null) return null;
@@ -89,18 +98,18 @@ type Seen = {
   readonly guards: ReadonlyMap<string, Guard>;
 };
 
-async function look(transaction: Transaction, call: Call): Promise<Result<Seen, Fault>> {
-  const keys = keysSeen(transaction);
+async function look(transaction: Transaction, call: Call): Promise<Result<Seen, EtcdError>> {
+  const keys = dependenciesOf(transaction);
   const records = new Map<string, ConfigRecord | null>();
   const guards = new Map<string, Guard>();
   const shown = new Set(
     [...transaction.success, ...transaction.failure].flatMap((one) => (isWrite(one) && one.isPreviousShown ? one.key : [])),
   );
-  call.answered.bytes = 0;
+  call.responseSize.bytes = 0;
   // Puts that depend on nothing need no look.
   if (keys.size === 0 && transaction.success.length > 0 && transaction.success.every(isWrite))
     return ok({ revision: call.context.service.position().revision, records, guards });
-  const revision = await presentRevision(call, "linearizable");
+  const revision = await currentRevision(call, "linearizable");
   if (!revision.ok) return revision;
   for (const key of keys) {
     const found = await entryAt(key, revision.value, call);
@@ -109,8 +118,8 @@ async function look(transaction: Transaction, call: Call): Promise<Result<Seen, 
     if (!hold.ok) return hold;
     if (hold.value !== null) guards.set(key, { name: hold.value.name, fence: hold.value.fence });
     records.set(key, hold.value === null ? (found.value?.record ?? null) : recordOfHold(hold.value));
-    if (found.value !== null && shown.has(key)) call.answered.bytes += bytesOf(found.value);
-    if (!hasRoom(call)) return tooLarge();
+    if (found.value !== null && shown.has(key)) call.responseSize.bytes += bytesOf(found.value);
+    if (!fitsResponse(call)) return tooLarge();
   }
   return ok({ revision: revision.value, records, guards });
 }
@@ -120,7 +129,7 @@ async function write(
   operations: readonly Operation[],
   { revision, records, guards }: Seen,
   call: Call,
-): Promise<Result<Revision | null, Fault>> {
+): Promise<Result<Revision | null, EtcdError>> {
   const writes: Write[] = [];
   for (const operation of operations.filter(isWrite)) {
     const write = writeOf(operation, records.get(operation.key) ?? null);
@@ -131,7 +140,7 @@ async function write(
   const { valueBytesMax } = call.context.limits;
   if (writes.reduce((bytes, write) => bytes + (write.kind === "put" ? write.value.length : 0), 0) > valueBytesMax) {
     const detail = `The values that this request writes or keeps exceed the limit of ${valueBytesMax} bytes in total.`;
-    return refuse("invalidArgument", detail, "etcdserver: request is too large");
+    return reject("invalidArgument", detail, "etcdserver: request is too large");
   }
   const conditions = [...records].map(([key, record]): Condition => {
     const guard = guards.get(key);
@@ -142,14 +151,14 @@ async function write(
   });
   const command = { kind: "transaction", conditions, writes, otherwise: [] } as const;
   const done = await call.context.service.execute<"transaction">(command, writeOptions(call));
-  if (!done.ok) return refused(done.error, call);
+  if (!done.ok) return rejectWithServiceError(done.error);
   return ok(done.value.unmet === null ? done.value.revision : null);
 }
 
 /** Operations that were carried out at `revision`. */
 type Done = { readonly operations: readonly Operation[]; readonly seen: Seen; readonly revision: Revision };
 
-async function answersOf(done: Done, call: Call): Promise<Result<readonly object[], Fault>> {
+async function answersOf(done: Done, call: Call): Promise<Result<readonly object[], EtcdError>> {
   const changes = (operation: Operation) =>
     operation.kind === "put" || (operation.kind === "delete" && recordBefore(operation, done) !== null);
   const hasWritten = done.operations.some(changes);
@@ -188,6 +197,6 @@ function recordBefore(operation: WriteOperation, { operations, seen }: Done): Co
 }
 
 /** Reported as an unknown outcome, because a client that is told "refused" would write again. */
-function unreadAfterWrite(revision: Revision, { detail }: Fault): Err<Fault> {
-  return refuse("deadlineExceeded", `The transaction was committed at revision ${revision}, but its reads failed. ${detail}`);
+function unreadAfterWrite(revision: Revision, { detail }: EtcdError): Err<EtcdError> {
+  return reject("deadlineExceeded", `The transaction was committed at revision ${revision}, but its reads failed. ${detail}`);
 }

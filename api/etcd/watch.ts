@@ -10,10 +10,10 @@ import {
   type Watch,
   type WatchTarget,
 } from "../../src/service/service.ts";
-import { before, type Call, entryAt, hasRoom, headerOf, readOptions, refused } from "./call.ts";
-import { type Fault, refuse } from "./errors.ts";
+import { before, type Call, entryAt, fitsResponse, headerOf, readOptions, rejectWithServiceError } from "./call.ts";
+import { type EtcdError, reject } from "./errors.ts";
 import { base64, bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts";
-import { Bell, type MessageSource, type Messages } from "./message-stream.ts";
+import { type MessageSource, type Messages, Notifier } from "./message-stream.ts";
 import { flag, integer, listOf, message, oneOf, optional, type Read } from "./proto-json.ts";
 
 /** What `/watch` takes. */
@@ -33,26 +33,26 @@ export const watchRequest = message({
 type CreateRequest = NonNullable<Read<typeof watchRequest>["create_request"]>;
 
 /** Answers `/watch`. */
-export async function watch(request: Read<typeof watchRequest>, call: Call): Promise<Result<MessageSource, Fault>> {
+export async function watch(request: Read<typeof watchRequest>, call: Call): Promise<Result<MessageSource, EtcdError>> {
   const { create_request: asked } = request;
-  if (asked === undefined) return refuse("invalidArgument", "The request must contain exactly one watch, in `create_request`.");
+  if (asked === undefined) return reject("invalidArgument", "The request must contain exactly one watch, in `create_request`.");
   const selection = selectionOf(asked);
   if (!selection.ok) return selection;
   const { service } = call.context;
   const { caller } = call;
   const visible = await service.visibleTargets([selection.value.target], { caller, timeoutMs: call.leftMs() });
-  if (!visible.ok) return refused(visible.error, call);
-  const bell = new Bell();
+  if (!visible.ok) return rejectWithServiceError(visible.error);
+  const bell = new Notifier();
   // A watch from a future revision opens at the present, and skips events until it gets there.
   const start = asked.start_revision;
   const from = start > 0 && start <= service.position().revision ? toRevision(start) : null;
-  const open = (from: Revision | null) => service.openWatch({ caller, targets: visible.value, from, onReady: bell.ring });
+  const open = (from: Revision | null) => service.openWatch({ caller, targets: visible.value, from, onReady: bell.notify });
   let opened = open(from);
   let oldest: ChangeBatch | null = null;
   if (!opened.ok && opened.error.kind === "compacted") {
     // In etcd, a watch can start at the compaction revision itself. The change log starts after it.
     const read = await service.read({ kind: "oldestChanges" }, readOptions(call, "stale"));
-    if (!read.ok) return refused(read.error, call);
+    if (!read.ok) return rejectWithServiceError(read.error);
     oldest = read.value;
     if (oldest?.revision === start) opened = open(toRevision(start + 1));
   }
@@ -61,7 +61,7 @@ export async function watch(request: Read<typeof watchRequest>, call: Call): Pro
     return ok((signal) => follow(watch, { asked, oldest, includes: selection.value.includes, bell, signal, call }));
   }
   const { error } = opened;
-  if (error.kind !== "compacted") return refused(error.kind === "storeChanged" ? { kind: "recovering" } : error, call);
+  if (error.kind !== "compacted") return rejectWithServiceError(error.kind === "storeChanged" ? { kind: "recovering" } : error);
   const kept = oldest?.revision === error.compactRevision ? { compact_revision: error.compactRevision } : {};
   return ok(async function* (): Messages {
     yield created(asked, call);
@@ -72,7 +72,7 @@ export async function watch(request: Read<typeof watchRequest>, call: Call): Pro
 
 type Selection = { readonly target: WatchTarget; readonly includes: (name: string) => boolean };
 
-function selectionOf({ key, range_end: end }: CreateRequest): Result<Selection, Fault> {
+function selectionOf({ key, range_end: end }: CreateRequest): Result<Selection, EtcdError> {
   if (end.length > 0 && key.length > 0) {
     const { prefix, includes } = rangeOf(key, end);
     return ok({ target: { kind: "config", prefix }, includes });
@@ -85,7 +85,7 @@ type Followed = Pick<Selection, "includes"> & {
   readonly asked: CreateRequest;
   /** The changes of the compaction revision, if the watch starts there. */
   readonly oldest: ChangeBatch | null;
-  readonly bell: Bell;
+  readonly bell: Notifier;
   readonly signal: AbortSignal;
   readonly call: Call;
 };
@@ -94,7 +94,7 @@ async function* follow(watch: Watch, followed: Followed): Messages {
   const { asked, oldest, bell, signal, call } = followed;
   const { limits, ports, resumptions } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
-  signal.addEventListener("abort", bell.ring, { once: true });
+  signal.addEventListener("abort", bell.notify, { once: true });
   try {
     yield created(asked, call);
     const first = oldest === null ? [] : await eventsOf([oldest], followed);
@@ -123,7 +123,7 @@ async function* follow(watch: Watch, followed: Followed): Messages {
 /** The events of some revisions, in order. */
 async function eventsOf(batches: readonly ChangeBatch[], { asked, includes, call }: Followed): Promise<readonly object[]> {
   const events: object[] = [];
-  call.answered.bytes = 0;
+  call.responseSize.bytes = 0;
   for (const { revision, changes } of batches) {
     if (revision < asked.start_revision) continue;
     for (const change of changes) {
@@ -147,8 +147,8 @@ async function entryBefore(
   const { requestTimeoutMs } = call.context.limits;
   const found = await entryAt(key, before(revision), { ...call, leftMs: () => requestTimeoutMs });
   if (!found.ok || found.value === null) return null;
-  call.answered.bytes += bytesOf(found.value);
-  return hasRoom(call) ? keyValue(found.value) : null;
+  call.responseSize.bytes += bytesOf(found.value);
+  return fitsResponse(call) ? keyValue(found.value) : null;
 }
 
 function created(asked: CreateRequest, call: Call): object {
@@ -157,7 +157,7 @@ function created(asked: CreateRequest, call: Call): object {
 
 /** Why a watch is over. A client that was too slow goes on at the first revision whose changes are kept. */
 function cancelled(asked: CreateRequest, refusal: QueryRefusal, call: Call): object {
-  const { detail } = refused(refusal, call).error;
+  const { detail } = rejectWithServiceError(refusal).error;
   const from = refusal.kind === "compacted" ? { compact_revision: refusal.compactRevision + 1 } : {};
   return { ...answerOf(asked, call), canceled: true, ...from, cancel_reason: detail };
 }

@@ -9,8 +9,15 @@ import type { Duplex } from "node:stream";
 import type { Intake } from "../../src/intake/intake.ts";
 import type { KeyholdService } from "../../src/service/service.ts";
 import type { Diagnostics, RouteContext } from "../context.ts";
-import { invalidRequest, methodNotAllowed, type Problem, problemReply, serviceProblem, tooLarge } from "../contract/problem.ts";
-import { expectationFailed, headerTooLarge, requestTimeout, storeChanged } from "../contract/refused-request.ts";
+import {
+  invalidRequest,
+  methodNotAllowed,
+  type Problem,
+  problemReply,
+  serviceProblem,
+  storeChanged,
+  tooLarge,
+} from "../contract/problem.ts";
 import type { ApiLimits } from "../limits/defaults.ts";
 import type { HostCheck } from "./hosts.ts";
 import type { AppResponse } from "./native-classes.ts";
@@ -21,12 +28,12 @@ type Context = RouteContext & Pick<Diagnostics, "metrics">;
 const refusedConnectionsMax = 64;
 
 /** Makes the check that every request passes first: a problem refuses it, null lets it pass. */
-export function createAdmission(context: Context, hosts: HostCheck): (request: IncomingMessage) => Problem | null {
+export function createHeadCheck(context: Context, hosts: HostCheck): (request: IncomingMessage) => Problem | null {
   const { limits, service } = context;
   const { headersMax } = limits;
   return (request) => {
     if (request.rawHeaders.length > 2 * headersMax)
-      return headerTooLarge(`The request exceeds the limit of ${headersMax} headers.`);
+      return { code: "header_too_large", detail: `The request exceeds the limit of ${headersMax} headers.` };
     return hosts(request) ?? checkStore(request, service);
   };
 }
@@ -40,7 +47,7 @@ function checkStore({ headers }: IncomingMessage, service: Pick<KeyholdService, 
 }
 
 /** Answers what `server` would not pass to a route, or would end without an answer. */
-export function refuseBelowRoutes(
+export function handleConnectionErrors(
   server: Server,
   options: { readonly context: Context; readonly intake: Intake<AppResponse> },
 ): void {
@@ -106,7 +113,7 @@ export function refuseBelowRoutes(
 
 /** The problem for an Expect header with anything but `100-continue`. */
 export function unknownExpectation(): Problem {
-  return expectationFailed("The only supported value of Expect is 100-continue.");
+  return { code: "expectation_failed", detail: "The only supported value of Expect is 100-continue." };
 }
 
 /** Makes what gives a connection a place until it closes, or says why there is none. */
@@ -122,9 +129,9 @@ function connectionPlaces({ connectionsMax, addressConnectionsPercent }: ApiLimi
   };
   return (socket) => {
     const address = socket.remoteAddress ?? "unknown";
-    if (all >= connectionsMax) return serviceProblem({ kind: "overloaded", limit: "connections", max: connectionsMax }, 0);
+    if (all >= connectionsMax) return serviceProblem({ kind: "overloaded", limit: "connections", max: connectionsMax });
     if ((byAddress.get(address) ?? 0) >= addressMax)
-      return serviceProblem({ kind: "overloaded", limit: "connectionsPerAddress", max: addressMax }, 0);
+      return serviceProblem({ kind: "overloaded", limit: "connectionsPerAddress", max: addressMax });
     count(address, 1);
     socket.once("close", () => count(address, -1));
     return null;
@@ -134,11 +141,11 @@ function connectionPlaces({ connectionsMax, addressConnectionsPercent }: ApiLimi
 function problemOf(error: NodeJS.ErrnoException, { limits }: Context): Problem {
   switch (error.code) {
     case "HPE_HEADER_OVERFLOW":
-      return headerTooLarge(`The request headers exceed the limit of ${limits.headerBytesMax} bytes.`);
+      return { code: "header_too_large", detail: `The request headers exceed the limit of ${limits.headerBytesMax} bytes.` };
     case "HPE_CHUNK_EXTENSIONS_OVERFLOW":
-      return tooLarge({ what: "The chunk extension data", bytesMax: 16 * 1024, wayOut: "Omit chunk extensions." });
+      return tooLarge({ what: "The chunk extension data", bytesMax: 16 * 1024, hint: "Omit chunk extensions." });
     case "ERR_HTTP_REQUEST_TIMEOUT":
-      return requestTimeout("The client did not finish sending the request in time.");
+      return { code: "request_timeout", detail: "The client did not finish sending the request in time." };
     default:
       return invalidRequest("The request is not valid HTTP/1.1.");
   }

@@ -5,8 +5,7 @@
  */
 import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../../src/base/result.ts";
-import { invalidRequest, type Problem } from "../contract/problem.ts";
-import { misdirectedRequest, originNotAllowed } from "../contract/refused-request.ts";
+import { invalidRequest, misdirectedRequest, originNotAllowed, type Problem } from "../contract/problem.ts";
 import type { AppRequest } from "./native-classes.ts";
 
 /** The names of this node besides the addresses of its connections. */

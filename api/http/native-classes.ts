@@ -38,7 +38,7 @@ export type AppResponse = ServerResponse & {
    * Lines of the head, each with its end, that go before the headers of `writeHead`. They are written as they are: node:http looks at
    * every character of a header, and most headers are the same on every answer.
    */
-  readyLines: string;
+  rawHeaderLines: string;
 };
 
 /** The classes to be given to `createServer` of node:http. */
@@ -74,12 +74,12 @@ export function createNativeClasses(app: Express, clock: ApiPorts["clock"]): Nat
     route = "none";
     caller: Caller | undefined = undefined;
     readRevision: Revision | undefined = undefined;
-    readyLines = "";
+    rawHeaderLines = "";
   }
   const { _storeHeader: storeHead } = ServerResponse.prototype as unknown as HeadWriter;
   assert(typeof storeHead === "function", "node:http writes the head of a response in another way");
   (TimedResponse.prototype as unknown as HeadWriter)._storeHeader = function (this: AppResponse, statusLine, headers) {
-    storeHead.call(this, statusLine + this.readyLines, headers);
+    storeHead.call(this, statusLine + this.rawHeaderLines, headers);
   };
   adopt(NamedRequest.prototype, app.request, IncomingMessage.prototype);
   adopt(TimedResponse.prototype, app.response, ServerResponse.prototype);

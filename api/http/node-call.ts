@@ -9,7 +9,7 @@ import { answerHeadBytesMax, guardAnswer } from "../../src/intake/answer-guard.t
 import type { ApiPorts, CallNode } from "../ports.ts";
 
 /** Bytes of an answer: forwarded requests are answered with the members, of which there are few. */
-export const answerBytesMax = 256 * 1024;
+export const responseBytesMax = 256 * 1024;
 
 /** What this node shows to the other one, and whom it trusts. Asked for at each call by TLS, since certificates are replaced. */
 export type CallTls = () => SecureContext;
@@ -24,7 +24,7 @@ export function httpNodeCall(timers: ApiPorts["timers"], tls: CallTls): CallNode
       const call = isTls
         ? httpsRequest(target, { method, headers, agent: new TlsAgent({ secureContext: tls() }) })
         : httpRequest(target, { method, headers, agent: false });
-      guardAnswer(call, answerHeadBytesMax + answerBytesMax);
+      guardAnswer(call, answerHeadBytesMax + responseBytesMax);
       let left = false;
       const unanswered = (): void => {
         stopTimer();

@@ -17,7 +17,7 @@ export type QuotaWarningOptions = {
 };
 
 /** To be called for each answer 507; writes a line for the first one, and then one every half minute with how many there were since. */
-export function quotaWarning({ service, logger, nowMs }: QuotaWarningOptions): () => void {
+export function createQuotaWarning({ service, logger, nowMs }: QuotaWarningOptions): () => void {
   const repeats = new Repeats({ quietMs, keysMax: 1 });
   return () => {
     const suppressed = repeats.note("full", nowMs());

@@ -26,12 +26,12 @@ const drainBytesMax = 4 * 1024 * 1024;
 const storageBytesMin = 1024;
 
 /** The most bytes of a body, what it is, and what to do when it has more. */
-export type BodySize = { readonly bytesMax: number; readonly what: string; readonly wayOut: string };
+export type BodySize = { readonly bytesMax: number; readonly what: string; readonly hint: string };
 
 /** The whole body of a request, or what to answer instead; null when the client went away while sending. */
 export async function takeBytes(
   { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
-  { bytesMax, what, wayOut }: BodySize,
+  { bytesMax, what, hint }: BodySize,
   budget: BodyBudget,
 ): Promise<Result<Buffer, Problem> | null> {
   const read = await readBody(request, { bytesMax, budget });
@@ -41,10 +41,10 @@ export async function takeBytes(
       return null;
     case "noRoom":
       response.shouldKeepAlive = false;
-      return err(serviceProblem({ kind: "overloaded", limit: "unfinishedBodyBytes", max: budget.limits.unfinishedBytesMax }, 0));
+      return err(serviceProblem({ kind: "overloaded", limit: "unfinishedBodyBytes", max: budget.limits.unfinishedBytesMax }));
     case "tooLarge":
       if (!read.error.drained) response.shouldKeepAlive = false;
-      return err(tooLarge({ what, bytesMax, wayOut }));
+      return err(tooLarge({ what, bytesMax, hint }));
     default:
       return unreachable(read.error);
   }

@@ -11,17 +11,17 @@ export const timeoutHeader = "keyhold-timeout-ms";
 const answerOnItsWayMs = 500;
 
 /** Milliseconds after which to answer a client that waits for `waitedMs`; undefined when it did not say, and `limitMs` at most. */
-export function answerAfterMs(waitedMs: number | undefined, limitMs: number): number {
+export function respondWithinMs(waitedMs: number | undefined, limitMs: number): number {
   if (waitedMs === undefined) return limitMs;
   return Math.min(limitMs, Math.max(1, Math.floor(waitedMs - Math.min(answerOnItsWayMs, waitedMs / 4))));
 }
 
 /** Milliseconds that the node may take for `request`. A header that the document does not allow is refused elsewhere, and ignored here. */
-export function timeLimitOf(
+export function requestTimeoutOf(
   request: Pick<IncomingMessage, "headers">,
   { requestTimeoutMs }: { readonly requestTimeoutMs: number },
 ): number {
   const text = request.headers[timeoutHeader];
   const isPlain = typeof text === "string" && /^[1-9][0-9]{0,8}$/.test(text);
-  return answerAfterMs(isPlain ? Number(text) : undefined, requestTimeoutMs);
+  return respondWithinMs(isPlain ? Number(text) : undefined, requestTimeoutMs);
 }

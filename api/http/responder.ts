@@ -8,14 +8,14 @@ import type { Duplex } from "node:stream";
 import helmet from "helmet";
 import { callerUriOf } from "../../src/security/tls/verified-callers.ts";
 import type { KeyholdService, Position } from "../../src/service/service.ts";
-import { type Refused, refusedAccess } from "../auth/denied-log.ts";
+import { createDeniedLog, type DeniedRequest } from "../auth/denied-log.ts";
 import type { Metrics } from "../metrics/registry.ts";
 import type { ApiPorts, Logger } from "../ports.ts";
 import type { Answers } from "../rest/answers.ts";
 import { corsLines } from "./cors.ts";
 import type { AppRequest, AppResponse } from "./native-classes.ts";
 import { addressOf } from "./origin.ts";
-import { quotaWarning } from "./quota-warning.ts";
+import { createQuotaWarning } from "./quota-warning.ts";
 import type { Reply } from "./reply.ts";
 
 /** Writes the responses of one node. */
@@ -25,13 +25,13 @@ export type Responder = {
   /** Writes a whole response to a socket without a response object, and ends the connection. */
   sendRaw(socket: Duplex, reply: Reply, request: IncomingMessage | undefined): void;
   /** Part of an answer has this status, and the answer another one. */
-  noteStatus(response: AppResponse, status: number): void;
+  logIfDenied(response: AppResponse, status: number): void;
   /** Somebody was refused without an answer of REST. */
-  noteRefused(refused: Refused): void;
+  logDenied(refused: DeniedRequest): void;
   /** The id of a request in its answer, in logs and in the audit trail. */
   requestIdOf(request: IncomingMessage): string;
   /** A write was refused because the store is full. */
-  noteFull(): void;
+  logQuotaExceeded(): void;
 };
 
 /** Milliseconds that the last answer on a connection may take to be read. */
@@ -73,22 +73,22 @@ export function createResponder({ service, metrics, logger, answers, closing, po
   /** What every head has; `request` is undefined when none could be parsed. */
   const commonLines = (request: IncomingMessage | undefined, position: Position, isPage = false): string =>
     `${isPage ? pageLines : positionLines(position)}Keyhold-Request-Id: ${requestIdOf(request)}\r\n${corsLines(request)}`;
-  const noteFull = quotaWarning({ service, logger, nowMs: ports.clock.monotonicMs });
+  const noteFull = createQuotaWarning({ service, logger, nowMs: ports.clock.monotonicMs });
   const observe = (answered: Answered): void => {
     const { method, route, status, ms } = answered;
     metrics.observeRequest({ method, route, status, seconds: ms / 1000 });
     logger.debug(answered, "answered");
   };
-  const noteRefused = refusedAccess({ logger, nowMs: ports.clock.monotonicMs });
+  const noteRefused = createDeniedLog({ logger, nowMs: ports.clock.monotonicMs });
   const noteStatus = (response: AppResponse, status: number): void => {
     if (status !== 401 && status !== 403) return;
     const { req, caller, route } = response;
     noteRefused({ status, caller, route, address: addressOf(req), requestId: requestIdOf(req) });
   };
   return {
-    noteFull,
-    noteStatus,
-    noteRefused,
+    logQuotaExceeded: noteFull,
+    logIfDenied: noteStatus,
+    logDenied: noteRefused,
     requestIdOf,
     sendRaw(socket, reply, request) {
       const statusLine = `HTTP/1.1 ${reply.status} ${STATUS_CODES[reply.status] ?? ""}\r\n`;
@@ -122,7 +122,7 @@ export function createResponder({ service, metrics, logger, answers, closing, po
       // Not for everybody: it may be an address of an inner network.
       const isKnown = response.caller !== undefined && response.caller.kind !== "nobody";
       if (leaderUrl !== null && isKnown && reply.status < 400) headers.push("Keyhold-Leader", leaderUrl);
-      response.readyLines = commonLines(response.req, position, reply.isPage);
+      response.rawHeaderLines = commonLines(response.req, position, reply.isPage);
       if (closing()) response.shouldKeepAlive = false;
       response.writeHead(reply.status, headers);
       if (body !== undefined && reply.rest !== undefined) answers.writeParts(response, body, reply.rest);

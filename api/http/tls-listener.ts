@@ -22,7 +22,7 @@ const quietMs = 10_000;
  * To be called when `server` has all its listeners for connections, and before it listens. Without `tls` it only adds its metrics. Returns how to
  * end unfinished handshakes.
  */
-export function securePort(server: Server, tls: ApiTls | undefined, context: Context): () => void {
+export function enableTls(server: Server, tls: ApiTls | undefined, context: Context): () => void {
   const { limits, logger, metrics, responder, ports } = context;
   const waiting = new UnprovenConnections(limits.handshakes);
   const repeats = new Repeats({ quietMs, keysMax: 256 });

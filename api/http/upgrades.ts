@@ -53,8 +53,8 @@ function refusalOf(request: IncomingMessage, context: Context, gateway: WatchGat
   if (!isPlain || query.get("transport") !== "websocket" || query.get("EIO") !== "4" || query.has("sid")) {
     return invalidRequest("This path accepts only Socket.IO protocol 5 over WebSocket (EIO=4, transport=websocket).");
   }
-  if (context.closing()) return serviceProblem({ kind: "shuttingDown" }, 0);
+  if (context.closing()) return serviceProblem({ kind: "shuttingDown" });
   const { socketsMax } = context.limits.watch;
-  if (gateway.socketCount() >= socketsMax) return serviceProblem({ kind: "overloaded", limit: "sockets", max: socketsMax }, 0);
+  if (gateway.socketCount() >= socketsMax) return serviceProblem({ kind: "overloaded", limit: "sockets", max: socketsMax });
   return null;
 }

@@ -5,7 +5,7 @@
 import { err, type Result } from "../../src/base/result.ts";
 import type { Answers, HolderCommand, ServiceError, WriteOptions } from "../../src/service/service.ts";
 import type { RouteContext } from "../context.ts";
-import type { RateLimited } from "../contract/refused-request.ts";
+import type { RateLimited } from "../contract/problem.ts";
 import type { FlowControl } from "./flow-control.ts";
 
 type Context = Pick<RouteContext, "service"> &

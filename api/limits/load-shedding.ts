@@ -80,7 +80,7 @@ export class LoadShedding {
   /** The problem that a request, or an operation of a batch, is refused with. */
   refuse(): Problem {
     this.#refused += 1;
-    return serviceProblem({ kind: "overloaded", limit: "backlogMax", max: this.#limits.backlogMax }, 0);
+    return serviceProblem({ kind: "overloaded", limit: "backlogMax", max: this.#limits.backlogMax });
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type { Caller } from "../../src/service/service.ts";
-import type { PlaceLimit } from "../contract/refused-request.ts";
+import type { PlaceLimit } from "../contract/problem.ts";
 import type { BodyStream } from "../http/reply.ts";
 
 /** Gives a place back; to be called once. */

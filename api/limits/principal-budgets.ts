@@ -6,7 +6,7 @@
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Caller } from "../../src/service/service.ts";
-import type { UsedUp } from "../contract/refused-request.ts";
+import type { UsedUp } from "../contract/problem.ts";
 
 /** For each principal, on this node; 0 is no bound. */
 export type RateLimits = { readonly requestsPerSecond: number; readonly bytesPerSecond: number };

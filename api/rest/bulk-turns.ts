@@ -90,5 +90,5 @@ class Lane {
 }
 
 function overloaded(limit: "batchWaitingBytes" | "batchTimeoutMs", max: number): Turn {
-  return err(serviceProblem({ kind: "overloaded", limit, max }, 0));
+  return err(serviceProblem({ kind: "overloaded", limit, max }));
 }

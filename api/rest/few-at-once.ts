@@ -35,7 +35,7 @@ export function fewAtOnce({ clock, timers }: Ports, atOnceMax = 2): FewAtOnce {
     const endsAtMs = clock.monotonicMs() + timeoutMs;
     if (running < atOnceMax) running++;
     else if (!(await isCalledWithin(timeoutMs / 2)))
-      return err(serviceProblem({ kind: "overloaded", limit: "heavyRequestsMax", max: atOnceMax }, 0));
+      return err(serviceProblem({ kind: "overloaded", limit: "heavyRequestsMax", max: atOnceMax }));
     try {
       return await work(Math.max(1, Math.round(endsAtMs - clock.monotonicMs())));
     } finally {

@@ -15,8 +15,7 @@ import {
   type WriteOptions,
 } from "../../src/service/service.ts";
 import type { RouteContext } from "../context.ts";
-import { type Problem, serviceProblem } from "../contract/problem.ts";
-import type { RateLimited } from "../contract/refused-request.ts";
+import { type Problem, type RateLimited, serviceProblem } from "../contract/problem.ts";
 import type { AppResponse } from "../http/native-classes.ts";
 import type { Reply } from "../http/reply.ts";
 import { jsonHeaders } from "../http/responder.ts";
@@ -79,21 +78,21 @@ export function writeOptionsOf({ caller, headers, timeoutMs }: Asked & { readonl
   return {
     caller,
     requestId: headers["Idempotency-Key"] ?? null,
-    since: since === undefined ? null : readPosition(since),
+    since: since === undefined ? null : parsePosition(since),
     timeoutMs,
   };
 }
 
 /** Parses a store's id, a dot, an index; the document's pattern has checked `text`. */
-export function readPosition(text: string): StorePosition {
+export function parsePosition(text: string): StorePosition {
   const dot = text.lastIndexOf(".");
   return { storeId: text.slice(0, dot), index: toLogIndex(Number(text.slice(dot + 1))) };
 }
 
 /** An error of the service as a failed answer. */
-export function refuse(error: ServiceError | RateLimited, context: RouteContext): Result<never, Problem> {
-  if (error.kind === "quotaExceeded") context.responder.noteFull();
-  return err(serviceProblem(error, context.service.position().revision));
+export function fail(error: ServiceError | RateLimited, context: RouteContext): Result<never, Problem> {
+  if (error.kind === "quotaExceeded") context.responder.logQuotaExceeded();
+  return err(serviceProblem(error));
 }
 
 /** A JSON answer from JSON text. */
@@ -113,7 +112,7 @@ export function json(
 }
 
 /** `handle` for a route whose requests may cause much more work than their size says. */
-export function heavy<Timed extends { readonly timeoutMs: number }, Context extends RouteContext>(
+export function limitConcurrency<Timed extends { readonly timeoutMs: number }, Context extends RouteContext>(
   handle: (exchange: Timed, context: Context) => Promise<Result<Reply, Problem>>,
   context: Context,
 ): (exchange: Timed) => Promise<Result<Reply, Problem>> {

@@ -6,18 +6,24 @@ import type { IncomingMessage } from "node:http";
 import type { Express, Request, Response } from "express";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type { Caller } from "../../src/service/service.ts";
-import { type AuthContext, callerOf } from "../auth/authenticate.ts";
+import { type AuthContext, authenticateCaller } from "../auth/authenticate.ts";
 import type { RouteContext } from "../context.ts";
 import type { BodyOf, Contract, Operation, OperationId, Parameters } from "../contract/contract.ts";
 import { parseJson } from "../contract/json-text.ts";
-import { invalidByContract, type Problem, problemReply, serviceProblem, unsupportedMediaType } from "../contract/problem.ts";
-import { rateLimited } from "../contract/refused-request.ts";
+import {
+  type Problem,
+  problemReply,
+  rateLimited,
+  serviceProblem,
+  unsupportedMediaType,
+  validationProblem,
+} from "../contract/problem.ts";
 import { noteSpelling } from "../contract/spelling.ts";
 import { isUtf8Charset, mediaTypeOf, valueKindOf } from "../contract/wire-format.ts";
 import type { AppResponse } from "../http/native-classes.ts";
 import type { Reply } from "../http/reply.ts";
 import { type BodySize, takeBytes } from "../http/request-body.ts";
-import { timeLimitOf } from "../http/request-timeout.ts";
+import { requestTimeoutOf } from "../http/request-timeout.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
 import { plainBytesMax } from "./bulk-turns.ts";
 import { unsupportedPrecondition } from "./preconditions.ts";
@@ -40,9 +46,9 @@ export type Exchange<Id extends OperationId> = Parameters<Id> & {
   readonly response: AppResponse;
 };
 /** What a handler returns: a reply, or a problem that is answered instead. */
-export type Answer = Result<Reply, Problem>;
+export type RouteResult = Result<Reply, Problem>;
 /** Answers one operation. It may throw only unexpected errors, which are answered `internal`. */
-export type Handler<Id extends OperationId> = (exchange: Exchange<Id>) => Promise<Answer> | Answer;
+export type Handler<Id extends OperationId> = (exchange: Exchange<Id>) => Promise<RouteResult> | RouteResult;
 
 /** How the body and the answer of a route are treated. */
 export type RouteOptions = {
@@ -50,7 +56,7 @@ export type RouteOptions = {
    * When a read waits for room for its answer: never, because it reports the node's condition; before it is made,
    * because it is expensive and usually large; or once it is made and turns out to be large. Default: `onceMade`.
    */
-  readonly waitsForRoom?: "never" | "beforeMade" | "onceMade";
+  readonly backpressure?: "none" | "beforeHandler" | "afterHandler";
   /** The body may have any media type and stays bytes; the handler checks it. Default: JSON that the document describes. */
   readonly rawBody?: BodySize;
   /** The raw body holds many operations, and takes turns with others that do. */
@@ -100,11 +106,11 @@ async function serve<Id extends OperationId>(route: Route<Id>, request: Request,
   let called = false;
   try {
     while (!(await answerOnce(route, { request, response, called }))) {
-      const lateAtMs = response.startedAtMs + timeLimitOf(request, limits);
+      const lateAtMs = response.startedAtMs + requestTimeoutOf(request, limits);
       called = await answers.waitForRoom(response, lateAtMs - ports.clock.monotonicMs());
       if (called) continue;
       const overloaded = { kind: "overloaded", limit: "sendingBytes", max: limits.answers.sendingBytesMax } as const;
-      responder.send(response, problemReply(serviceProblem(overloaded, 0)));
+      responder.send(response, problemReply(serviceProblem(overloaded)));
       return;
     }
   } finally {
@@ -118,10 +124,10 @@ async function answerOnce<Id extends OperationId>(
   { request, response, called }: { readonly request: Request; readonly response: AppResponse; readonly called: boolean },
 ): Promise<boolean> {
   const { context, operation, options } = route;
-  const waits = options.waitsForRoom ?? "onceMade";
+  const waits = options.backpressure ?? "afterHandler";
   // The result of a write is answered at once; a read can be made again.
-  const mayWait = operation.method === "GET" && request.method !== "HEAD" && waits !== "never";
-  if (mayWait && waits === "beforeMade" && !context.answers.hasRoomForLarge(called)) return false;
+  const mayWait = operation.method === "GET" && request.method !== "HEAD" && waits !== "none";
+  if (mayWait && waits === "beforeHandler" && !context.answers.hasRoomForLarge(called)) return false;
   const reply = await answer(route, request, response);
   if (reply === null) return true;
   const body = inOnePiece(reply.body);
@@ -143,7 +149,7 @@ async function answer<Id extends OperationId>(route: Route<Id>, request: Request
   const found =
     operation.permission === "open"
       ? ok(nobody)
-      : callerOf(authorization, request, context, timeLimitOf(request, context.limits));
+      : authenticateCaller(authorization, request, context, requestTimeoutOf(request, context.limits));
   const askedAtMs = context.ports.clock.monotonicMs();
   const caller = "ok" in found ? found : await found;
   // A node that lags may wait long to learn of a new token.
@@ -157,7 +163,7 @@ async function answer<Id extends OperationId>(route: Route<Id>, request: Request
     : context.budgets.take(caller.value, { response, isAlwaysServed: isAlwaysServed(operation.id) });
   if (usedUp !== undefined) return problemReply(rateLimited(usedUp));
   const parameters = operation.parameters(request, request.params as Record<string, string>);
-  if (!parameters.ok) return problemReply(invalidByContract(parameters.error));
+  if (!parameters.ok) return problemReply(validationProblem(parameters.error));
   const unsupported = operation.method === "GET" ? undefined : unsupportedPrecondition(request.headers, parameters.value.headers);
   if (unsupported !== undefined) return problemReply(unsupported);
   let bytes: Buffer = noBytes;
@@ -172,7 +178,7 @@ async function answer<Id extends OperationId>(route: Route<Id>, request: Request
     // The operation has no body; unread, it would stay in memory until the answer.
     request.resume();
   }
-  const timeoutMs = Math.max(1, timeLimitOf(request, context.limits) - identifyMs);
+  const timeoutMs = Math.max(1, requestTimeoutOf(request, context.limits) - identifyMs);
   const { path, query, headers } = parameters.value;
   const checked = { path, query, headers, body: body as BodyOf<Id>, bytes };
   const { shedding } = context;
@@ -266,7 +272,7 @@ async function takeBody<Id extends OperationId>(
   const size = raw ?? {
     bytesMax: bodyBytesMax,
     what: "The request body",
-    wayOut: "This operation takes only a few small fields.",
+    hint: "This operation takes only a few small fields.",
   };
   const read = await takeBytes({ request, response }, size, context.bodies);
   if (read === null || !read.ok) return read;
@@ -276,5 +282,5 @@ async function takeBody<Id extends OperationId>(
   noteSpelling(parsed.value, read.value, 1);
   const checked = operation.checkBody(parsed.value);
   // The bytes are not kept: an acquire may wait for a minute.
-  return checked.ok ? ok({ bytes: noBytes, body: checked.value }) : err(invalidByContract(checked.error));
+  return checked.ok ? ok({ bytes: noBytes, body: checked.value }) : err(validationProblem(checked.error));
 }

@@ -5,14 +5,14 @@
 import { extended } from "../../src/base/extended.ts";
 import { err, type Result } from "../../src/base/result.ts";
 import type { Caller, WriteOptions } from "../../src/service/service.ts";
-import type { Contract, ContractFault, Schemas } from "../contract/contract.ts";
+import type { Contract, Schemas } from "../contract/contract.ts";
 import { keyOf } from "../contract/fields.ts";
-import { invalidByContract, problemShape } from "../contract/problem.ts";
-import { rateLimited, storeChanged, tooManyOpen } from "../contract/refused-request.ts";
-import { readPosition, refuse } from "../rest/handler.ts";
+import type { ValidationError } from "../contract/parameters.ts";
+import { problemShape, rateLimited, storeChanged, tooManyOpen, validationProblem } from "../contract/problem.ts";
+import { fail, parsePosition } from "../rest/handler.ts";
 import { proclaim } from "../rest/locks/election-routes.ts";
 import { acquire, release } from "../rest/locks/lock-routes.ts";
-import type { Answer } from "../rest/router.ts";
+import type { RouteResult } from "../rest/router.ts";
 import type { WatchContext } from "./context.ts";
 
 type Named = Pick<Schemas["LockReleaseMessage"], "name" | "idempotencyKey" | "requestSince" | "storeId">;
@@ -60,19 +60,19 @@ export class LockMessages {
   }
 
   async #answer<Asked extends Named>(
-    checked: Result<Asked, ContractFault>,
-    carryOut: (asked: Asked, options: WriteOptions, context: WatchContext) => Promise<Answer>,
+    checked: Result<Asked, ValidationError>,
+    carryOut: (asked: Asked, options: WriteOptions, context: WatchContext) => Promise<RouteResult>,
     urgency = { isAlwaysServed: false },
   ): Promise<object> {
     const answer = checked.ok
       ? (this.#refusal(checked.value, urgency) ?? (await carryOut(checked.value, this.#optionsOf(checked.value), this.#context)))
-      : err(invalidByContract(checked.error));
+      : err(validationProblem(checked.error));
     return answer.ok
       ? { ok: true, value: JSON.parse(String(answer.value.body)) }
       : { ok: false, error: problemShape(answer.error) };
   }
 
-  #refusal({ name, storeId }: Named, urgency: { readonly isAlwaysServed: boolean }): Answer | undefined {
+  #refusal({ name, storeId }: Named, urgency: { readonly isAlwaysServed: boolean }): RouteResult | undefined {
     const { service, budgets, shedding } = this.#context;
     const usedUp = budgets.take(this.#caller, urgency);
     if (usedUp !== undefined) return err(rateLimited(usedUp));
@@ -84,12 +84,12 @@ export class LockMessages {
   }
 
   #optionsOf({ idempotencyKey, requestSince }: Named): WriteOptions {
-    const since = requestSince === undefined ? null : readPosition(requestSince);
+    const since = requestSince === undefined ? null : parsePosition(requestSince);
     return { caller: this.#caller, requestId: idempotencyKey ?? null, since, timeoutMs: this.#context.limits.requestTimeoutMs };
   }
 
   /** Repeats the request after each `holdMs`, as a client of REST does: so a right that is gone ends the wait. */
-  async #wait(body: Schemas["LockAcquireMessage"], write: WriteOptions): Promise<Answer> {
+  async #wait(body: Schemas["LockAcquireMessage"], write: WriteOptions): Promise<RouteResult> {
     const context = this.#context;
     const place = context.waiters.enter(this.#caller);
     if (!place.ok) return err(tooManyOpen(place.error));
@@ -103,7 +103,7 @@ export class LockMessages {
         const isUnavailable = !answer.ok && problemShape(answer.error)["status"] === 503;
         if (answer.ok ? answer.value.status !== 202 : !(isQueued && isUnavailable)) return answer;
         // It has a place in the queue, and may still be granted the lock.
-        if (isUnavailable || wait.signal.aborted || context.closing()) return refuse({ kind: "outcomeUnknown" }, context);
+        if (isUnavailable || wait.signal.aborted || context.closing()) return fail({ kind: "outcomeUnknown" }, context);
       }
     } finally {
       this.#waits.delete(wait);

@@ -5,7 +5,7 @@
 import { createServer, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { Server, type Socket } from "socket.io";
-import { callerOf } from "../auth/authenticate.ts";
+import { authenticateCaller } from "../auth/authenticate.ts";
 import { problemShape } from "../contract/problem.ts";
 import { socketPath } from "../http/native-classes.ts";
 import type { WatchContext } from "./context.ts";
@@ -89,10 +89,10 @@ async function admitSocket(socket: Socket, context: WatchContext, next: (error?:
     const header = socket.handshake.headers.authorization;
     const bearer = header !== undefined && /^bearer /i.test(header) ? header : undefined;
     const credentials = token === undefined ? bearer : `Bearer ${typeof token === "string" ? token : ""}`;
-    const found = await callerOf(credentials, socket.request, context, context.limits.requestTimeoutMs);
+    const found = await authenticateCaller(credentials, socket.request, context, context.limits.requestTimeoutMs);
     if (found.ok) (socket.data as SocketData).caller = found.value;
     else if (found.error.code === "unauthenticated")
-      context.responder.noteRefused({
+      context.responder.logDenied({
         status: 401,
         caller: undefined,
         route: socketPath,

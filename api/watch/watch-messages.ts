@@ -13,8 +13,7 @@ import {
   type WatchSnapshot,
 } from "../../src/service/service.ts";
 import { batchJson, batchPieces, separated } from "../contract/change-json.ts";
-import { joinPieces } from "../contract/json-pieces.ts";
-import { configFieldsPieces, leaseShape, lockShape } from "../contract/wire-format.ts";
+import { configFieldsPieces, joinPieces, leaseShape, lockShape } from "../contract/wire-format.ts";
 import { SharedTail } from "./shared-message.ts";
 import type { TargetSet } from "./target-sets.ts";
 

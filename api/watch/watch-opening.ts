@@ -5,11 +5,9 @@
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type { Caller, WatchTarget } from "../../src/service/service.ts";
 import type { Schemas } from "../contract/contract.ts";
-import { serviceProblem } from "../contract/problem.ts";
-import { rateLimited } from "../contract/refused-request.ts";
-import { endOf, type WatchEnd } from "../contract/watch-end.ts";
-import { targetOf } from "../contract/watch-target.ts";
-import { answerAfterMs } from "../http/request-timeout.ts";
+import { rateLimited, serviceProblem } from "../contract/problem.ts";
+import { targetOf, type WatchEnd, watchErrorOf } from "../contract/watch.ts";
+import { respondWithinMs } from "../http/request-timeout.ts";
 import type { Leave } from "../limits/places.ts";
 import type { WatchContext } from "./context.ts";
 import { openWhenReached } from "./opened-watch.ts";
@@ -64,8 +62,8 @@ function visibleOf(
   return service.visibleTargets(targets, options).then((visible) => {
     if (visible.ok) return visible;
     const { error } = visible;
-    if (error.kind === "unauthenticated" || error.kind === "permissionDenied") return err(endOf(error));
-    return err({ code: "recovering", detail: serviceProblem(error, 0).detail });
+    if (error.kind === "unauthenticated" || error.kind === "permissionDenied") return err(watchErrorOf(error));
+    return err({ code: "recovering", detail: serviceProblem(error).detail });
   });
 }
 
@@ -76,9 +74,9 @@ async function openOn(
 ): Promise<Result<OpenedWatch, WatchEnd>> {
   const { service, limits } = context;
   const from = typeof request.from === "object" ? request.from.revision : request.from;
-  const timeoutMs = answerAfterMs(request.timeoutMs, limits.watch.futureWaitMs);
+  const timeoutMs = respondWithinMs(request.timeoutMs, limits.watch.futureWaitMs);
   const opened = await openWhenReached({ service, from: typeof from === "number" ? from : null, timeoutMs }, () =>
     openAt(service, { caller, targets, storeId: request.storeId ?? null, from, onReady }),
   );
-  return opened.ok ? opened : err(endOf(opened.error));
+  return opened.ok ? opened : err(watchErrorOf(opened.error));
 }

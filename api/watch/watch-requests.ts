@@ -1,9 +1,9 @@
 /**
  * This file reads parts of what clients of the watch gateway send, and describes what is wrong with them.
  */
-import type { ContractFault } from "../contract/contract.ts";
-import type { PlaceLimit } from "../contract/refused-request.ts";
-import type { WatchEnd } from "../contract/watch-end.ts";
+import type { ValidationError } from "../contract/parameters.ts";
+import type { PlaceLimit } from "../contract/problem.ts";
+import type { WatchEnd } from "../contract/watch.ts";
 
 /** Characters of a client's name for a watch; the document says the same. */
 export const watchIdLengthMax = 64;
@@ -27,6 +27,6 @@ export function watchIdIn(message: unknown): string {
 }
 
 /** Describes the fault of a message in a sentence. */
-export function faultText(fault: ContractFault): string {
+export function faultText(fault: ValidationError): string {
   return `${fault.path === "" ? "The message" : fault.path} ${fault.message}.`;
 }

@@ -5,10 +5,11 @@
 
 import { err, type Result } from "../../src/base/result.ts";
 import type { Caller } from "../../src/service/service.ts";
-import type { ContractFault, Schemas } from "../contract/contract.ts";
-import { allLeaseIds } from "../contract/lease-id.ts";
-import { invalidByContract, invalidRequest, type Problem, problemShape, serviceProblem } from "../contract/problem.ts";
-import type { WatchEnd } from "../contract/watch-end.ts";
+import type { Schemas } from "../contract/contract.ts";
+import { allLeaseIds } from "../contract/fields.ts";
+import type { ValidationError } from "../contract/parameters.ts";
+import { invalidRequest, type Problem, problemShape, serviceProblem, validationProblem } from "../contract/problem.ts";
+import type { WatchEnd } from "../contract/watch.ts";
 import { renewalsShape } from "../contract/wire-format.ts";
 import { executeForHolder } from "../limits/holder-writes.ts";
 import type { Leave } from "../limits/places.ts";
@@ -39,10 +40,10 @@ export type SessionHost = {
 
 /** The checks of client messages, compiled from the document. */
 export type MessageChecks = {
-  readonly open: (value: unknown) => Result<Schemas["WatchOpen"], ContractFault>;
-  readonly ack: (value: unknown) => Result<Schemas["WatchAck"], ContractFault>;
-  readonly close: (value: unknown) => Result<Schemas["WatchClose"], ContractFault>;
-  readonly keepalive: (value: unknown) => Result<Schemas["LeaseKeepalive"], ContractFault>;
+  readonly open: (value: unknown) => Result<Schemas["WatchOpen"], ValidationError>;
+  readonly ack: (value: unknown) => Result<Schemas["WatchAck"], ValidationError>;
+  readonly close: (value: unknown) => Result<Schemas["WatchClose"], ValidationError>;
+  readonly keepalive: (value: unknown) => Result<Schemas["LeaseKeepalive"], ValidationError>;
 };
 
 /** The socket of a session. */
@@ -254,7 +255,7 @@ export class WatchSession implements Worker, Waiting {
     const refuse = (problem: Problem): void => reply({ ok: false, error: problemShape(problem) });
     const checked = checks.keepalive(message);
     if (!checked.ok) {
-      refuse(invalidByContract(checked.error));
+      refuse(validationProblem(checked.error));
       return;
     }
     const parsed = allLeaseIds(checked.value.leaseIds);
@@ -282,7 +283,7 @@ export class WatchSession implements Worker, Waiting {
       return;
     }
     if (!renewed.ok) {
-      refuse(serviceProblem(renewed.error, context.service.position().revision));
+      refuse(serviceProblem(renewed.error));
       return;
     }
     for (const { leaseId, ttlMs } of renewed.value.renewals) {
@@ -401,7 +402,7 @@ export class WatchSession implements Worker, Waiting {
     if (end.code === "permission_denied" || end.code === "unauthenticated") {
       const { caller, peer: address } = this.#socket;
       const status = end.code === "unauthenticated" ? 401 : 403;
-      this.#host.context.responder.noteRefused({ status, caller, route: "watch:open", address, requestId: null });
+      this.#host.context.responder.logDenied({ status, caller, route: "watch:open", address, requestId: null });
     }
     reply({ ok: false, error: { watchId, ...end } });
   }

@@ -13,7 +13,7 @@ import {
   type WatchSnapshot,
   type WatchTarget,
 } from "../../src/service/service.ts";
-import { endOf, type WatchEnd } from "../contract/watch-end.ts";
+import { type WatchEnd, watchErrorOf } from "../contract/watch.ts";
 import type { WatchLimits } from "../limits/defaults.ts";
 import type { SharedTail } from "./shared-message.ts";
 import type { SocketOutlet } from "./socket-outlet.ts";
@@ -121,7 +121,7 @@ export class WatchStream {
     const { writer, targets, limits } = this.#options;
     const page = writer.pageTail(targets, snapshot, limits.packetBytesMax);
     if (!page.ok) {
-      this.fail(endOf(page.error));
+      this.fail(watchErrorOf(page.error));
       return false;
     }
     const { tail, done } = page.value;
@@ -136,7 +136,7 @@ export class WatchStream {
     const { watch, limits, writer, targets } = this.#options;
     const next = watch.next({ batchesMax: limits.batchesPerPacketMax, bytesMax: limits.packetBytesMax });
     if (!next.ok) {
-      this.fail(endOf(next.error));
+      this.fail(watchErrorOf(next.error));
       return false;
     }
     if (next.value.length === 0) {

@@ -1,4 +1,4 @@
-import type { PlaceLimit } from "../../api/contract/refused-request.ts";
+import type { PlaceLimit } from "../../api/contract/problem.ts";
 import type { WatchLimit } from "../../api/watch/watch-requests.ts";
 import { errorTable, type KeyholdErrorCode } from "../../openapi/client/errors.ts";
 import { problems } from "../../openapi/generated/problems.ts";

@@ -3,7 +3,7 @@
  * whose bounds do not fit together does not start.
  */
 
-import { answerBytesMax as forwardedBytesMax } from "../../api/http/node-call.ts";
+import { responseBytesMax as forwardedBytesMax } from "../../api/http/node-call.ts";
 import type { ApiLimits } from "../../api/limits/defaults.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-requests.ts";
 import { assert } from "../base/assert.ts";

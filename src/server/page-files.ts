@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { PageFile, Pages } from "../../api/http/page-files.ts";
+import type { PageFile, Pages } from "../../api/http/pages.ts";
 
 /** Beside the compiled service; the sources have none. */
 const beside = fileURLToPath(new URL("../../ui", import.meta.url));

@@ -6,7 +6,7 @@
 import { request as httpRequest, type IncomingHttpHeaders } from "node:http";
 import supertest from "supertest";
 import { createContract } from "../../api/contract/contract.ts";
-import type { Pages } from "../../api/http/page-files.ts";
+import type { Pages } from "../../api/http/pages.ts";
 import type { ApiTls } from "../../api/http/tls-listener.ts";
 import type { ApiLimits } from "../../api/limits/defaults.ts";
 import type { ApiPorts } from "../../api/ports.ts";

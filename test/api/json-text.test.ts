@@ -3,7 +3,8 @@
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { holdsLoneSurrogate, jsonDepthMax, parseJson } from "../../api/contract/json-text.ts";
+import { hasLoneSurrogate } from "../../api/contract/contract.ts";
+import { jsonDepthMax, parseJson } from "../../api/contract/json-text.ts";
 
 const parse = (text: string) => parseJson(Buffer.from(text));
 const nested = (depth: number) => "[".repeat(depth) + "]".repeat(depth);
@@ -35,7 +36,7 @@ test("whatever passes holds none, and what holds one does not pass", () => {
       (text) => {
         // JSON.stringify escapes lone surrogates, so that any value has UTF-8.
         const value: unknown = JSON.parse(text);
-        expect(parse(text).ok).toBe(!holdsLoneSurrogate(value));
+        expect(parse(text).ok).toBe(!hasLoneSurrogate(value));
       },
     ),
     { numRuns: 2_000 },

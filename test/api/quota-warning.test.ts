@@ -2,13 +2,13 @@
  * This file checks that a full store is logged, and does not fill the log.
  */
 import { expect, test } from "vitest";
-import { quotaWarning } from "../../api/http/quota-warning.ts";
+import { createQuotaWarning } from "../../api/http/quota-warning.ts";
 
 test("the first refused write is logged with what is used and the limit, and the next after half a minute with a count", () => {
   const lines: object[] = [];
   let ms = 5;
   const service = { status: () => ({ stateBytes: 99, stateBytesMax: 100 }) };
-  const note = quotaWarning({ service, logger: { warn: (fields) => lines.push(fields) }, nowMs: () => ms });
+  const note = createQuotaWarning({ service, logger: { warn: (fields) => lines.push(fields) }, nowMs: () => ms });
   for (let i = 0; i < 10; i++) note();
   ms += 30_000;
   note();

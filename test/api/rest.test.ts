@@ -4,8 +4,7 @@
  */
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
-import { codeByMembershipRefusal } from "../../api/contract/membership-problem.ts";
-import { codeByServiceError, type ProblemCode } from "../../api/contract/problem.ts";
+import { membershipErrors, type ProblemCode, serviceErrors } from "../../api/contract/problem.ts";
 import { problems } from "../../openapi/generated/problems.ts";
 import { describeAccess } from "./access-suite.ts";
 import { describeAdditions } from "./add-suite.ts";
@@ -110,8 +109,7 @@ describe("the contract", () => {
 
   test("every code of the document is one that the API can answer, and the other way round", () => {
     const given = [
-      ...Object.values(codeByServiceError),
-      ...Object.values(codeByMembershipRefusal),
+      ...[...Object.values(serviceErrors), ...Object.values(membershipErrors)].map(({ code }) => code),
       ...transferCodes,
       ...edgeCodes,
     ];

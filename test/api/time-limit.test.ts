@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { answerAfterMs, timeLimitOf } from "../../api/http/request-timeout.ts";
+import { requestTimeoutOf, respondWithinMs } from "../../api/http/request-timeout.ts";
 import { ok } from "../../src/base/result.ts";
 import { anyone } from "../../src/service/service.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
@@ -29,9 +29,9 @@ describe("the node", () => {
   ];
   for (const { waitedMs, limitMs, afterMs } of cases) {
     test(`with a limit of ${limitMs} ms answers a client that waits for ${waitedMs} ms after ${afterMs} ms`, () => {
-      expect(answerAfterMs(waitedMs, limitMs)).toBe(afterMs);
+      expect(respondWithinMs(waitedMs, limitMs)).toBe(afterMs);
       const headers = waitedMs === undefined ? {} : { "keyhold-timeout-ms": String(waitedMs) };
-      expect(timeLimitOf({ headers }, { requestTimeoutMs: limitMs })).toBe(afterMs);
+      expect(requestTimeoutOf({ headers }, { requestTimeoutMs: limitMs })).toBe(afterMs);
     });
   }
 });

@@ -9,19 +9,19 @@ import { err, type Result } from "../../../src/base/result.ts";
 import { type CallOptions, type ReadOptions, toRevision, type WriteOptions } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { Contract, Schemas } from "../../contract/contract.ts";
-import { keyFault } from "../../contract/key-path.ts";
-import { invalidByContract, invalidRequest, type Problem } from "../../contract/problem.ts";
+import { keyError } from "../../contract/key-path.ts";
+import { invalidRequest, type Problem, validationProblem } from "../../contract/problem.ts";
 import { hotEntryJson } from "../../contract/wire-format.ts";
 import { originOf } from "../../http/origin.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { add } from "../config/add-route.ts";
 import { deleteEntry, readEntry, writeEntry } from "../config/config-routes.ts";
-import { versionOf } from "../config/json-values.ts";
-import { jsonText, readPosition } from "../handler.ts";
+import { versionOf } from "../config/values.ts";
+import { jsonText, parsePosition } from "../handler.ts";
 import { grant, renew, revoke } from "../locks/lease-routes.ts";
 import { acquire, neverAborted, release, verify } from "../locks/lock-routes.ts";
 import { preconditionOf } from "../preconditions.ts";
-import type { Answer, Exchange } from "../router.ts";
+import type { Exchange, RouteResult } from "../router.ts";
 
 type Context = RouteContext & Pick<FlowControl, "budgets">;
 
@@ -54,7 +54,7 @@ export function compileOperationCheck(contract: Contract): OperationCheck {
     const check = typeof name === "string" ? checks.get(name) : undefined;
     if (check === undefined) return err(invalidRequest(`\`operation\` must be one of ${names}.`, "body/operation"));
     const checked = check(operation);
-    if (!checked.ok) return err(invalidByContract(checked.error));
+    if (!checked.ok) return err(validationProblem(checked.error));
     const fault = nameFaultIn(checked.value);
     return fault === null ? checked : err(invalidRequest(fault, "body"));
   };
@@ -62,8 +62,8 @@ export function compileOperationCheck(contract: Contract): OperationCheck {
 
 /** What is wrong with the key or the lock name; the document bounds its characters, and the service its bytes. */
 function nameFaultIn(operation: BatchOperation): string | null {
-  if ("key" in operation) return keyFault(operation.key);
-  return "name" in operation ? keyFault(operation.name) : null;
+  if ("key" in operation) return keyError(operation.key);
+  return "name" in operation ? keyError(operation.name) : null;
 }
 
 /** Whether an operation changes nothing. */
@@ -72,11 +72,11 @@ export function readsOnly({ operation }: BatchOperation): boolean {
 }
 
 /** The answer that a request of its own would have had. Rejects for unexpected errors only. */
-export function carryOut(
+export function executeOperation(
   operation: BatchOperation,
   asked: Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & Pick<Exchange<"runBatch">, "request">,
   context: Context,
-): Promise<Answer> {
+): Promise<RouteResult> {
   const { caller, timeoutMs, isWanted } = asked;
   const reads: ReadOptions = { consistency: "linearizable", minRevision: null, caller, timeoutMs, isWanted };
   switch (operation.operation) {
@@ -115,14 +115,14 @@ export function carryOut(
   }
 }
 
-async function getEntry(operation: Schemas["GetConfigOperation"], reads: ReadOptions, context: Context): Promise<Answer> {
+async function getEntry(operation: Schemas["GetConfigOperation"], reads: ReadOptions, context: Context): Promise<RouteResult> {
   const { key, revision, consistency = "linearizable", minRevision } = operation;
   const options = { ...reads, consistency, minRevision: minRevision === undefined ? null : toRevision(minRevision) };
   const found = await readEntry({ key, revision }, options, context);
   return found.ok ? jsonText(hotEntryJson(found.value)) : found;
 }
 
-function putEntry(operation: Schemas["PutConfigOperation"], asked: CallOptions, context: Context): Promise<Answer> {
+function putEntry(operation: Schemas["PutConfigOperation"], asked: CallOptions, context: Context): Promise<RouteResult> {
   const version = versionOf(operation, context);
   if (!version.ok) return Promise.resolve(version);
   const entry = extended(version.value, { precondition: preconditionOf(operation.expect) });
@@ -132,6 +132,6 @@ function putEntry(operation: Schemas["PutConfigOperation"], asked: CallOptions, 
 type Named = { readonly idempotencyKey?: string; readonly requestSince?: string };
 
 function writeOptionsOf({ idempotencyKey, requestSince }: Named, { caller, timeoutMs }: CallOptions): WriteOptions {
-  const since = requestSince === undefined ? null : readPosition(requestSince);
+  const since = requestSince === undefined ? null : parsePosition(requestSince);
   return { caller, timeoutMs, requestId: idempotencyKey ?? null, since };
 }

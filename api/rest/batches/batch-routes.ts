@@ -5,16 +5,28 @@
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { Diagnostics, RouteContext } from "../../context.ts";
-import type { Contract } from "../../contract/contract.ts";
-import { holdsLoneSurrogate, parseParts } from "../../contract/json-text.ts";
-import { internalProblem, invalidRequest, type Problem, problemReply, serviceProblem } from "../../contract/problem.ts";
-import { rateLimited } from "../../contract/refused-request.ts";
+import { type Contract, hasLoneSurrogate } from "../../contract/contract.ts";
+import { parseParts } from "../../contract/json-text.ts";
+import {
+  internalProblem,
+  invalidRequest,
+  type Problem,
+  problemReply,
+  rateLimited,
+  serviceProblem,
+} from "../../contract/problem.ts";
 import { noteSpelling } from "../../contract/spelling.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
 import { jsonText } from "../handler.ts";
-import { type Answer, checkJsonType, type Exchange, isAlwaysServed, type Router } from "../router.ts";
-import { type BatchOperation, carryOut, compileOperationCheck, type OperationCheck, readsOnly } from "./batch-operations.ts";
+import { checkJsonType, type Exchange, isAlwaysServed, type RouteResult, type Router } from "../router.ts";
+import {
+  type BatchOperation,
+  compileOperationCheck,
+  executeOperation,
+  type OperationCheck,
+  readsOnly,
+} from "./batch-operations.ts";
 import { BatchOrder } from "./batch-order.ts";
 
 export type BatchContext = RouteContext &
@@ -39,7 +51,7 @@ export function bindBatchRoute(router: Router, context: BatchContext): void {
       carriedOut += batch.value.operations.length;
       return runBatch(batch.value, { exchange, context, check });
     },
-    { isBulk: true, rawBody: { bytesMax: batchBytesMax, what: "The batch", wayOut: "Split it into smaller batches." } },
+    { isBulk: true, rawBody: { bytesMax: batchBytesMax, what: "The batch", hint: "Split it into smaller batches." } },
   );
 }
 
@@ -55,7 +67,7 @@ function readBatch({ request, bytes }: Exchange<"runBatch">): Result<Batch, Prob
   if (typeof body !== "object" || body === null || Array.isArray(body))
     return refuse("The body must be an object with `operations`.");
   const { operations, inOrder = true, ...others } = body as Record<string, unknown>;
-  if (!isUnicode && holdsLoneSurrogate(others))
+  if (!isUnicode && hasLoneSurrogate(others))
     return refuse("The body contains an unpaired surrogate, which is not valid Unicode.");
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) return refuse(`${JSON.stringify(unknown.slice(0, 40))} is not a known property.`, `body/${unknown}`);
@@ -75,13 +87,13 @@ const notUnicode = invalidRequest("The operation contains an unpaired surrogate,
 type Run = { readonly exchange: Exchange<"runBatch">; readonly context: BatchContext; readonly check: OperationCheck };
 
 /** Settles when all operations have ended. */
-async function runBatch({ operations, inOrder, isUnicode }: Batch, { exchange, context, check }: Run): Promise<Answer> {
+async function runBatch({ operations, inOrder, isUnicode }: Batch, { exchange, context, check }: Run): Promise<RouteResult> {
   const { clock } = context.ports;
   const endsAtMs = clock.monotonicMs() + exchange.timeoutMs;
-  const answers = new BatchAnswers(exchange, context);
+  const answers = new BatchResults(exchange, context);
   const order = new BatchOrder();
   const begun = operations.map((unchecked) => {
-    if (!isUnicode && holdsLoneSurrogate(unchecked)) return answers.text(err(notUnicode));
+    if (!isUnicode && hasLoneSurrogate(unchecked)) return answers.text(err(notUnicode));
     const checked = check(unchecked);
     if (!checked.ok) return answers.text(checked);
     const operation = checked.value;
@@ -97,7 +109,7 @@ async function runBatch({ operations, inOrder, isUnicode }: Batch, { exchange, c
 type Asking = Pick<Exchange<"runBatch">, "caller" | "response" | "timeoutMs">;
 
 /** The answers of one batch. Those to reads are bounded together, since a short operation may ask for a large value. */
-export class BatchAnswers {
+export class BatchResults {
   readonly #exchange: Asking;
   readonly #context: BatchContext;
   /** Whether answers may be large: not while clients do not read those that they have. */
@@ -116,7 +128,7 @@ export class BatchAnswers {
     if (leftMs > 0) return this.answer(operation, leftMs);
     // A write that was begun now would end as unknown, and might yet happen.
     const passed = { kind: "overloaded", limit: "batchTimeoutMs", max: this.#exchange.timeoutMs } as const;
-    return this.text(err(serviceProblem(passed, 0)));
+    return this.text(err(serviceProblem(passed)));
   }
 
   /** Carries an operation out; never rejects. */
@@ -128,7 +140,7 @@ export class BatchAnswers {
     const isWanted = (): boolean => this.#hasRoom && !this.#exchange.response.destroyed;
     try {
       const { caller, response } = this.#exchange;
-      const answer = await carryOut(operation, { caller, timeoutMs, isWanted, request: response.req }, this.#context);
+      const answer = await executeOperation(operation, { caller, timeoutMs, isWanted, request: response.req }, this.#context);
       if (!isRead) return this.text(answer);
       // Others may have taken the room while this one was read.
       if (!this.#hasRoom) return this.text(this.#noRoom());
@@ -143,9 +155,9 @@ export class BatchAnswers {
   }
 
   /** An answer as it stands in the answer to the batch. */
-  text(answer: Answer): string {
+  text(answer: RouteResult): string {
     const { status, body } = answer.ok ? answer.value : problemReply(answer.error);
-    this.#context.responder.noteStatus(this.#exchange.response, status);
+    this.#context.responder.logIfDenied(this.#exchange.response, status);
     return `{"status":${status},"body":${String(body)}}`;
   }
 
@@ -153,11 +165,11 @@ export class BatchAnswers {
     return this.#mayBeLarge && this.#readCharacters < this.#context.limits.pageBytesMax;
   }
 
-  #noRoom(): Answer {
+  #noRoom(): RouteResult {
     const { limits } = this.#context;
     const full = this.#mayBeLarge
       ? { limit: "batchAnswerBytes" as const, max: limits.pageBytesMax }
       : { limit: "sendingBytes" as const, max: limits.answers.sendingBytesMax };
-    return err(serviceProblem({ kind: "overloaded", ...full }, 0));
+    return err(serviceProblem({ kind: "overloaded", ...full }));
   }
 }

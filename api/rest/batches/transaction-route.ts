@@ -5,20 +5,19 @@
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { type Condition, toFence, type Write } from "../../../src/service/service.ts";
 import type { Schemas } from "../../contract/contract.ts";
-import { keyOf } from "../../contract/fields.ts";
+import { keyOf, parseItems } from "../../contract/fields.ts";
 import { parseJson } from "../../contract/json-text.ts";
-import { keyFault } from "../../contract/key-path.ts";
-import { invalidByContract, invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
+import { keyError } from "../../contract/key-path.ts";
+import { invalidRequest, type Problem, tooLarge, validationProblem } from "../../contract/problem.ts";
 import { noteSpelling } from "../../contract/spelling.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { eachItem } from "../body-items.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
-import { versionOf } from "../config/json-values.ts";
+import { versionOf } from "../config/values.ts";
 import { narrowKeysMax } from "../few-at-once.ts";
-import { jsonText, refuse, writeOptionsOf } from "../handler.ts";
+import { fail, jsonText, writeOptionsOf } from "../handler.ts";
 import { preconditionOf } from "../preconditions.ts";
-import { type Answer, checkJsonType, type Exchange, type Router } from "../router.ts";
-import { BatchAnswers, type BatchContext } from "./batch-routes.ts";
+import { checkJsonType, type Exchange, type RouteResult, type Router } from "../router.ts";
+import { type BatchContext, BatchResults } from "./batch-routes.ts";
 
 type Context = BatchContext & Pick<FlowControl, "wideTransactions">;
 
@@ -27,7 +26,7 @@ const nestingAroundValues = 3;
 const size = {
   bytesMax: batchBytesMax,
   what: "The transaction",
-  wayOut: "Store large data in a blob store, and keep its address here.",
+  hint: "Store large data in a blob store, and keep its address here.",
 };
 
 /** Binds the operation on transactions. */
@@ -41,7 +40,7 @@ export function bindTransactionRoute(router: Router, context: Context): void {
       const parsed = parseJson(exchange.bytes, nestingAroundValues);
       if (!parsed.ok) return parsed;
       const checked = check(parsed.value);
-      if (!checked.ok) return err(invalidByContract(checked.error));
+      if (!checked.ok) return err(validationProblem(checked.error));
       noteSpelling(checked.value, exchange.bytes, nestingAroundValues);
       const { conditions = [], writes = [], otherwise = [] } = checked.value;
       const run = (timeoutMs: number) => transact(checked.value, { ...exchange, timeoutMs }, context);
@@ -59,14 +58,14 @@ async function transact(
   request: Schemas["TransactionRequest"],
   exchange: Exchange<"runTransaction">,
   context: Context,
-): Promise<Answer> {
-  const conditions = eachItem(request.conditions ?? [], "conditions", (condition) => conditionOf(condition, context));
+): Promise<RouteResult> {
+  const conditions = parseItems(request.conditions ?? [], "conditions", (condition) => conditionOf(condition, context));
   if (!conditions.ok) return conditions;
   const writes = writesOf(request.writes, "writes", context);
   if (!writes.ok) return writes;
   const otherwise = writesOf(request.otherwise, "otherwise", context);
   if (!otherwise.ok) return otherwise;
-  const reads = eachItem(request.reads ?? [], "reads", (key) => keyOf(key, "body"));
+  const reads = parseItems(request.reads ?? [], "reads", (key) => keyOf(key, "body"));
   if (!reads.ok) return reads;
   // Numbers may be longer as they are stored than as they were sent.
   const values = [...conditions.value, ...writes.value, ...otherwise.value].map((one) =>
@@ -77,7 +76,7 @@ async function transact(
     { kind: "transaction", conditions: conditions.value, writes: writes.value, otherwise: otherwise.value },
     writeOptionsOf(exchange),
   );
-  if (!done.ok) return refuse(done.error, context);
+  if (!done.ok) return fail(done.error, context);
   const { unmet, revision } = done.value;
   const read = reads.value.length === 0 ? "" : `,"reads":[${await readAll({ keys: reads.value, revision }, exchange, context)}]`;
   return jsonText(`{"succeeded":${unmet === null},"unmet":${unmet},"revision":${revision}${read}}`);
@@ -90,7 +89,7 @@ async function readAll(
   context: Context,
 ): Promise<string> {
   const endsAtMs = context.ports.clock.monotonicMs() + exchange.timeoutMs;
-  const answers = new BatchAnswers(exchange, context);
+  const answers = new BatchResults(exchange, context);
   const texts: string[] = [];
   for (const key of keys)
     texts.push(await answers.answerBefore(endsAtMs, { operation: "getConfig", key, revision, consistency: "stale" }));
@@ -127,9 +126,9 @@ function writesOf(
   context: Context,
 ): Result<readonly Write[], Problem> {
   const keys = new Set<string>();
-  return eachItem(writes, name, (write): Result<Write, Problem> => {
+  return parseItems(writes, name, (write): Result<Write, Problem> => {
     const { key } = write;
-    const fault = keyFault(key);
+    const fault = keyError(key);
     if (fault !== null) return err(invalidRequest(fault, "body/key"));
     if (keys.has(key)) return err(invalidRequest("A transaction must not write the same key twice.", "body/key"));
     keys.add(key);

@@ -10,15 +10,15 @@ import {
   type NodeStatus,
   toNodeId,
 } from "../../../src/service/service.ts";
-import { credentialsOf } from "../../auth/authenticate.ts";
+import { forwardedCredentials } from "../../auth/authenticate.ts";
 import type { Diagnostics, RouteContext } from "../../context.ts";
-import { type About, changeProblem, refusalProblem, transferProblem } from "../../contract/membership-problem.ts";
+import { type ChangedMember, changeProblem, membershipProblem, transferProblem } from "../../contract/problem.ts";
 import { clusterShape, memberShape, type NodeFacts } from "../../contract/wire-format.ts";
 import { originOf } from "../../http/origin.ts";
-import { json, refuse } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
-import { answerAtLeader, type Forwardable } from "./leader-forwarding.ts";
-import { createNodeViews } from "./node-statuses.ts";
+import { fail, json } from "../handler.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
+import { type Forwardable, runOnLeader } from "./leader-forwarding.ts";
+import { createStatusCollector } from "./node-statuses.ts";
 
 type Context = RouteContext & Pick<Diagnostics, "logger">;
 
@@ -26,7 +26,7 @@ type Context = RouteContext & Pick<Diagnostics, "logger">;
 export function bindClusterRoutes(router: Router, context: Context, facts: NodeFacts): void {
   const look = (caller: Caller) => {
     const status = context.service.statusFor({ caller });
-    return status.ok ? status : refuse(status.error, context);
+    return status.ok ? status : fail(status.error, context);
   };
   router.bind(
     "getCluster",
@@ -34,16 +34,16 @@ export function bindClusterRoutes(router: Router, context: Context, facts: NodeF
       const status = look(caller);
       return status.ok ? json(clusterShape(status.value, facts)) : status;
     },
-    { waitsForRoom: "never" },
+    { backpressure: "none" },
   );
-  const nodeViews = createNodeViews(context, facts);
+  const nodeViews = createStatusCollector(context, facts);
   router.bind(
     "listNodes",
     async ({ caller, request }) => {
       const status = look(caller);
-      return status.ok ? json({ nodes: await nodeViews(credentialsOf(request, context)) }) : status;
+      return status.ok ? json({ nodes: await nodeViews(forwardedCredentials(request, context)) }) : status;
     },
-    { waitsForRoom: "never" },
+    { backpressure: "none" },
   );
   router.bind("addMember", (exchange) => addMember(exchange, context));
   router.bind("promoteMember", (exchange) => promoteMember(exchange, context));
@@ -52,36 +52,36 @@ export function bindClusterRoutes(router: Router, context: Context, facts: NodeF
   router.bind("transferLeadership", (exchange) => transferLeadership(exchange, context));
 }
 
-function addMember(exchange: Exchange<"addMember">, context: Context): Promise<Answer> {
+function addMember(exchange: Exchange<"addMember">, context: Context): Promise<RouteResult> {
   const { id, peerUrl, apiUrl } = exchange.body;
   const change = { kind: "addLearner" as const, id: toNodeId(id), address: { peerUrl, apiUrl } };
-  return make(exchange, context, { change, about: { id }, status: 201 });
+  return make(exchange, context, { change, member: { id }, status: 201 });
 }
 
-function promoteMember(exchange: Exchange<"promoteMember">, context: Context): Promise<Answer> {
+function promoteMember(exchange: Exchange<"promoteMember">, context: Context): Promise<RouteResult> {
   const id = toNodeId(exchange.path.id);
-  return make(exchange, context, { change: { kind: "promote", id, force: exchange.query.force === true }, about: { id } });
+  return make(exchange, context, { change: { kind: "promote", id, force: exchange.query.force === true }, member: { id } });
 }
 
-function removeMember(exchange: Exchange<"removeMember">, context: Context): Promise<Answer> {
+function removeMember(exchange: Exchange<"removeMember">, context: Context): Promise<RouteResult> {
   const id = toNodeId(exchange.path.id);
-  return make(exchange, context, { change: { kind: "remove", id, force: exchange.query.force === true }, about: { id } });
+  return make(exchange, context, { change: { kind: "remove", id, force: exchange.query.force === true }, member: { id } });
 }
 
-function replaceMember(exchange: Exchange<"replaceMember">, context: Context): Promise<Answer> {
+function replaceMember(exchange: Exchange<"replaceMember">, context: Context): Promise<RouteResult> {
   const id = toNodeId(exchange.path.id);
   const by = toNodeId(exchange.body.by);
   return make(exchange, context, {
     change: { kind: "replace", id, by, force: exchange.query.force === true },
-    about: { id, by },
+    member: { id, learner: by },
   });
 }
 
-function transferLeadership(exchange: Exchange<"transferLeadership">, context: Context): Promise<Answer> {
+function transferLeadership(exchange: Exchange<"transferLeadership">, context: Context): Promise<RouteResult> {
   const to = exchange.body.to === undefined ? null : toNodeId(exchange.body.to);
-  return answerAtLeader(exchange, context, async (timeoutMs) => {
+  return runOnLeader(exchange, context, async (timeoutMs) => {
     const end = await context.service.transferLeadership(to, { caller: exchange.caller, timeoutMs });
-    if (isDenied(end)) return ok(refuse(end, context));
+    if (isDenied(end)) return ok(fail(end, context));
     if (end.kind === "notLeader") return err(end);
     if (end.kind !== "transferred") return ok(err(transferProblem(end, to)));
     return ok(json({ leaderId: end.leaderId, term: end.term }));
@@ -95,15 +95,15 @@ function isDenied(end: { readonly kind: string }): end is AccessRefusal {
 function make(
   exchange: Forwardable & { readonly caller: Caller },
   context: Context,
-  asked: { readonly change: MembershipChange; readonly about: About; readonly status?: number },
-): Promise<Answer> {
-  const { change, about, status = 200 } = asked;
-  return answerAtLeader(exchange, context, async (timeoutMs) => {
+  asked: { readonly change: MembershipChange; readonly member: ChangedMember; readonly status?: number },
+): Promise<RouteResult> {
+  const { change, member, status = 200 } = asked;
+  return runOnLeader(exchange, context, async (timeoutMs) => {
     const asked = { caller: exchange.caller, origin: originOf(exchange.request, context), timeoutMs };
     const end = await context.service.changeMembership(change, asked);
-    if (isDenied(end)) return ok(refuse(end, context));
+    if (isDenied(end)) return ok(fail(end, context));
     if (end.kind === "refused")
-      return end.refusal.kind === "notLeader" ? err(end.refusal) : ok(err(refusalProblem(end.refusal, about)));
+      return end.refusal.kind === "notLeader" ? err(end.refusal) : ok(err(membershipProblem({ ...end.refusal, ...member })));
     if (end.kind === "unchanged") return ok(json(changedShape(false, context.service.status())));
     if (end.kind !== "made") return ok(err(changeProblem(end)));
     context.logger.info({ change }, "membership changed");

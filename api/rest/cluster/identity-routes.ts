@@ -19,12 +19,12 @@ import {
 import type { Diagnostics, RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { parseItems } from "../../contract/fields.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import { isoTime } from "../../contract/wire-format.ts";
 import { originOf } from "../../http/origin.ts";
-import { eachItem } from "../body-items.ts";
-import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import { fail, json, pageLimitOf, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 
 type Context = RouteContext & Pick<Diagnostics, "logger">;
 
@@ -38,7 +38,7 @@ export function bindIdentityRoutes(router: Router, context: Context): void {
   router.bind("listPrincipals", (exchange) => list("principalList", exchange, context));
   router.bind("listTokens", (exchange) => list("tokenList", exchange, context));
   router.bind("putRole", (exchange) => {
-    const grants = eachItem(exchange.body.grants, "grants", (grant): Result<Grant, Problem> => {
+    const grants = parseItems(exchange.body.grants, "grants", (grant): Result<Grant, Problem> => {
       const scope = scopeOf(grant);
       return scope.ok ? ok({ kind: grant.kind, verbs: grant.verbs, ...scope.value }) : scope;
     });
@@ -66,28 +66,28 @@ function readsOf(exchange: Asked): ReadOptions {
   return readOptionsOf({ ...exchange, query: {} });
 }
 
-async function getSelf(exchange: Asked, context: Context): Promise<Answer> {
+async function getSelf(exchange: Asked, context: Context): Promise<RouteResult> {
   const options = readsOf(exchange);
   const found = await context.service.read({ kind: "self" }, options);
-  if (!found.ok) return refuse(found.error, context);
+  if (!found.ok) return fail(found.error, context);
   const { token, ...self } = found.value;
   return json({ ...self, token: token && tokenShape(token) }, { headers: readHeaders(options, context) });
 }
 
-async function getPermission(exchange: Exchange<"getPermission">, context: Context): Promise<Answer> {
+async function getPermission(exchange: Exchange<"getPermission">, context: Context): Promise<RouteResult> {
   const { verb, kind, name, prefix } = exchange.query;
   const scope = scopeOf({ kind, ...(name === undefined ? {} : { exact: name }), ...(prefix === undefined ? {} : { prefix }) });
   if (!scope.ok) return scope;
   const options = readsOf(exchange);
   const found = await context.service.read({ kind: "permission", touch: { kind, verb, ...scope.value } }, options);
-  return found.ok ? json(found.value, { headers: readHeaders(options, context) }) : refuse(found.error, context);
+  return found.ok ? json(found.value, { headers: readHeaders(options, context) }) : fail(found.error, context);
 }
 
 async function list(
   kind: ListKind,
   exchange: Exchange<"listRoles" | "listPrincipals" | "listTokens">,
   context: Context,
-): Promise<Answer> {
+): Promise<RouteResult> {
   const cursor = decodeCursor(kind, exchange.query.cursor);
   if (!cursor.ok) return cursor;
   const options = readsOf(exchange);
@@ -97,7 +97,7 @@ async function list(
     limit: pageLimitOf(exchange.query),
   };
   const page = await context.service.read<ListKind>(query, options);
-  if (!page.ok) return refuse(page.error, context);
+  if (!page.ok) return fail(page.error, context);
   const { items, next, revision }: Page<object> = page.value;
   const shown = items.map((item) => ("id" in item ? tokenShape(item as TokenView) : item));
   const following = next === null ? null : encodeCursor(kind, { after: next, revision: null });
@@ -109,15 +109,15 @@ type Change = Extract<
   { readonly kind: "rolePut" | "roleDelete" | "principalPut" | "principalLimit" | "principalDelete" | "tokenRevoke" }
 >;
 
-async function change(body: Change, exchange: Changing, context: Context): Promise<Answer> {
+async function change(body: Change, exchange: Changing, context: Context): Promise<RouteResult> {
   const changed = await context.service.execute<Change["kind"]>(body, optionsOf(exchange, context));
-  if (!changed.ok) return refuse(changed.error, context);
+  if (!changed.ok) return fail(changed.error, context);
   context.logger.info({ change: body.kind, by: nameOf(exchange) }, "identity changed");
   const isGone = body.kind === "roleDelete" || body.kind === "principalDelete" || body.kind === "tokenRevoke";
   return json(isGone ? { deleted: true } : changed.value);
 }
 
-async function createToken(exchange: Exchange<"createToken">, context: Context): Promise<Answer> {
+async function createToken(exchange: Exchange<"createToken">, context: Context): Promise<RouteResult> {
   const { principal, expiresInMs, label = null } = exchange.body;
   if (label !== null && labelFault(label) !== null)
     return err(invalidRequest(`The label exceeds the limit of ${labelBytesMax} bytes of UTF-8.`, "body/label"));
@@ -133,7 +133,7 @@ async function createToken(exchange: Exchange<"createToken">, context: Context):
   // Every attempt has a secret of its own, so a repeat is another request.
   const isRepeat = created.ok ? !created.value.created : created.error.kind === "requestMismatch";
   if (isRepeat && requestId !== null) return err(tokenIsOut(id));
-  if (!created.ok) return refuse(created.error, context);
+  if (!created.ok) return fail(created.error, context);
   // By chance there is a token with this id.
   if (!created.value.created) return createToken(exchange, context);
   context.logger.info({ change: body.kind, id, principal, by: nameOf(exchange) }, "identity changed");

@@ -5,12 +5,12 @@
 import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { NodeId } from "../../../src/service/service.ts";
-import { credentialsOf } from "../../auth/authenticate.ts";
+import { forwardedCredentials } from "../../auth/authenticate.ts";
 import type { RouteContext } from "../../context.ts";
 import { forwardLoop, noLeaderProblem, outcomeUnknownProblem } from "../../contract/problem.ts";
 import { addressOf, forwardedBy, forwardedFor } from "../../http/origin.ts";
-import { answerAfterMs, timeLimitOf, timeoutHeader } from "../../http/request-timeout.ts";
-import type { Answer } from "../router.ts";
+import { requestTimeoutOf, respondWithinMs, timeoutHeader } from "../../http/request-timeout.ts";
+import type { RouteResult } from "../router.ts";
 
 /** The request to be forwarded. Its path and JSON body were checked; `body` is undefined when it has none. */
 export type Forwardable = { readonly request: IncomingMessage; readonly body: unknown };
@@ -22,12 +22,12 @@ export type NotLeader = { readonly leaderId: NodeId | null };
  * Asks the service of this node, with the time that it may take; where that does not lead, asks the leader, and answers what it
  * answered. Without a leader, or when it cannot be reached, nothing was changed.
  */
-export async function answerAtLeader(
+export async function runOnLeader(
   exchange: Forwardable,
   context: RouteContext,
-  askHere: (timeoutMs: number) => Promise<Result<Answer, NotLeader>>,
-): Promise<Answer> {
-  const limitMs = timeLimitOf(exchange.request, context.limits);
+  askHere: (timeoutMs: number) => Promise<Result<RouteResult, NotLeader>>,
+): Promise<RouteResult> {
+  const limitMs = requestTimeoutOf(exchange.request, context.limits);
   const sender = exchange.request.headers[forwardedBy];
   const asked = await askHere(limitMs);
   if (asked.ok) return asked.value;
@@ -37,13 +37,13 @@ export async function answerAtLeader(
   const leader = members.find((member) => member.id === leaderId);
   if (leader === undefined || leader.address.apiUrl === "")
     return err(noLeaderProblem("This node cannot reach a leader. Nothing was changed."));
-  const hop = { nodeId, url: leader.address.apiUrl, timeoutMs: answerAfterMs(limitMs, limitMs) };
+  const hop = { nodeId, url: leader.address.apiUrl, timeoutMs: respondWithinMs(limitMs, limitMs) };
   return forward(exchange, { ...hop, leaderId: leader.id }, context);
 }
 
 type Hop = { readonly nodeId: string; readonly leaderId: string; readonly url: string; readonly timeoutMs: number };
 
-async function forward({ request, body }: Forwardable, hop: Hop, context: RouteContext): Promise<Answer> {
+async function forward({ request, body }: Forwardable, hop: Hop, context: RouteContext): Promise<RouteResult> {
   const bytes = Buffer.from(body === undefined ? "" : JSON.stringify(body));
   const requestId = request.headers["keyhold-request-id"];
   const headers = {
@@ -54,7 +54,7 @@ async function forward({ request, body }: Forwardable, hop: Hop, context: RouteC
     ...(bytes.length === 0 ? {} : { "content-type": "application/json" }),
     ...(typeof requestId === "string" ? { "keyhold-request-id": requestId } : {}),
     // The leader asks the caller who it is, as this node did.
-    ...credentialsOf(request, context),
+    ...forwardedCredentials(request, context),
     [forwardedFor]: addressOf(request),
   };
   const { url, timeoutMs } = hop;

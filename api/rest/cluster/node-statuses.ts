@@ -17,7 +17,7 @@ const freshMs = 500;
 type Credentials = Readonly<Record<string, string>>;
 
 /** Makes the question: it resolves with all members, those that do not answer without a status. */
-export function createNodeViews(
+export function createStatusCollector(
   context: RouteContext,
   facts: NodeFacts,
 ): (credentials: Credentials) => Promise<readonly NodeView[]> {

@@ -6,7 +6,7 @@ import { readinessOf } from "../../../src/service/service.ts";
 import type { Diagnostics, RouteContext, Shutdown } from "../../context.ts";
 import { notReady } from "../../contract/problem.ts";
 import { jsonHeaders } from "../../http/responder.ts";
-import { json, refuse } from "../handler.ts";
+import { fail, json } from "../handler.ts";
 import type { Router } from "../router.ts";
 
 type Context = RouteContext & Pick<Shutdown, "closing"> & Pick<Diagnostics, "metrics">;
@@ -18,7 +18,7 @@ export type OpsInfo = {
 };
 
 /** Options of routes that are answered at once, however much other clients do not read. */
-const vital = { waitsForRoom: "never" } as const;
+const vital = { backpressure: "none" } as const;
 
 /** Binds the operations that need no cluster. */
 export function bindOpsRoutes(router: Router, context: Context, info: OpsInfo): void {
@@ -50,7 +50,7 @@ export function bindOpsRoutes(router: Router, context: Context, info: OpsInfo): 
     "getMetrics",
     async ({ caller }) => {
       const allowed = context.service.statusFor({ caller });
-      if (!allowed.ok) return refuse(allowed.error, context);
+      if (!allowed.ok) return fail(allowed.error, context);
       const { contentType, text } = await context.metrics.render();
       return ok({ status: 200, headers: ["Content-Type", contentType], body: text });
     },

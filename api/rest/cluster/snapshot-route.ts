@@ -7,7 +7,7 @@ import type { WatchSnapshot } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import { endLine, headLine, pageLines } from "../../contract/snapshot-lines.ts";
 import type { BodyParts } from "../../http/reply.ts";
-import { readHeaders, readOptionsOf, refuse } from "../handler.ts";
+import { fail, readHeaders, readOptionsOf } from "../handler.ts";
 import type { Router } from "../router.ts";
 
 /** Bytes of a page: some milliseconds of work, and several pieces for the kernel. */
@@ -22,16 +22,16 @@ export function bindSnapshotRoute(router: Router, context: RouteContext): void {
       const options = readOptionsOf(exchange);
       // Any read that the cluster confirms says that this node has everything that was acknowledged before.
       const confirmed = await service.read({ kind: "leaseList", after: null, limit: 1 }, options);
-      if (!confirmed.ok) return refuse(confirmed.error, context);
+      if (!confirmed.ok) return fail(confirmed.error, context);
       const status = service.status();
       const everything = (["lock", "lease", "config"] as const).map((kind) => ({ kind, prefix: "" }));
       const opened = service.openSnapshot(everything, exchange);
-      if (!opened.ok) return refuse(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+      if (!opened.ok) return fail(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
       const head = headLine(status, opened.value.revision);
       const headers = ["Content-Type", "application/jsonl", ...readHeaders(options, context)];
       return ok({ status: 200, headers, body: head, rest: linesAfter(head, opened.value) });
     },
-    { waitsForRoom: "beforeMade" },
+    { backpressure: "beforeHandler" },
   );
 }
 

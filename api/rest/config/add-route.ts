@@ -5,11 +5,11 @@ import { err, ok } from "../../../src/base/result.ts";
 import { commentBytesMax, commentFault, type Precondition, type WriteOptions } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
-import { leaseIdOf } from "../../contract/lease-id.ts";
+import { leaseIdOf } from "../../contract/fields.ts";
 import { invalidRequest } from "../../contract/problem.ts";
-import { json, refuse, writeOptionsOf } from "../handler.ts";
+import { fail, json, writeOptionsOf } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
-import type { Answer, Router } from "../router.ts";
+import type { RouteResult, Router } from "../router.ts";
 
 /** Binds the operation. */
 export function bindAddRoute(router: Router, context: RouteContext): void {
@@ -26,7 +26,7 @@ export async function add(
   asked: Omit<Schemas["AddRequest"], "expect"> & { readonly key: string; readonly precondition: Precondition },
   options: WriteOptions,
   context: RouteContext,
-): Promise<Answer> {
+): Promise<RouteResult> {
   const { key, precondition, by = 1, min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER, comment = null } = asked;
   if (comment !== null && commentFault(comment) !== null)
     return err(invalidRequest(`The comment exceeds the limit of ${commentBytesMax} bytes of UTF-8.`, "body/comment"));
@@ -36,7 +36,7 @@ export async function add(
     { kind: "configAdd", key, by, min, max, precondition, leaseId: leaseId.value, comment },
     options,
   );
-  if (!added.ok) return refuse(added.error, context);
+  if (!added.ok) return fail(added.error, context);
   const { value, created, version, createRevision, modRevision } = added.value;
   const headers = ["ETag", `"${modRevision}"`];
   return json({ key, value, created, version, createRevision, modRevision }, { status: created ? 201 : 200, headers });

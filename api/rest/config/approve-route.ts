@@ -5,17 +5,17 @@
 import { type ConfigRecord, deletionType, stagedRoot, type Write } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import { keyOf } from "../../contract/fields.ts";
-import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
-import { readEntry, refuseAsChanged } from "./config-routes.ts";
+import { fail, json, limitConcurrency, readOptionsOf, timeLeft, writeOptionsOf } from "../handler.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
+import { failWithCurrentRevision, readEntry } from "./config-routes.ts";
 import { readVersion } from "./history-routes.ts";
 
 /** Binds the operation. */
 export function bindApproveRoute(router: Router, context: RouteContext): void {
-  router.bind("approveChange", heavy(approve, context));
+  router.bind("approveChange", limitConcurrency(approve, context));
 }
 
-async function approve(exchange: Exchange<"approveChange">, context: RouteContext): Promise<Answer> {
+async function approve(exchange: Exchange<"approveChange">, context: RouteContext): Promise<RouteResult> {
   const [{ key }, { revision }] = [exchange.path, exchange.body];
   const staged = keyOf(stagedRoot + key, "path/key");
   if (!staged.ok) return staged;
@@ -26,7 +26,7 @@ async function approve(exchange: Exchange<"approveChange">, context: RouteContex
   if (!found.ok && found.error.code !== "compacted" && found.error.code !== "future_revision") return found;
   if (!found.ok || found.value?.modRevision !== revision) {
     const newest = await readEntry({ key: staged.value, revision: undefined }, reads(), context);
-    return newest.ok ? refuse({ kind: "revisionMismatch", actual: newest.value.record.modRevision }, context) : newest;
+    return newest.ok ? fail({ kind: "revisionMismatch", actual: newest.value.record.modRevision }, context) : newest;
   }
   const conditions = [
     { kind: "key", key: staged.value, precondition: { kind: "modRevision", revision: found.value.modRevision } },
@@ -36,8 +36,8 @@ async function approve(exchange: Exchange<"approveChange">, context: RouteContex
   const writes = [writeOf(key, found.value), { kind: "delete", key: staged.value } as const];
   const options = { ...writeOptionsOf(exchange), timeoutMs: leftMs() };
   const done = await context.service.execute<"transaction">({ kind: "transaction", conditions, writes, otherwise: [] }, options);
-  if (!done.ok) return refuse(done.error, context);
-  if (done.value.unmet !== null) return refuseAsChanged(staged.value, reads(), context);
+  if (!done.ok) return fail(done.error, context);
+  if (done.value.unmet !== null) return failWithCurrentRevision(staged.value, reads(), context);
   return json({ key, stagedBy: found.value.author, revision: done.value.revision });
 }
 

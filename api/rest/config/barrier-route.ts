@@ -5,8 +5,8 @@ import { at } from "../../../src/base/at.ts";
 import { ok, type Result } from "../../../src/base/result.ts";
 import { arrivalAt, type Change, hasReached, roundOf } from "../../../src/service/service.ts";
 import type { Problem } from "../../contract/problem.ts";
-import { defaulted, json, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import { defaulted, fail, json, readOptionsOf, writeOptionsOf } from "../handler.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 import { readEntry } from "./config-routes.ts";
 import { awaitChange, type WaitContext } from "./key-wait.ts";
 
@@ -18,13 +18,13 @@ export function bindBarrierRoute(router: Router, context: WaitContext): void {
   router.bind("arriveAtBarrier", (exchange) => arrive(exchange, context));
 }
 
-async function arrive(exchange: Exchange<"arriveAtBarrier">, context: WaitContext): Promise<Answer> {
+async function arrive(exchange: Exchange<"arriveAtBarrier">, context: WaitContext): Promise<RouteResult> {
   const [{ key }, { parties, ticket }] = [exchange.path, exchange.body];
   const arrived =
     ticket === undefined
       ? await context.service.execute<"configAdd">(arrivalAt(key), writeOptionsOf(exchange))
       : ok(placeOf(ticket));
-  if (!arrived.ok) return refuse(arrived.error, context);
+  if (!arrived.ok) return fail(arrived.error, context);
   const { createRevision, modRevision, value } = arrived.value;
   const { round, position, goal } = roundOf({ count: value, parties });
   const isLast = ticket === undefined && position === parties;
@@ -50,7 +50,7 @@ async function awaitCount(
   context: WaitContext,
 ): Promise<Result<boolean, Problem>> {
   const { key } = exchange.path;
-  const reset = () => refuse({ kind: "keyNotFound" }, context);
+  const reset = () => fail({ kind: "keyNotFound" }, context);
   const present = context.service.position().revision;
   const found = await readEntry({ key, revision: undefined }, readOptionsOf({ ...exchange, query: {} }), context);
   if (!found.ok && found.error.code !== "key_not_found") return found;

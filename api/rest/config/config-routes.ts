@@ -2,16 +2,12 @@
  * This file answers /v1/config: entries with compare-and-set, and lists at one revision.
  */
 
-import { isUtf8 } from "node:buffer";
-import { unreachable } from "../../../src/base/assert.ts";
 import { extended } from "../../../src/base/extended.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
-  type CommandBody,
   type ConfigEntry,
   type ConfigWritten,
   type Guard,
-  labelBytesMax,
   type Page,
   type Precondition,
   type ReadOptions,
@@ -22,22 +18,14 @@ import {
 import type { RouteContext } from "../../context.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { matchesRevision } from "../../contract/entity-tags.ts";
-import { keyOf } from "../../contract/fields.ts";
-import { checkJsonSyntax } from "../../contract/json-text.ts";
-import { leaseIdOf } from "../../contract/lease-id.ts";
-import { invalidRequest, type Problem, unsupportedMediaType } from "../../contract/problem.ts";
-import {
-  configEntryJson,
-  hotEntryJson,
-  isUtf8Charset,
-  mediaTypeOf,
-  pastVersionJson,
-  valueKindOf,
-} from "../../contract/wire-format.ts";
-import { json, jsonText, pageLimitOf, readHeaders, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../handler.ts";
+import { keyOf, leaseIdOf } from "../../contract/fields.ts";
+import { invalidRequest, type Problem } from "../../contract/problem.ts";
+import { configEntryJson, hotEntryJson, pastVersionJson } from "../../contract/wire-format.ts";
+import { fail, json, jsonText, pageLimitOf, readHeaders, readOptionsOf, timeLeft, writeOptionsOf } from "../handler.ts";
 import { conditionsOf, writeConditionally } from "../preconditions.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 import { awaitChange, type WaitContext } from "./key-wait.ts";
+import { checkValue, decodeComment, valueSize, type WrittenEntry } from "./values.ts";
 
 /** Binds the operations on config; get and put first, because they are the most frequent. */
 export function bindConfigRoutes(router: Router, context: WaitContext): void {
@@ -46,21 +34,11 @@ export function bindConfigRoutes(router: Router, context: WaitContext): void {
   router.bind("checkConfig", (exchange) => checkConfig(exchange, context), { rawBody: valueSize(context) });
   router.bind("getPolicies", (exchange) => getPolicies(exchange, context));
   router.bind("deleteConfig", (exchange) => deleteConfig(exchange, context));
-  router.bind("listConfig", (exchange) => listConfig(exchange, context), { waitsForRoom: "beforeMade" });
-  router.bind("getConfigHistory", (exchange) => getConfigHistory(exchange, context), { waitsForRoom: "beforeMade" });
+  router.bind("listConfig", (exchange) => listConfig(exchange, context), { backpressure: "beforeHandler" });
+  router.bind("getConfigHistory", (exchange) => getConfigHistory(exchange, context), { backpressure: "beforeHandler" });
 }
 
-/** The size of a value at most, and what to say of a larger one. */
-export function valueSize({ limits }: RouteContext): {
-  readonly bytesMax: number;
-  readonly what: string;
-  readonly wayOut: string;
-} {
-  const wayOut = "Store large data in a blob store, and keep its address here.";
-  return { bytesMax: limits.valueBytesMax, what: "The value", wayOut };
-}
-
-async function getConfig(exchange: Exchange<"getConfig">, context: RouteContext): Promise<Answer> {
+async function getConfig(exchange: Exchange<"getConfig">, context: RouteContext): Promise<RouteResult> {
   const { path, query, headers } = exchange;
   const conditions = conditionsOf(headers);
   if (!conditions.ok) return conditions;
@@ -71,7 +49,7 @@ async function getConfig(exchange: Exchange<"getConfig">, context: RouteContext)
   const shared = ["ETag", `"${record.modRevision}"`, ...readHeaders(options, context)];
   const { ifMatch, ifNoneMatch } = conditions.value;
   if (ifMatch !== undefined && !matchesRevision(ifMatch, record.modRevision, "strong"))
-    return refuse({ kind: "revisionMismatch", actual: record.modRevision }, context);
+    return fail({ kind: "revisionMismatch", actual: record.modRevision }, context);
   if (ifNoneMatch !== undefined && matchesRevision(ifNoneMatch, record.modRevision, "weak"))
     return ok({ status: 304, headers: shared, body: "" });
   if (query.raw === true)
@@ -85,7 +63,7 @@ function headerOf(contentType: string): string {
 }
 
 /** A long poll: reads again after each change of the key, until the client would be told something new. */
-async function pollConfig(exchange: Exchange<"getConfig">, context: WaitContext): Promise<Answer> {
+async function pollConfig(exchange: Exchange<"getConfig">, context: WaitContext): Promise<RouteResult> {
   const { path, query, headers } = exchange;
   if (query.revision !== undefined)
     return err(invalidRequest("waitMs cannot be combined with revision, because a past version never changes.", "query/waitMs"));
@@ -132,14 +110,14 @@ export async function readEntry(
     { kind: "config", key, revision: revision === undefined ? null : toRevision(revision) },
     options,
   );
-  if (!found.ok) return refuse(found.error, context);
-  return found.value === null ? refuse({ kind: "keyNotFound" }, context) : ok(found.value);
+  if (!found.ok) return fail(found.error, context);
+  return found.value === null ? fail({ kind: "keyNotFound" }, context) : ok(found.value);
 }
 
 /** The answer to a write whose condition on `key` did not hold in a transaction: which version the key has now. */
-export async function refuseAsChanged(key: string, options: ReadOptions, context: RouteContext): Promise<Answer> {
+export async function failWithCurrentRevision(key: string, options: ReadOptions, context: RouteContext): Promise<RouteResult> {
   const newest = await readEntry({ key, revision: undefined }, options, context);
-  return refuse({ kind: "revisionMismatch", actual: newest.ok ? newest.value.record.modRevision : null }, context);
+  return fail({ kind: "revisionMismatch", actual: newest.ok ? newest.value.record.modRevision : null }, context);
 }
 
 /** Whether the caller may write the key at all, so that one who may not is not told first whether there is one. */
@@ -150,12 +128,12 @@ export async function checkWrite(
   const touch = { kind: "config", verb: "write", exact: path.key } as const;
   const options = { caller, consistency: "stale", minRevision: null, timeoutMs } as const;
   const found = await context.service.read({ kind: "permission", touch }, options);
-  if (!found.ok) return refuse(found.error, context);
+  if (!found.ok) return fail(found.error, context);
   const denied = { kind: "permissionDenied", verb: "write", resource: "config", name: path.key } as const;
-  return found.value.allowed ? ok(true) : refuse(denied, context);
+  return found.value.allowed ? ok(true) : fail(denied, context);
 }
 
-async function putConfig(exchange: Exchange<"putConfig">, context: RouteContext): Promise<Answer> {
+async function putConfig(exchange: Exchange<"putConfig">, context: RouteContext): Promise<RouteResult> {
   const { path, query, headers, bytes, request } = exchange;
   const contentType = checkValue(request.headers["content-type"], bytes);
   if (!contentType.ok) return contentType;
@@ -182,43 +160,40 @@ async function putConfig(exchange: Exchange<"putConfig">, context: RouteContext)
   );
 }
 
-async function checkConfig(exchange: Exchange<"checkConfig">, context: RouteContext): Promise<Answer> {
+async function checkConfig(exchange: Exchange<"checkConfig">, context: RouteContext): Promise<RouteResult> {
   const { path, bytes, request, caller, timeoutMs } = exchange;
   const contentType = checkValue(request.headers["content-type"], bytes);
   if (!contentType.ok) return contentType;
   const unwritten = { precondition: { kind: "none" }, leaseId: null, author: null, comment: null } as const;
   const put = { kind: "configPut", key: path.key, value: bytes, contentType: contentType.value, ...unwritten } as const;
   const checked = await context.service.check(put, { caller, timeoutMs });
-  return checked.ok ? json({ key: path.key, valid: true }) : refuse(checked.error, context);
+  return checked.ok ? json({ key: path.key, valid: true }) : fail(checked.error, context);
 }
 
-async function getPolicies(exchange: Exchange<"getPolicies">, context: RouteContext): Promise<Answer> {
+async function getPolicies(exchange: Exchange<"getPolicies">, context: RouteContext): Promise<RouteResult> {
   const options = readOptionsOf(exchange);
   const found = await context.service.read({ kind: "policies" }, options);
-  if (!found.ok) return refuse(found.error, context);
+  if (!found.ok) return fail(found.error, context);
   const items = found.value.map(({ countedTo, ...shown }) => ({ ...shown, counting: countedTo !== null }));
   return json({ items }, { headers: readHeaders(options, context) });
 }
 
-/** What a put writes; all of it was checked. */
-export type WrittenEntry = Omit<Extract<CommandBody, { readonly kind: "configPut" }>, "kind" | "author">;
-
 /** Writes an entry, and answers what a put answers. */
-export async function writeEntry(entry: WrittenEntry, options: WriteOptions, context: RouteContext): Promise<Answer> {
+export async function writeEntry(entry: WrittenEntry, options: WriteOptions, context: RouteContext): Promise<RouteResult> {
   const written = await context.service.execute<"configPut">({ kind: "configPut", ...entry, author: null }, options);
-  if (!written.ok) return refuse(written.error, context);
+  if (!written.ok) return fail(written.error, context);
   return writtenJson(entry.key, written.value);
 }
 
 /** What a write answers. */
-export function writtenJson(key: string, { created, version, createRevision, modRevision }: ConfigWritten): Answer {
+export function writtenJson(key: string, { created, version, createRevision, modRevision }: ConfigWritten): RouteResult {
   return jsonText(
     `{"key":${JSON.stringify(key)},"created":${created},"version":${version},"createRevision":${createRevision},"modRevision":${modRevision}}`,
     { status: created ? 201 : 200, headers: ["ETag", `"${modRevision}"`] },
   );
 }
 
-async function deleteConfig(exchange: Exchange<"deleteConfig">, context: RouteContext): Promise<Answer> {
+async function deleteConfig(exchange: Exchange<"deleteConfig">, context: RouteContext): Promise<RouteResult> {
   const guard = guardOf(exchange.query);
   if (!guard.ok) return guard;
   return writeConditionally(exchange, (precondition) =>
@@ -231,13 +206,13 @@ export async function deleteEntry(
   entry: { readonly key: string; readonly precondition: Precondition; readonly guard?: Guard },
   options: WriteOptions,
   context: RouteContext,
-): Promise<Answer> {
+): Promise<RouteResult> {
   const deleted = await context.service.execute<"configDelete">({ kind: "configDelete", ...entry }, options);
-  if (!deleted.ok) return refuse(deleted.error, context);
+  if (!deleted.ok) return fail(deleted.error, context);
   return jsonText(`{"key":${JSON.stringify(entry.key)},"revision":${deleted.value.revision}}`);
 }
 
-async function listConfig(exchange: Exchange<"listConfig">, context: RouteContext): Promise<Answer> {
+async function listConfig(exchange: Exchange<"listConfig">, context: RouteContext): Promise<RouteResult> {
   const { query } = exchange;
   const cursor = decodeCursor("config", query.cursor);
   if (!cursor.ok) return cursor;
@@ -253,7 +228,7 @@ async function listConfig(exchange: Exchange<"listConfig">, context: RouteContex
     },
     options,
   );
-  if (!page.ok) return refuse(page.error, context);
+  if (!page.ok) return fail(page.error, context);
   const { revision } = page.value;
   const keysOnly = query.keysOnly === true;
   const { itemsJson, next } = pageJson(page.value, {
@@ -267,7 +242,7 @@ async function listConfig(exchange: Exchange<"listConfig">, context: RouteContex
   });
 }
 
-async function getConfigHistory(exchange: Exchange<"getConfigHistory">, context: RouteContext): Promise<Answer> {
+async function getConfigHistory(exchange: Exchange<"getConfigHistory">, context: RouteContext): Promise<RouteResult> {
   const { path, query } = exchange;
   const cursor = decodeCursor("history", query.cursor);
   if (!cursor.ok) return cursor;
@@ -280,7 +255,7 @@ async function getConfigHistory(exchange: Exchange<"getConfigHistory">, context:
     { kind: "configHistory", key: path.key, before, limit: pageLimitOf(query), bytesMax },
     options,
   );
-  if (!page.ok) return refuse(page.error, context);
+  if (!page.ok) return fail(page.error, context);
   const { itemsJson, next } = pageJson(page.value, {
     textOf: (version) => pastVersionJson(path.key, version),
     placeOf: ({ record }) => String(record.modRevision),
@@ -312,62 +287,4 @@ function pageJson<Item>(
     last = options.placeOf(item);
   }
   return { itemsJson: texts.join(","), next: page.next };
-}
-
-/** A content type header, in the commonly used part of RFC 9110's grammar. */
-const contentTypeGrammar = /^[\w!#$&^.+-]{1,100}\/[\w!#$&^.+-]{1,100}([ \t]*;[\x20-\x7e]{0,250})?$/;
-const formTypes: ReadonlySet<string> = new Set(["application/x-www-form-urlencoded", "multipart/form-data"]);
-
-/** The content type to store with `bytes`, or the problem when they do not match it. */
-export function checkValue(header: string | undefined, bytes: Buffer): Result<string, Problem> {
-  const contentType = header?.trim() ?? "application/octet-stream";
-  // The grammar is ASCII, so characters are bytes.
-  if (!contentTypeGrammar.test(contentType) || contentType.length > labelBytesMax)
-    return err(unsupportedMediaType(`Content-Type must be a valid media type of at most ${labelBytesMax} characters.`));
-  if (formTypes.has(mediaTypeOf(contentType))) {
-    return err(
-      unsupportedMediaType(
-        "Form data cannot be stored as a value. Send the value's own type, for example Content-Type: application/json.",
-      ),
-    );
-  }
-  const kind = valueKindOf(contentType);
-  if (kind !== "bytes" && !isUtf8Charset(contentType)) {
-    return err(unsupportedMediaType("JSON and text values must be UTF-8. Specify charset=utf-8, or omit the charset."));
-  }
-  switch (kind) {
-    case "json": {
-      const problem = checkJsonSyntax(bytes);
-      return problem === null ? ok(contentType) : err(problem);
-    }
-    case "text":
-      return isUtf8(bytes)
-        ? ok(contentType)
-        : err(
-            invalidRequest(
-              "The body is not valid UTF-8, which a text value must be. Use application/octet-stream for other data.",
-              "body",
-            ),
-          );
-    case "bytes":
-      return ok(contentType);
-    default:
-      return unreachable(kind);
-  }
-}
-
-/** The text of `Keyhold-Comment`. Node.js reads header bytes as Latin-1; here they are UTF-8, or percent-encoded. */
-export function decodeComment(header: string | undefined): Result<string | null, Problem> {
-  if (header === undefined) return ok(null);
-  const bytes = Buffer.from(header, "latin1");
-  if (isUtf8(bytes)) {
-    try {
-      return ok(decodeURIComponent(bytes.toString("utf8")));
-    } catch {
-      // Refused below.
-    }
-  }
-  return err(
-    invalidRequest("Keyhold-Comment must be percent-encoded UTF-8. Write a literal % as %25.", "header/Keyhold-Comment"),
-  );
 }

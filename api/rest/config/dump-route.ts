@@ -6,24 +6,24 @@ import type { WatchSnapshot } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import { configEntryJson } from "../../contract/wire-format.ts";
 import type { BodyParts } from "../../http/reply.ts";
-import { readHeaders, readOptionsOf, refuse } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import { fail, readHeaders, readOptionsOf } from "../handler.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 
 /** Binds the operation. */
 export function bindDumpRoute(router: Router, context: RouteContext): void {
-  router.bind("dumpConfig", (exchange) => dump(exchange, context), { waitsForRoom: "beforeMade" });
+  router.bind("dumpConfig", (exchange) => dump(exchange, context), { backpressure: "beforeHandler" });
 }
 
-async function dump(exchange: Exchange<"dumpConfig">, context: RouteContext): Promise<Answer> {
+async function dump(exchange: Exchange<"dumpConfig">, context: RouteContext): Promise<RouteResult> {
   const { service, limits } = context;
   const options = readOptionsOf(exchange);
   // Any read says that this node is as far as the client asks.
   const confirmed = await service.read({ kind: "self" }, options);
-  if (!confirmed.ok) return refuse(confirmed.error, context);
+  if (!confirmed.ok) return fail(confirmed.error, context);
   const visible = await service.visibleTargets([{ kind: "config", prefix: exchange.query.prefix ?? "" }], options);
-  if (!visible.ok) return refuse(visible.error, context);
+  if (!visible.ok) return fail(visible.error, context);
   const opened = service.openSnapshot(visible.value, exchange);
-  if (!opened.ok) return refuse(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+  if (!opened.ok) return fail(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
   exchange.response.readRevision = opened.value.revision;
   const headers = ["Content-Type", "application/x-ndjson", ...readHeaders(options, context)];
   return ok({ status: 200, headers, body: "", rest: linesOf(opened.value, limits.watch.packetBytesMax) });

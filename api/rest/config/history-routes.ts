@@ -11,16 +11,16 @@ import { patchJson } from "../../contract/json-patches.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { shownJson } from "../../contract/wire-format.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { heavy, json, jsonText, readHeaders, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../handler.ts";
+import { fail, json, jsonText, limitConcurrency, readHeaders, readOptionsOf, timeLeft, writeOptionsOf } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 import { checkWrite, writeEntry } from "./config-routes.ts";
 
 type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
 
 /** Binds the operations. */
 export function bindHistoryRoutes(router: Router, context: Context): void {
-  const diffInTurn = heavy(diff, context);
+  const diffInTurn = limitConcurrency(diff, context);
   router.bind(
     "diffConfig",
     async (exchange) => {
@@ -28,15 +28,15 @@ export function bindHistoryRoutes(router: Router, context: Context): void {
       // Before its turn: a revision that never comes would keep all other diffs out.
       const leftMs = timeLeft(exchange.timeoutMs, context);
       const reached = await context.service.read({ kind: "self" }, readOptionsOf(exchange));
-      return reached.ok ? diffInTurn({ ...exchange, timeoutMs: leftMs() }) : refuse(reached.error, context);
+      return reached.ok ? diffInTurn({ ...exchange, timeoutMs: leftMs() }) : fail(reached.error, context);
     },
-    { waitsForRoom: "beforeMade" },
+    { backpressure: "beforeHandler" },
   );
-  router.bind("rollbackConfig", heavy(rollback, context));
+  router.bind("rollbackConfig", limitConcurrency(rollback, context));
   router.bind("compactHistory", async ({ body, caller, timeoutMs }) => {
     const command = { kind: "historyCompact", revision: toRevision(body.revision) } as const;
     const begun = await context.service.execute<"historyCompact">(command, { caller, requestId: null, timeoutMs });
-    return begun.ok ? json(begun.value) : refuse(begun.error, context);
+    return begun.ok ? json(begun.value) : fail(begun.error, context);
   });
 }
 
@@ -47,7 +47,7 @@ export async function readVersion(
   context: RouteContext,
 ): Promise<Result<ConfigRecord | undefined, Problem>> {
   const found = await context.service.read({ kind: "configVersion", key, revision: toRevision(revision) }, options);
-  return found.ok ? ok(found.value?.record) : refuse(found.error, context);
+  return found.ok ? ok(found.value?.record) : fail(found.error, context);
 }
 
 /** The comment of versions that a rollback writes. */
@@ -55,7 +55,7 @@ export function rollbackComment({ comment, toRevision: revision }: BodyOf<"rollb
   return commentOf(comment ?? `rollback to revision ${revision}`);
 }
 
-async function diff(exchange: Exchange<"diffConfig">, context: Context): Promise<Answer> {
+async function diff(exchange: Exchange<"diffConfig">, context: Context): Promise<RouteResult> {
   const [{ key }, { query }] = [exchange.path, exchange];
   const options = readOptionsOf(exchange);
   const from = await readVersion({ key, revision: query.from }, options, context);
@@ -64,7 +64,7 @@ async function diff(exchange: Exchange<"diffConfig">, context: Context): Promise
   const revision = query.to ?? context.service.position().revision;
   const to = await readVersion({ key, revision }, { ...options, consistency: "stale" }, context);
   if (!to.ok) return to;
-  if (from.value === undefined && to.value === undefined) return refuse({ kind: "keyNotFound" }, context);
+  if (from.value === undefined && to.value === undefined) return fail({ kind: "keyNotFound" }, context);
   const bytes = (from.value?.value.byteLength ?? 0) + (to.value?.value.byteLength ?? 0);
   const turn = await context.bulkTurns({ bytes, timeoutMs: exchange.timeoutMs });
   if (!turn.ok) return turn;
@@ -76,7 +76,7 @@ async function diff(exchange: Exchange<"diffConfig">, context: Context): Promise
   });
 }
 
-async function rollback(exchange: Exchange<"rollbackConfig">, context: Context): Promise<Answer> {
+async function rollback(exchange: Exchange<"rollbackConfig">, context: Context): Promise<RouteResult> {
   const [{ key }, { body }] = [exchange.path, exchange];
   const comment = rollbackComment(body);
   if (!comment.ok) return comment;
@@ -85,7 +85,7 @@ async function rollback(exchange: Exchange<"rollbackConfig">, context: Context):
   if (!mayWrite.ok) return mayWrite;
   const old = await readVersion({ key, revision: body.toRevision }, readOptionsOf({ ...exchange, query: {} }), context);
   if (!old.ok) return old;
-  if (old.value === undefined) return refuse({ kind: "keyNotFound" }, context);
+  if (old.value === undefined) return fail({ kind: "keyNotFound" }, context);
   const { value, contentType } = old.value;
   const entry = { key, value, contentType, leaseId: null, comment: comment.value };
   return writeConditionally({ headers: exchange.headers, expect: body.expect }, (precondition) =>

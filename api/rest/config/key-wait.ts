@@ -4,11 +4,10 @@
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { type Caller, type Change, toRevision, type Watch } from "../../../src/service/service.ts";
 import type { RouteContext, Shutdown } from "../../context.ts";
-import type { Problem } from "../../contract/problem.ts";
-import { tooManyOpen } from "../../contract/refused-request.ts";
+import { type Problem, tooManyOpen } from "../../contract/problem.ts";
 import type { AppResponse } from "../../http/native-classes.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { refuse } from "../handler.ts";
+import { fail } from "../handler.ts";
 
 export type WaitContext = RouteContext & Shutdown & Pick<FlowControl, "watches">;
 
@@ -44,7 +43,7 @@ export async function awaitChange(
   try {
     const targets = [{ kind: "config", key: wait.key }] as const;
     const opened = service.openWatch({ caller, targets, from: toRevision(wait.after + 1), onReady: () => wake() });
-    if (!opened.ok) return refuse(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+    if (!opened.ok) return fail(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
     watch = opened.value;
     for (;;) {
       const found = nextAwaited(watch, wait, context);
@@ -65,5 +64,5 @@ export async function awaitChange(
 function nextAwaited(watch: Watch, { isAwaited }: KeyWait, context: WaitContext): Result<Change | null, Problem> {
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax } = context.limits.watch;
   const next = watch.next({ batchesMax, bytesMax });
-  return next.ok ? ok(next.value.flatMap(({ changes }) => changes).find(isAwaited) ?? null) : refuse(next.error, context);
+  return next.ok ? ok(next.value.flatMap(({ changes }) => changes).find(isAwaited) ?? null) : fail(next.error, context);
 }

@@ -11,11 +11,12 @@ import { mediaTypeOf } from "../../contract/wire-format.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { checkBlindWrites } from "../blind-writes.ts";
 import { type FewAtOnce, fewAtOnce } from "../few-at-once.ts";
-import { readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../handler.ts";
+import { fail, readOptionsOf, timeLeft, writeOptionsOf } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
-import { checkWrite, decodeComment, readEntry, refuseAsChanged, valueSize, writeEntry, writtenJson } from "./config-routes.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
+import { checkWrite, failWithCurrentRevision, readEntry, writeEntry, writtenJson } from "./config-routes.ts";
 import { checkInTurn, mergedInto, type Pace } from "./patched-value.ts";
+import { decodeComment, valueSize } from "./values.ts";
 
 type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
 
@@ -51,7 +52,7 @@ async function patchConfig(
   exchange: Exchange<"patchConfig"> & { readonly asked: Precondition },
   pace: Pace,
   context: Context,
-): Promise<Answer> {
+): Promise<RouteResult> {
   const { leftMs } = pace;
   const { asked, path, headers, bytes, caller, request, response } = exchange;
   if (!patchTypes.has(mediaTypeOf(request.headers["content-type"] ?? "")))
@@ -75,9 +76,9 @@ async function patchConfig(
     const isRepeat = write.requestId !== null && wanted !== null && !isAskedFor;
     const found = isRepeat ? await versionOrNewest({ key: path.key, revision: wanted.revision, newest }, reads, context) : newest;
     if (!found.ok) return found;
-    if (asked.kind === "absent") return refuse({ kind: "revisionMismatch", actual: found.value.record.modRevision }, context);
+    if (asked.kind === "absent") return fail({ kind: "revisionMismatch", actual: found.value.record.modRevision }, context);
     const mayBeBlind = await checkBlindWrites(asked.kind === "none" ? [path.key] : [], leftMs(), context);
-    if (!mayBeBlind.ok) return refuse(mayBeBlind.error, context);
+    if (!mayBeBlind.ok) return fail(mayBeBlind.error, context);
     const { record } = found.value;
     const merged = await mergedInto(record, change, pace);
     if (!merged.ok) return merged;
@@ -107,15 +108,15 @@ async function confirmUnchanged(
   { key, record, wanted }: { readonly key: string; readonly record: ConfigRecord; readonly wanted: Precondition },
   options: WriteOptions,
   context: Context,
-): Promise<Answer> {
+): Promise<RouteResult> {
   const conditions = [{ kind: "key", key, precondition: wanted }] as const;
   const asked = { kind: "transaction", conditions, writes: [], otherwise: [] } as const;
   const done = await context.service.execute<"transaction">(asked, options);
-  if (!done.ok) return refuse(done.error, context);
+  if (!done.ok) return fail(done.error, context);
   if (done.value.unmet === null) return writtenJson(key, { ...record, created: false });
   const { caller, timeoutMs } = options;
   const reads = { caller, consistency: "linearizable", minRevision: null, timeoutMs } as const;
-  return refuseAsChanged(key, reads, context);
+  return failWithCurrentRevision(key, reads, context);
 }
 
 const nameWithoutVersion = invalidRequest(
@@ -135,7 +136,7 @@ async function versionOrNewest(
   const found = await readEntry({ key, revision }, reads, context);
   if (found.ok && found.value.record.modRevision === revision) return found;
   const isGone = !found.ok && found.error.code === "compacted";
-  return isGone ? refuse({ kind: "requestForgotten", requestId: "" }, context) : newest;
+  return isGone ? fail({ kind: "requestForgotten", requestId: "" }, context) : newest;
 }
 
 type Found = Awaited<ReturnType<typeof readEntry>>;

@@ -1,16 +1,16 @@
 import { type RangeDelete, toRevision } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import { keyOf } from "../../contract/fields.ts";
-import { heavy, json, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import { fail, json, limitConcurrency, readOptionsOf, writeOptionsOf } from "../handler.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 import { guardOf } from "./config-routes.ts";
 
 /** Binds `DELETE /v1/config`. */
 export function bindPrefixDelete(router: Router, context: RouteContext): void {
-  router.bind("deletePrefix", heavy(deletePrefix, context));
+  router.bind("deletePrefix", limitConcurrency(deletePrefix, context));
 }
 
-async function deletePrefix(exchange: Exchange<"deletePrefix">, context: RouteContext): Promise<Answer> {
+async function deletePrefix(exchange: Exchange<"deletePrefix">, context: RouteContext): Promise<RouteResult> {
   const { query } = exchange;
   const { prefix, unchangedSince } = query;
   const named = keyOf(prefix, "query/prefix");
@@ -27,9 +27,9 @@ async function deletePrefix(exchange: Exchange<"deletePrefix">, context: RouteCo
   };
   if (query.dryRun !== true) {
     const done = await context.service.execute<"configDeleteRange">(command, writeOptionsOf(exchange));
-    return done.ok ? json({ prefix, ...done.value }) : refuse(done.error, context);
+    return done.ok ? json({ prefix, ...done.value }) : fail(done.error, context);
   }
   const read = await context.service.read({ kind: "rangeDeletePlan", command }, readOptionsOf({ ...exchange, query: {} }));
   const plan = read.ok ? read.value : read;
-  return plan.ok ? json({ prefix, deleted: plan.value.keys.length, ...plan.value }) : refuse(plan.error, context);
+  return plan.ok ? json({ prefix, deleted: plan.value.keys.length, ...plan.value }) : fail(plan.error, context);
 }

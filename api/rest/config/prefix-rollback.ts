@@ -23,10 +23,10 @@ import { keyOf } from "../../contract/fields.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
 import { checkBlindWrites } from "../blind-writes.ts";
 import { batchBytesMax } from "../bulk-turns.ts";
-import { heavy, json, readOptionsOf, refuse, timeLeft, writeOptionsOf } from "../handler.ts";
+import { fail, json, limitConcurrency, readOptionsOf, timeLeft, writeOptionsOf } from "../handler.ts";
 import { preconditionOf } from "../preconditions.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
-import { refuseAsChanged } from "./config-routes.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
+import { failWithCurrentRevision } from "./config-routes.ts";
 import { rollbackComment } from "./history-routes.ts";
 
 /** A page of each of the two walks, which is what a request holds in memory. */
@@ -39,10 +39,10 @@ type Walk = () => Promise<Result<ConfigEntry | undefined, Problem>>;
 
 /** Binds the operation. */
 export function bindPrefixRollback(router: Router, context: RouteContext): void {
-  router.bind("rollbackPrefix", heavy(rollback, context));
+  router.bind("rollbackPrefix", limitConcurrency(rollback, context));
 }
 
-async function rollback(exchange: Exchange<"rollbackPrefix">, context: RouteContext): Promise<Answer> {
+async function rollback(exchange: Exchange<"rollbackPrefix">, context: RouteContext): Promise<RouteResult> {
   const { body } = exchange;
   const { prefix, dryRun = false } = body;
   const write = writeOptionsOf(exchange);
@@ -63,7 +63,7 @@ async function rollback(exchange: Exchange<"rollbackPrefix">, context: RouteCont
     { kind: "configList", prefix, after: null, revision: null, limit: 1, bytesMax: 1 },
     reads(),
   );
-  if (!newest.ok) return refuse(newest.error, context);
+  if (!newest.ok) return fail(newest.error, context);
   const fromRevision = body.fromRevision ?? newest.value.revision;
   const walkAt = (revision: number) => walk({ prefix, revision, reads, timeoutMs: exchange.timeoutMs }, context);
   const found = await differences(prefix, { past: walkAt(body.toRevision), now: walkAt(fromRevision) });
@@ -74,7 +74,7 @@ async function rollback(exchange: Exchange<"rollbackPrefix">, context: RouteCont
   if (dryRun) return json({ fromRevision, revision: null, ...plan });
   const unseen = body.fromRevision === undefined ? writes.map(({ key }) => key) : [];
   const mayBeBlind = await checkBlindWrites(unseen, leftMs(), context);
-  if (!mayBeBlind.ok) return refuse(mayBeBlind.error, context);
+  if (!mayBeBlind.ok) return fail(mayBeBlind.error, context);
   const conditions = found.value.map(
     ({ key, modRevision }) => ({ kind: "key", key, precondition: preconditionOf(modRevision ?? "absent") }) as const,
   );
@@ -82,11 +82,11 @@ async function rollback(exchange: Exchange<"rollbackPrefix">, context: RouteCont
     { kind: "transaction", conditions, writes, otherwise: [] },
     { ...write, timeoutMs: leftMs() },
   );
-  if (!done.ok) return refuse(done.error, context);
+  if (!done.ok) return fail(done.error, context);
   const { unmet, revision } = done.value;
   return unmet === null
     ? json({ fromRevision, revision, ...plan })
-    : refuseAsChanged(at(conditions, unmet).key, reads(), context);
+    : failWithCurrentRevision(at(conditions, unmet).key, reads(), context);
 }
 
 function undoing({ key, old }: Difference, comment: string | null): Write {
@@ -124,7 +124,7 @@ const fieldBytes = 2 * nameBytesMax + commentBytesMax + labelBytesMax + 60;
 const tooMuch = tooLarge({
   what: `The rollback changes more than ${transactionWritesMax} keys or`,
   bytesMax: batchBytesMax,
-  wayOut: "Roll back narrower prefixes one at a time.",
+  hint: "Roll back narrower prefixes one at a time.",
 });
 
 function walk(
@@ -137,9 +137,9 @@ function walk(
   return async () => {
     while (entries.length === 0 && next !== null) {
       const options = { ...asked.reads(), consistency: "stale" } as const;
-      if (options.timeoutMs <= 1) return refuse({ kind: "overloaded", limit: "requestTimeoutMs", max: asked.timeoutMs }, context);
+      if (options.timeoutMs <= 1) return fail({ kind: "overloaded", limit: "requestTimeoutMs", max: asked.timeoutMs }, context);
       const found = await context.service.read({ ...query, after: next ?? null }, options);
-      if (!found.ok) return refuse(found.error, context);
+      if (!found.ok) return fail(found.error, context);
       [entries, next] = [[...found.value.items].reverse(), found.value.next];
     }
     return ok(entries.pop());

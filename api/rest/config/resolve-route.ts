@@ -13,7 +13,7 @@ import { valueKindOf } from "../../contract/wire-format.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { type FewAtOnce, fewAtOnce } from "../few-at-once.ts";
 import { jsonText, readHeaders, readOptionsOf, timeLeft } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 import { readEntry } from "./config-routes.ts";
 
 type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
@@ -27,11 +27,11 @@ const scheme = "keyhold:";
 /** Binds the operation. */
 export function bindResolveRoute(router: Router, context: Context): void {
   const inTurn = fewAtOnce(context.ports);
-  router.bind("resolveConfig", (exchange) => resolveConfig(exchange, inTurn, context), { waitsForRoom: "beforeMade" });
+  router.bind("resolveConfig", (exchange) => resolveConfig(exchange, inTurn, context), { backpressure: "beforeHandler" });
 }
 
 /** A short request may parse and write a MiB, so few are under way at once, and each step takes its turn with batches. */
-async function resolveConfig(exchange: Exchange<"resolveConfig">, inTurn: FewAtOnce, context: Context): Promise<Answer> {
+async function resolveConfig(exchange: Exchange<"resolveConfig">, inTurn: FewAtOnce, context: Context): Promise<RouteResult> {
   const { path, query, response } = exchange;
   const leftMs = timeLeft(exchange.timeoutMs, context);
   const options = readOptionsOf(exchange);

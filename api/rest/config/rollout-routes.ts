@@ -16,25 +16,25 @@ import type { BodyOf } from "../../contract/contract.ts";
 import { commentOf, keyOf } from "../../contract/fields.ts";
 import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.ts";
 import { jsonBytesOf } from "../../contract/spelling.ts";
-import { heavy, refuse, writeOptionsOf } from "../handler.ts";
+import { fail, limitConcurrency, writeOptionsOf } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 import { writtenJson } from "./config-routes.ts";
 
 /** Binds the operations on rollouts. */
 export function bindRolloutRoutes(router: Router, context: RouteContext): void {
-  router.bind("startRollout", heavy(start, context));
+  router.bind("startRollout", limitConcurrency(start, context));
   router.bind(
     "promoteRollout",
-    heavy((exchange) => end(exchange, "promoted", context), context),
+    limitConcurrency((exchange) => end(exchange, "promoted", context), context),
   );
   router.bind(
     "abortRollout",
-    heavy((exchange) => end(exchange, "aborted", context), context),
+    limitConcurrency((exchange) => end(exchange, "aborted", context), context),
   );
 }
 
-async function start(exchange: Exchange<"startRollout">, context: RouteContext): Promise<Answer> {
+async function start(exchange: Exchange<"startRollout">, context: RouteContext): Promise<RouteResult> {
   const [{ key }, { body }] = [exchange.path, exchange];
   if (isReserved(key))
     return err(
@@ -49,16 +49,16 @@ async function start(exchange: Exchange<"startRollout">, context: RouteContext):
       { kind: "rolloutStart", key, plan: plan.value, precondition, comment: comment.value },
       writeOptionsOf(exchange),
     );
-    return started.ok ? writtenJson(key, started.value) : refuse(started.error, context);
+    return started.ok ? writtenJson(key, started.value) : fail(started.error, context);
   });
 }
 
-function end(exchange: Exchange<"promoteRollout">, outcome: "promoted" | "aborted", context: RouteContext): Promise<Answer> {
+function end(exchange: Exchange<"promoteRollout">, outcome: "promoted" | "aborted", context: RouteContext): Promise<RouteResult> {
   const { key } = exchange.path;
   return writeConditionally({ headers: exchange.headers, expect: exchange.body.expect }, async (precondition) => {
     const command = { kind: "rolloutEnd", key, outcome, precondition } as const;
     const ended = await context.service.execute<"rolloutEnd">(command, writeOptionsOf(exchange));
-    return ended.ok ? writtenJson(key, ended.value) : refuse(ended.error, context);
+    return ended.ok ? writtenJson(key, ended.value) : fail(ended.error, context);
   });
 }
 
@@ -70,7 +70,7 @@ function planOf(body: BodyOf<"startRollout">, { limits, service }: RouteContext)
       tooLarge({
         what: "The rollout value",
         bytesMax,
-        wayOut: "Store the data under another key, and roll out that key's name.",
+        hint: "Store the data under another key, and roll out that key's name.",
       }),
     );
   const steps = body.steps.map(({ percent, forMs = null }) => ({ percent, forMs }));

@@ -8,7 +8,7 @@ import type { RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { badCursor, decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { isoTime } from "../../contract/wire-format.ts";
-import { json, pageLimitOf, readHeaders, readOptionsOf, refuse } from "../handler.ts";
+import { fail, json, pageLimitOf, readHeaders, readOptionsOf } from "../handler.ts";
 import type { Router } from "../router.ts";
 
 /** Binds the operation. */
@@ -22,7 +22,7 @@ export function bindAuditRoute(router: Router, context: RouteContext): void {
     const options = readOptionsOf({ ...exchange, query: {} });
     const limit = pageLimitOf(exchange.query);
     const page = await context.service.read({ kind: "auditList", principal, action, after, before, limit }, options);
-    if (!page.ok) return refuse(page.error, context);
+    if (!page.ok) return fail(page.error, context);
     const { items, next, revision } = page.value;
     const following = next === null ? null : encodeCursor("audit", { after: next, revision: null });
     return json({ items: items.map(recordShape), cursor: following, revision }, { headers: readHeaders(options, context) });

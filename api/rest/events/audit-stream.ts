@@ -7,9 +7,9 @@ import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { Caller, ServiceError } from "../../../src/service/service.ts";
 import type { Diagnostics, RouteContext, Shutdown } from "../../context.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
-import { endOf } from "../../contract/watch-end.ts";
+import { watchErrorOf } from "../../contract/watch.ts";
 import type { BodyStream } from "../../http/reply.ts";
-import { refuse } from "../handler.ts";
+import { fail } from "../handler.ts";
 import { recordShape } from "./audit-route.ts";
 
 type Context = RouteContext & Pick<Shutdown, "closing"> & Pick<Diagnostics, "onInternalError">;
@@ -34,7 +34,7 @@ export async function openAuditStream(watch: AuditWatch, context: Context): Prom
     { ...wholeTrail, limit: 1 },
     { caller, timeoutMs, consistency: "linearizable", minRevision: null },
   );
-  if (!newest.ok) return refuse(newest.error, context);
+  if (!newest.ok) return fail(newest.error, context);
   const last = newest.value.items[0]?.number ?? 0;
   const after = from === undefined ? last : Math.max(0, from - 1);
   if (after > last)
@@ -128,6 +128,6 @@ class AuditStream implements BodyStream {
     if (error.kind === "overloaded") return;
     this.#isOver = true;
     if (error.kind === "unauthenticated" || error.kind === "permissionDenied" || error.kind === "recovering")
-      this.#unsent = `event: end\ndata: ${JSON.stringify(endOf(error))}\n\n`;
+      this.#unsent = `event: end\ndata: ${JSON.stringify(watchErrorOf(error))}\n\n`;
   }
 }

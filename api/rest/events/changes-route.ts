@@ -7,17 +7,15 @@ import { type ChangeBatch, type Revision, toRevision, type Watch, type WatchTarg
 import type { Diagnostics, RouteContext, Shutdown } from "../../context.ts";
 import { batchJson } from "../../contract/change-json.ts";
 import type { Contract } from "../../contract/contract.ts";
-import { invalidRequest, type Problem } from "../../contract/problem.ts";
-import { tooManyOpen } from "../../contract/refused-request.ts";
-import { endOf } from "../../contract/watch-end.ts";
-import { targetOf } from "../../contract/watch-target.ts";
+import { invalidRequest, type Problem, tooManyOpen } from "../../contract/problem.ts";
+import { targetOf, watchErrorOf } from "../../contract/watch.ts";
 import type { BodyStream } from "../../http/reply.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { openInPlace } from "../../limits/places.ts";
 import { openWhenReached } from "../../watch/opened-watch.ts";
 import type { TargetSet } from "../../watch/target-sets.ts";
-import { refuse, timeLeft } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import { fail, timeLeft } from "../handler.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 import { openAuditStream } from "./audit-stream.ts";
 
 type Context = RouteContext &
@@ -36,7 +34,7 @@ export function bindChangesRoute(router: Router, context: Context): void {
       const target = exchange.query.kind === "audit" ? ok(null) : check(askedTarget(exchange.query));
       return target.ok ? streamInPlace({ ...exchange, target: target.value && targetOf(target.value) }, context) : err(noTarget);
     },
-    { waitsForRoom: "never" },
+    { backpressure: "none" },
   );
 }
 
@@ -56,7 +54,7 @@ function askedTarget({ kind, key, prefix = "", events, previous }: Exchange<"str
 /** `target` is null for the audit trail. */
 type Asked = Exchange<"streamChanges"> & { readonly target: WatchTarget | null };
 
-async function streamInPlace(exchange: Asked, context: Context): Promise<Answer> {
+async function streamInPlace(exchange: Asked, context: Context): Promise<RouteResult> {
   const { caller } = exchange;
   const opened = await openInPlace({ places: context.watches, caller }, () => streamChanges(exchange, context));
   if (opened.ok) return ok({ status: 200, headers: streamHeaders, body: "", stream: opened.value });
@@ -76,10 +74,10 @@ async function streamChanges(exchange: Asked, context: Context): Promise<Result<
     // A client that polls must get every change that any node has acknowledged, so this node catches up first.
     const asks = { kind: "permission", touch: { kind: "config", verb: "read", prefix: "" } } as const;
     const read = await service.read(asks, { caller, consistency: "linearizable", minRevision: null, timeoutMs: leftMs() });
-    if (!read.ok) return refuse(read.error, context);
+    if (!read.ok) return fail(read.error, context);
   }
   const visible = await service.visibleTargets([target], { caller, timeoutMs: leftMs() });
-  if (!visible.ok) return refuse(visible.error, context);
+  if (!visible.ok) return fail(visible.error, context);
   // A poll whose URL names its start can repeat that URL. Every other client needs an id before the first change.
   const isPlaced = query.waitMs !== undefined && query.from !== undefined && last === undefined;
   const stream = new ChangeStream(context, visible.value, { waitMs: query.waitMs, isPlaced });
@@ -87,7 +85,7 @@ async function streamChanges(exchange: Asked, context: Context): Promise<Result<
     service.openWatch({ caller, targets: stream.targets, from, onReady: () => stream.wake() }),
   );
   if (!opened.ok) stream.close();
-  if (!opened.ok) return refuse(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+  if (!opened.ok) return fail(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
   stream.begin(opened.value);
   return ok(stream);
 }
@@ -150,7 +148,7 @@ class ChangeStream implements BodyStream {
     const found = watch.next({ batchesMax, bytesMax });
     if (!found.ok) {
       this.#isOver = true;
-      return Buffer.from(`event: end\ndata: ${JSON.stringify(endOf(found.error))}\n\n`);
+      return Buffer.from(`event: end\ndata: ${JSON.stringify(watchErrorOf(found.error))}\n\n`);
     }
     const last = found.value.at(-1);
     if (last !== undefined) {

@@ -7,14 +7,13 @@ import { type LockView, toFence, type WriteOptions, waitMsMax } from "../../../s
 import type { RouteContext } from "../../context.ts";
 import type { BodyOf, Schemas } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
-import { keyOf, ownerOf } from "../../contract/fields.ts";
-import { leaseIdOf } from "../../contract/lease-id.ts";
+import { keyOf, leaseIdOf, ownerOf } from "../../contract/fields.ts";
 import type { Problem } from "../../contract/problem.ts";
-import { groupPrefix } from "../../contract/watch-target.ts";
+import { groupPrefix } from "../../contract/watch.ts";
 import { remaining } from "../../contract/wire-format.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import { fail, json, pageLimitOf, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 import { acquire, acquireLock, neverAborted, release } from "./lock-routes.ts";
 
 type Context = RouteContext & Pick<FlowControl, "budgets" | "waiters">;
@@ -27,7 +26,7 @@ export function bindElectionRoutes(router: Router, context: Context): void {
   );
   router.bind("proclaim", (exchange) => proclaim({ ...exchange.path, ...exchange.body }, writeOptionsOf(exchange), context));
   router.bind("resign", (exchange) => release({ ...exchange.path, ...exchange.body }, writeOptionsOf(exchange), context));
-  router.bind("listGroup", (exchange) => listGroup(exchange, context), { waitsForRoom: "beforeMade" });
+  router.bind("listGroup", (exchange) => listGroup(exchange, context), { backpressure: "beforeHandler" });
   router.bind("joinGroup", (exchange) => {
     const name = lockOfMember(exchange);
     const options = { ...writeOptionsOf(exchange), holdMs: 0, signal: neverAborted };
@@ -44,7 +43,7 @@ export async function proclaim(
   asked: BodyOf<"proclaim"> & { readonly name: string },
   options: WriteOptions,
   context: Context,
-): Promise<Answer> {
+): Promise<RouteResult> {
   const { name, fence } = asked;
   const leaseId = leaseIdOf(asked.leaseId);
   if (!leaseId.ok) return leaseId;
@@ -54,28 +53,28 @@ export async function proclaim(
     { kind: "lockProclaim", name, leaseId: leaseId.value, fence: toFence(fence), owner: owner.value },
     options,
   );
-  return done.ok ? json({ name, fence, ...done.value }) : refuse(done.error, context);
+  return done.ok ? json({ name, fence, ...done.value }) : fail(done.error, context);
 }
 
-async function getElection(exchange: Exchange<"getElection">, context: Context): Promise<Answer> {
+async function getElection(exchange: Exchange<"getElection">, context: Context): Promise<RouteResult> {
   const { name } = exchange.path;
   const options = readOptionsOf(exchange);
   const lock = await context.service.read({ kind: "lock", name, queueLimit: 0 }, options);
-  if (!lock.ok) return refuse(lock.error, context);
+  if (!lock.ok) return fail(lock.error, context);
   return json(
     { name, leader: holderOf(lock.value), waiting: lock.value.queueLength },
     { headers: readHeaders(options, context) },
   );
 }
 
-async function listGroup(exchange: Exchange<"listGroup">, context: Context): Promise<Answer> {
+async function listGroup(exchange: Exchange<"listGroup">, context: Context): Promise<RouteResult> {
   const { path, query } = exchange;
   const cursor = decodeCursor("locks", query.cursor);
   if (!cursor.ok) return cursor;
   const [prefix, options] = [groupPrefix(path.name), readOptionsOf(exchange)];
   const after = cursor.value?.after ?? null;
   const page = await context.service.read({ kind: "lockList", prefix, after, limit: pageLimitOf(query) }, options);
-  if (!page.ok) return refuse(page.error, context);
+  if (!page.ok) return fail(page.error, context);
   const { next, revision } = page.value;
   const held = page.value.items.filter(({ holders }) => holders.length > 0);
   const items = held.map((lock) => ({ member: lock.name.slice(prefix.length), ...holderOf(lock) }));

@@ -9,14 +9,13 @@ import type { WriteOptions } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
-import { ownerOf } from "../../contract/fields.ts";
-import { allLeaseIds, leaseIdOf } from "../../contract/lease-id.ts";
+import { allLeaseIds, leaseIdOf, ownerOf } from "../../contract/fields.ts";
 import { leaseShape, renewalsShape } from "../../contract/wire-format.ts";
 import { originOf } from "../../http/origin.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { executeForHolder } from "../../limits/holder-writes.ts";
-import { json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import { fail, json, pageLimitOf, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 
 type Context = RouteContext & Pick<FlowControl, "budgets">;
 
@@ -27,76 +26,76 @@ export function bindLeaseRoutes(router: Router, context: Context): void {
   router.bind("grantLease", (exchange) => grantLease(exchange, context));
   router.bind("getLease", (exchange) => getLease(exchange, context));
   router.bind("revokeLease", (exchange) => revokeLease(exchange, context));
-  router.bind("listLeases", (exchange) => listLeases(exchange, context), { waitsForRoom: "beforeMade" });
+  router.bind("listLeases", (exchange) => listLeases(exchange, context), { backpressure: "beforeHandler" });
 }
 
-async function keepAliveLease(exchange: Exchange<"keepAliveLease">, context: Context): Promise<Answer> {
+async function keepAliveLease(exchange: Exchange<"keepAliveLease">, context: Context): Promise<RouteResult> {
   return renew(exchange.path.id, { caller: exchange.caller, requestId: null, timeoutMs: exchange.timeoutMs }, context);
 }
 
-async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveLeases">, context: Context): Promise<Answer> {
+async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveLeases">, context: Context): Promise<RouteResult> {
   const leaseIds = allLeaseIds(body.leaseIds);
   if (!leaseIds.ok) return leaseIds;
   const options = { caller, requestId: null, timeoutMs };
   const renewed = await executeForHolder<"leaseRenew">({ kind: "leaseRenew", leaseIds: leaseIds.value }, options, context);
-  return renewed.ok ? json({ renewals: renewalsShape(renewed.value) }) : refuse(renewed.error, context);
+  return renewed.ok ? json({ renewals: renewalsShape(renewed.value) }) : fail(renewed.error, context);
 }
 
 /** Renews the lease named `id`, and answers what a keepalive answers. */
-export async function renew(id: string, options: WriteOptions, context: Context): Promise<Answer> {
+export async function renew(id: string, options: WriteOptions, context: Context): Promise<RouteResult> {
   const parsed = leaseIdOf(id);
   if (!parsed.ok) return parsed;
   const leaseId = parsed.value;
   const renewed = await executeForHolder<"leaseRenew">({ kind: "leaseRenew", leaseIds: [leaseId] }, options, context);
-  if (!renewed.ok) return refuse(renewed.error, context);
+  if (!renewed.ok) return fail(renewed.error, context);
   const renewal = at(renewed.value.renewals, 0);
-  return renewal.ttlMs === null ? refuse({ kind: "leaseNotFound", leaseId }, context) : json(renewal);
+  return renewal.ttlMs === null ? fail({ kind: "leaseNotFound", leaseId }, context) : json(renewal);
 }
 
-async function grantLease(exchange: Exchange<"grantLease">, context: Context): Promise<Answer> {
+async function grantLease(exchange: Exchange<"grantLease">, context: Context): Promise<RouteResult> {
   return grant(exchange.body, writeOptionsOf(exchange), context);
 }
 
 /** Grants a lease, and answers what a grant answers. */
-export async function grant(lease: BodyOf<"grantLease">, options: WriteOptions, context: Context): Promise<Answer> {
+export async function grant(lease: BodyOf<"grantLease">, options: WriteOptions, context: Context): Promise<RouteResult> {
   const owner = ownerOf(lease.owner);
   if (!owner.ok) return owner;
   const granted = await context.service.execute<"leaseGrant">(
     { kind: "leaseGrant", ttlMs: lease.ttlMs, owner: owner.value },
     options,
   );
-  if (!granted.ok) return refuse(granted.error, context);
+  if (!granted.ok) return fail(granted.error, context);
   const { leaseId, ttlMs, revision } = granted.value;
   return json({ leaseId, ttlMs, remainingMs: context.service.remainingMs(leaseId), revision }, { status: 201 });
 }
 
-async function getLease(exchange: Exchange<"getLease">, context: Context): Promise<Answer> {
+async function getLease(exchange: Exchange<"getLease">, context: Context): Promise<RouteResult> {
   const { path } = exchange;
   const options = readOptionsOf(exchange);
   const parsed = leaseIdOf(path.id);
   if (!parsed.ok) return parsed;
   const leaseId = parsed.value;
   const found = await context.service.read({ kind: "lease", leaseId }, options);
-  if (!found.ok) return refuse(found.error, context);
-  if (found.value === null) return refuse({ kind: "leaseNotFound", leaseId }, context);
+  if (!found.ok) return fail(found.error, context);
+  if (found.value === null) return fail({ kind: "leaseNotFound", leaseId }, context);
   return json(leaseShape(found.value), { headers: readHeaders(options, context) });
 }
 
-async function revokeLease(exchange: Exchange<"revokeLease">, context: Context): Promise<Answer> {
+async function revokeLease(exchange: Exchange<"revokeLease">, context: Context): Promise<RouteResult> {
   return revoke(exchange.path.id, extended(writeOptionsOf(exchange), { origin: originOf(exchange.request, context) }), context);
 }
 
 /** Ends the lease named `id`, and answers what a revoke answers. */
-export async function revoke(id: string, options: WriteOptions, context: Context): Promise<Answer> {
+export async function revoke(id: string, options: WriteOptions, context: Context): Promise<RouteResult> {
   const parsed = leaseIdOf(id);
   if (!parsed.ok) return parsed;
   const leaseId = parsed.value;
   const revoked = await executeForHolder<"leaseRevoke">({ kind: "leaseRevoke", leaseId }, options, context);
-  if (!revoked.ok) return refuse(revoked.error, context);
+  if (!revoked.ok) return fail(revoked.error, context);
   return json({ leaseId, revision: revoked.value.revision });
 }
 
-async function listLeases(exchange: Exchange<"listLeases">, context: Context): Promise<Answer> {
+async function listLeases(exchange: Exchange<"listLeases">, context: Context): Promise<RouteResult> {
   const { query } = exchange;
   const cursor = decodeCursor("leases", query.cursor);
   if (!cursor.ok) return cursor;
@@ -108,7 +107,7 @@ async function listLeases(exchange: Exchange<"listLeases">, context: Context): P
     { kind: "leaseList", after: after.value, limit: pageLimitOf(query), ...owner },
     options,
   );
-  if (!page.ok) return refuse(page.error, context);
+  if (!page.ok) return fail(page.error, context);
   const { items, next, revision } = page.value;
   const following = next === null ? null : encodeCursor("leases", { after: next, revision: null });
   return json({ items: items.map(leaseShape), cursor: following, revision }, { headers: readHeaders(options, context) });

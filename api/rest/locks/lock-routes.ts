@@ -20,17 +20,14 @@ import {
 import type { RouteContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
-import { commentOf, keyOf, ownerOf } from "../../contract/fields.ts";
-import { leaseIdOf } from "../../contract/lease-id.ts";
-import { invalidRequest, type Problem } from "../../contract/problem.ts";
-import { tooManyOpen } from "../../contract/refused-request.ts";
+import { commentOf, keyOf, leaseIdOf, ownerOf, parseItems } from "../../contract/fields.ts";
+import { invalidRequest, type Problem, tooManyOpen } from "../../contract/problem.ts";
 import { lockShape, remaining } from "../../contract/wire-format.ts";
 import { originOf } from "../../http/origin.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { executeForHolder } from "../../limits/holder-writes.ts";
-import { eachItem } from "../body-items.ts";
-import { defaulted, json, pageLimitOf, readHeaders, readOptionsOf, refuse, writeOptionsOf } from "../handler.ts";
-import type { Answer, Exchange, Router } from "../router.ts";
+import { defaulted, fail, json, pageLimitOf, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
+import type { Exchange, RouteResult, Router } from "../router.ts";
 
 type Context = RouteContext & Pick<FlowControl, "budgets" | "waiters">;
 
@@ -41,14 +38,14 @@ export function bindLockRoutes(router: Router, context: Context): void {
   router.bind("acquireLocks", (exchange) => acquireLocks(exchange, context));
   router.bind("verifyLock", (exchange) => verifyLock(exchange, context));
   router.bind("getLock", (exchange) => getLock(exchange, context));
-  router.bind("listLocks", (exchange) => listLocks(exchange, context), { waitsForRoom: "beforeMade" });
+  router.bind("listLocks", (exchange) => listLocks(exchange, context), { backpressure: "beforeHandler" });
   router.bind("cancelWait", (exchange) => cancelWait(exchange, context));
   router.bind("breakLock", (exchange) => breakLock(exchange, context));
   router.bind("askForRelease", (exchange) => askForRelease(exchange, context));
 }
 
 /** Acquires, and holds the answer back while the request waits in the queue. */
-export async function acquireLock(exchange: Exchange<"acquireLock">, context: Context): Promise<Answer> {
+export async function acquireLock(exchange: Exchange<"acquireLock">, context: Context): Promise<RouteResult> {
   const { path, query, body, response, caller } = exchange;
   const asked = { name: path.name, body };
   const options = extended(writeOptionsOf(exchange), {
@@ -65,7 +62,7 @@ export async function acquire(
   { name, body }: { readonly name: string; readonly body: BodyOf<"acquireLock"> },
   write: WriteOptions & { readonly holdMs: number; readonly signal: AbortSignal },
   context: RouteContext,
-): Promise<Answer> {
+): Promise<RouteResult> {
   const owner = ownerOf(body.owner);
   if (!owner.ok) return owner;
   const lease = leaseChoiceOf(body);
@@ -77,7 +74,7 @@ export async function acquire(
     { kind: "lockAcquire", name, lease: lease.value, waitMs, owner: owner.value, limit, ...termsOf(body) },
     { ...write, requestId },
   );
-  if (!acquired.ok) return refuse(acquired.error, context);
+  if (!acquired.ok) return fail(acquired.error, context);
   const answer = acquired.value;
   if (answer.kind === "queued") {
     const { ticket, position, leaseId, ttlMs } = answer;
@@ -90,9 +87,9 @@ export async function acquire(
   return json({ name, fence, storeId, leaseId, ttlMs, remainingMs, ticket, count });
 }
 
-async function acquireLocks(exchange: Exchange<"acquireLocks">, context: Context): Promise<Answer> {
+async function acquireLocks(exchange: Exchange<"acquireLocks">, context: Context): Promise<RouteResult> {
   const { body } = exchange;
-  const names = eachItem(body.names, "names", (name) => keyOf(name, "body"));
+  const names = parseItems(body.names, "names", (name) => keyOf(name, "body"));
   if (!names.ok) return names;
   const owner = ownerOf(body.owner);
   if (!owner.ok) return owner;
@@ -102,14 +99,14 @@ async function acquireLocks(exchange: Exchange<"acquireLocks">, context: Context
     { kind: "lockAcquireAll", names: names.value, lease: lease.value, owner: owner.value },
     writeOptionsOf(exchange),
   );
-  if (!acquired.ok) return refuse(acquired.error, context);
+  if (!acquired.ok) return fail(acquired.error, context);
   const { fences, leaseId, ttlMs } = acquired.value;
   const locks = names.value.map((name, place) => ({ name, fence: at(fences, place) }));
   const remainingMs = context.service.remainingMs(leaseId, locks);
   return json({ locks, storeId: context.service.position().storeId, leaseId, ttlMs, remainingMs });
 }
 
-async function releaseLock(exchange: Exchange<"releaseLock">, context: Context): Promise<Answer> {
+async function releaseLock(exchange: Exchange<"releaseLock">, context: Context): Promise<RouteResult> {
   return release({ name: exchange.path.name, ...exchange.body }, writeOptionsOf(exchange), context);
 }
 
@@ -118,7 +115,7 @@ export async function release(
   hold: { readonly name: string; readonly leaseId: string; readonly fence: number },
   options: WriteOptions,
   context: Omit<Context, "waiters">,
-): Promise<Answer> {
+): Promise<RouteResult> {
   const { name } = hold;
   const leaseId = leaseIdOf(hold.leaseId);
   if (!leaseId.ok) return leaseId;
@@ -128,11 +125,11 @@ export async function release(
     options,
     context,
   );
-  if (!released.ok) return refuse(released.error, context);
+  if (!released.ok) return fail(released.error, context);
   return json({ name, fence, ...released.value });
 }
 
-async function verifyLock(exchange: Exchange<"verifyLock">, context: Context): Promise<Answer> {
+async function verifyLock(exchange: Exchange<"verifyLock">, context: Context): Promise<RouteResult> {
   return verify({ name: exchange.path.name, ...exchange.body }, readOptionsOf({ ...exchange, query: {} }), context);
 }
 
@@ -141,10 +138,10 @@ export async function verify(
   { name, fence: asked }: { readonly name: string; readonly fence: number },
   options: ReadOptions,
   context: RouteContext,
-): Promise<Answer> {
+): Promise<RouteResult> {
   const found = await context.service.read({ kind: "fence", name, fence: toFence(asked) }, options);
-  if (!found.ok) return refuse(found.error, context);
-  if (found.value.kind === "notHeld") return refuse({ kind: "notHolder", fence: found.value.fence }, context);
+  if (!found.ok) return fail(found.error, context);
+  if (found.value.kind === "notHeld") return fail({ kind: "notHolder", fence: found.value.fence }, context);
   const { fence, leaseId, owner, remainingMs } = found.value.hold;
   const { storeId } = context.service.position();
   return json(
@@ -153,15 +150,15 @@ export async function verify(
   );
 }
 
-async function getLock(exchange: Exchange<"getLock">, context: Context): Promise<Answer> {
+async function getLock(exchange: Exchange<"getLock">, context: Context): Promise<RouteResult> {
   const { path } = exchange;
   const options = readOptionsOf(exchange);
   const found = await context.service.read({ kind: "lock", name: path.name, queueLimit: waitersShownMax }, options);
-  if (!found.ok) return refuse(found.error, context);
+  if (!found.ok) return fail(found.error, context);
   return json(lockShape(found.value), { headers: readHeaders(options, context) });
 }
 
-async function listLocks(exchange: Exchange<"listLocks">, context: Context): Promise<Answer> {
+async function listLocks(exchange: Exchange<"listLocks">, context: Context): Promise<RouteResult> {
   const { query } = exchange;
   const cursor = decodeCursor("locks", query.cursor);
   if (!cursor.ok) return cursor;
@@ -170,13 +167,13 @@ async function listLocks(exchange: Exchange<"listLocks">, context: Context): Pro
     { kind: "lockList", prefix: query.prefix ?? "", after: cursor.value?.after ?? null, limit: pageLimitOf(query) },
     options,
   );
-  if (!page.ok) return refuse(page.error, context);
+  if (!page.ok) return fail(page.error, context);
   const { items, next, revision } = page.value;
   const following = next === null ? null : encodeCursor("locks", { after: next, revision: null });
   return json({ items: items.map(lockShape), cursor: following, revision }, { headers: readHeaders(options, context) });
 }
 
-async function cancelWait(exchange: Exchange<"cancelWait">, context: Context): Promise<Answer> {
+async function cancelWait(exchange: Exchange<"cancelWait">, context: Context): Promise<RouteResult> {
   const { path } = exchange;
   const ticket = toTicket(path.ticket);
   const cancelled = await executeForHolder<"lockCancel">(
@@ -184,22 +181,22 @@ async function cancelWait(exchange: Exchange<"cancelWait">, context: Context): P
     writeOptionsOf(exchange),
     context,
   );
-  if (!cancelled.ok) return refuse(cancelled.error, context);
+  if (!cancelled.ok) return fail(cancelled.error, context);
   return json({ name: path.name, ticket, revision: cancelled.value.revision });
 }
 
-async function breakLock(exchange: Exchange<"breakLock">, context: Context): Promise<Answer> {
+async function breakLock(exchange: Exchange<"breakLock">, context: Context): Promise<RouteResult> {
   const { path } = exchange;
   const options = { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) };
   const reason = commentOf(exchange.query.reason, "query/reason");
   if (!reason.ok) return reason;
   const why = reason.value === null ? {} : { reason: reason.value };
   const broken = await context.service.execute<"lockBreak">({ kind: "lockBreak", name: path.name, ...why }, options);
-  if (!broken.ok) return refuse(broken.error, context);
+  if (!broken.ok) return fail(broken.error, context);
   return json({ name: path.name, fence: broken.value.fence, revision: broken.value.revision });
 }
 
-async function askForRelease(exchange: Exchange<"askForRelease">, context: Context): Promise<Answer> {
+async function askForRelease(exchange: Exchange<"askForRelease">, context: Context): Promise<RouteResult> {
   const { name } = exchange.path;
   const by = ownerOf(exchange.body.by);
   if (!by.ok) return by;
@@ -210,7 +207,7 @@ async function askForRelease(exchange: Exchange<"askForRelease">, context: Conte
     { kind: "lockAsk", name, by: by.value, reason },
     writeOptionsOf(exchange),
   );
-  if (!asked.ok) return refuse(asked.error, context);
+  if (!asked.ok) return fail(asked.error, context);
   return json({ name, ...asked.value });
 }
 

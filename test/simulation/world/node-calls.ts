@@ -1,7 +1,7 @@
 /**
  * This file is the way from the API of one simulated node to that of another: a connection of its own through the network between them.
  */
-import type { CallNode, NodeAnswer, NodeCall, NodeUnanswered } from "../../../api/ports.ts";
+import type { CallNode, NodeCall, NodeCallError, NodeResponse } from "../../../api/ports.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
 import type { CallsWorld } from "./cluster-calls.ts";
@@ -17,7 +17,7 @@ export function callNode(world: CallsWorld, from: SimNode, call: NodeCall): Retu
   const isCut = (): boolean => world.network().isBlocked(from.index, to.index) || world.network().isBlocked(to.index, from.index);
   return new Promise((resolve) => {
     let left = false;
-    const settle = (result: Result<NodeAnswer, NodeUnanswered>): void => {
+    const settle = (result: Result<NodeResponse, NodeCallError>): void => {
       scheduler.touched();
       resolve(result);
     };
@@ -50,7 +50,7 @@ export function callNode(world: CallsWorld, from: SimNode, call: NodeCall): Retu
   });
 }
 
-function answerOf({ status, headers }: Response, body: string): NodeAnswer {
+function answerOf({ status, headers }: Response, body: string): NodeResponse {
   const kept = ["content-type", "retry-after"].flatMap((name) => {
     const value = headers.get(name);
     return value === null ? [] : [name, value];

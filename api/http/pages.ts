@@ -2,11 +2,10 @@
  * This file serves the pages for people: `/ui`, `/docs` and their files.
  */
 import type { Express, Response } from "express";
-import { parseTagList } from "../../contract/entity-tags.ts";
-import type { AppResponse } from "../../http/native-classes.ts";
-import type { Pages } from "../../http/page-files.ts";
-import type { Reply } from "../../http/reply.ts";
-import type { Responder } from "../../http/responder.ts";
+import { parseTagList } from "../contract/entity-tags.ts";
+import type { AppResponse } from "./native-classes.ts";
+import type { Reply } from "./reply.ts";
+import type { Responder } from "./responder.ts";
 
 /** Where people are led who ask for nothing, or for a page with a slash after it. Relative, since a proxy may serve us under a path. */
 const detours = { "/": "ui", "/ui/": "../ui", "/docs/": "../docs" } as const;
@@ -31,3 +30,14 @@ export function bindPages(app: Express, pages: Pages, responder: Responder): voi
     app.get(path, (_request, response) => send(response, path, { status: 302, headers: ["Location", to], body: "" }));
   }
 }
+
+/** One file. */
+export type PageFile = {
+  readonly contentType: string;
+  readonly bytes: Uint8Array;
+  /** Changes with the bytes; in quotes. */
+  readonly etag: string;
+};
+
+/** The files by the path under which they are served. */
+export type Pages = ReadonlyMap<string, PageFile>;

@@ -2,15 +2,15 @@
  * This file says why a watch was not opened, or cannot go on, in the shape `WatchError`.
  */
 import { unreachable } from "../../src/base/assert.ts";
-import type { WatchRefusal } from "../../src/service/service.ts";
-import { describeAccess } from "./access-problem.ts";
+import type { WatchRefusal, WatchTarget } from "../../src/service/service.ts";
 import type { Schemas } from "./contract.ts";
+import { serviceProblem } from "./problem.ts";
 
 /** Why a watch ended, as it is sent to the client. */
 export type WatchEnd = Omit<Schemas["WatchError"], "watchId">;
 
 /** A refusal of the service as an error of the watch protocol. */
-export function endOf(refusal: WatchRefusal): WatchEnd {
+export function watchErrorOf(refusal: WatchRefusal): WatchEnd {
   switch (refusal.kind) {
     case "compacted": {
       const { compactRevision } = refusal;
@@ -35,8 +35,29 @@ export function endOf(refusal: WatchRefusal): WatchEnd {
     case "unauthenticated":
       return { code: "unauthenticated", detail: "This connection's token is no longer valid. Reconnect with a valid token." };
     case "permissionDenied":
-      return { code: "permission_denied", detail: describeAccess(refusal).detail };
+      return { code: "permission_denied", detail: serviceProblem(refusal).detail };
     default:
       return unreachable(refusal);
   }
+}
+
+/** A client that only waits is neither a leader nor a member. */
+const holdEvents = ["lockGranted", "lockUpdated", "lockReleased"] as const;
+
+/** What the locks of the members of a group begin with. */
+export function groupPrefix(group: string): string {
+  return `${group}/`;
+}
+
+/** What a target of the document selects. */
+export function targetOf(target: Schemas["WatchTarget"]): WatchTarget {
+  if (!isMadeOfLocks(target)) return target;
+  const { kind, key } = target;
+  return { kind: "lock", ...(kind === "election" ? { key } : { prefix: groupPrefix(key) }), events: holdEvents };
+}
+
+function isMadeOfLocks(
+  target: Schemas["WatchTarget"],
+): target is Extract<typeof target, { readonly kind: "election" | "group" }> {
+  return target.kind === "election" || target.kind === "group";
 }
