@@ -1,6 +1,7 @@
 /**
- * This file is a complete program: three workers in one process that take turns at a counter, one lock and one config key
- * between them, while a watch tells what happens. Start a cluster (`make run`), then: npx tsx openapi/example.ts URL...
+ * Three workers in one process share a counter, guarded by one lock, while a watch prints every change. Start a cluster with
+ * `make run`, then:
+ *   npx tsx openapi/example.ts URL...
  */
 import { createClient, type Hold, type KeyholdClient } from "./client/index.ts";
 
@@ -10,18 +11,18 @@ const client = createClient({
 });
 const say = (line: string) => process.stdout.write(`${line}\n`);
 
-const watching = tellChanges(client);
+const watching = printChanges(client);
 const turns = await Promise.all(["ada", "bob", "eve"].map((owner) => takeTurns(client, owner, 3)));
 say(`all turns taken: ${turns.every(Boolean)}`);
 watching.stop();
 await watching.done;
 client.close();
 
-/** Three times: wait for the lock, raise the counter, release. False when the cluster could not be used. */
+/** Acquires the lock, increments the counter and releases the lock, `rounds` times. Returns false on an error. */
 async function takeTurns(keyhold: KeyholdClient, owner: string, rounds: number): Promise<boolean> {
   for (let round = 0; round < rounds; round++) {
     const done = await keyhold.locks.using("example/turn", { ttlMs: 5_000, waitMs: 30_000, owner }, (hold) =>
-      raise(keyhold, hold),
+      increment(keyhold, hold),
     );
     if (!done.ok) {
       say(`${owner} stops: ${done.error.code}: ${done.error.detail}`);
@@ -31,8 +32,8 @@ async function takeTurns(keyhold: KeyholdClient, owner: string, rounds: number):
   return true;
 }
 
-/** One turn. The fence goes with the write, so that a late writer can be told from the present one. */
-async function raise(keyhold: KeyholdClient, hold: Hold): Promise<void> {
+/** The write records the fencing token, so that a reader can distinguish a stale writer from the current one. */
+async function increment(keyhold: KeyholdClient, hold: Hold): Promise<void> {
   const written = await keyhold.config.update(
     "example/counter",
     (current) => ({ count: countOf(current?.value) + 1, fence: hold.fence }),
@@ -41,13 +42,13 @@ async function raise(keyhold: KeyholdClient, hold: Hold): Promise<void> {
   if (!written.ok) say(`the counter was not raised: ${written.error.code}`);
 }
 
-/** Values are `unknown` until somebody has looked at them. */
+/** Values are `unknown` until they are validated. */
 function countOf(value: unknown): number {
   const isCounter = typeof value === "object" && value !== null && "count" in value && typeof value.count === "number";
   return isCounter ? Number(value.count) : 0;
 }
 
-function tellChanges(keyhold: KeyholdClient): { readonly stop: () => void; readonly done: Promise<void> } {
+function printChanges(keyhold: KeyholdClient): { readonly stop: () => void; readonly done: Promise<void> } {
   const watch = keyhold.watch({
     targets: [
       { kind: "config", key: "example/counter" },

@@ -1,23 +1,22 @@
 /**
- * This file makes everything in generated/ from keyhold.yaml: the types, the document as a module for the server to serve
- * and validate with, and the table of problem codes. `npx tsx openapi/generate.ts` writes; with `--check` it only compares,
- * names what is stale and exits with 1. The same document gives the same bytes.
+ * Generates generated/ from keyhold.yaml: the types, the spec as a module for the server, and the table of error codes. With
+ * `--check`, it only lists stale files and exits with 1. The output is deterministic.
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import openapiTS, { astToString, type OpenAPI3 } from "openapi-typescript";
 import { parse } from "yaml";
 
-const folder = new URL("./generated/", import.meta.url);
+const directory = new URL("./generated/", import.meta.url);
 const source = new URL("./keyhold.yaml", import.meta.url);
 const banner = "// Made from keyhold.yaml by generate.ts. Do not edit.\n";
 
 type Node = { readonly [name: string]: Node | readonly (Node | string)[] | string | number | undefined };
 
-/** The files of generated/ by name, made from the document on disk. */
+/** Returns the content of each generated file, by name. */
 export async function generate(): Promise<ReadonlyMap<string, string>> {
   const document: unknown = parse(await readFile(source, "utf8"), { merge: true, maxAliasCount: -1 });
-  // Aliases became shared objects; the generator marks what it has visited, so it gets a tree of its own.
+  // YAML aliases are shared objects, and the generator marks what it has visited, so it needs an unshared copy.
   const tree = JSON.parse(JSON.stringify(document)) as OpenAPI3;
   const types = await openapiTS(tree, {
     rootTypes: true,
@@ -70,12 +69,12 @@ function child(node: Node, name: string): Node {
   return found as Node;
 }
 
-/** The names of generated files that differ from what the document gives now. */
+/** Returns the names of the generated files that are out of date. */
 export async function findStale(): Promise<readonly string[]> {
   const stale: string[] = [];
   for (const [name, text] of await generate()) {
-    const present = await readFile(new URL(name, folder), "utf8").catch(() => undefined);
-    if (present !== text) stale.push(name);
+    const current = await readFile(new URL(name, directory), "utf8").catch(() => undefined);
+    if (current !== text) stale.push(name);
   }
   return stale;
 }
@@ -90,8 +89,8 @@ async function main(): Promise<void> {
     process.exitCode = 1;
     return;
   }
-  await mkdir(folder, { recursive: true });
-  for (const [name, text] of await generate()) await writeFile(new URL(name, folder), text);
+  await mkdir(directory, { recursive: true });
+  for (const [name, text] of await generate()) await writeFile(new URL(name, directory), text);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) await main();

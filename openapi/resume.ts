@@ -1,6 +1,6 @@
 /**
- * This file is a complete program without the SDK: it keeps a revision, and a watch on another node goes on after it, as a client does
- * whose node died. Start a cluster (`make run`), then: npx tsx openapi/resume.ts [URL of one node] [URL of another]
+ * Resumes a watch on another node from a saved revision, without the SDK. Start a cluster with `make run`, then:
+ *   npx tsx openapi/resume.ts [URL of one node] [URL of another]
  */
 import { io } from "socket.io-client";
 import type { ConfigWritten, WatchError, WatchEvents, WatchOpen, WatchOpenAck } from "./generated/types.ts";
@@ -8,14 +8,14 @@ import type { ConfigWritten, WatchError, WatchEvents, WatchOpen, WatchOpenAck } 
 const [first = "http://127.0.0.1:7001", second = "http://127.0.0.1:7002"] = process.argv.slice(2);
 const say = (line: string) => process.stdout.write(`${line}\n`);
 
-const kept = await put("slow");
+const saved = await put("slow");
 await put("fast");
 
 const socket = io(`${second}/watch`, { path: "/v1/socket.io", transports: ["websocket"] });
 socket.on("hello", () => {
-  const from = { revision: kept.revision + 1 };
-  const open: WatchOpen = { watchId: "modes", targets: [{ kind: "config", key: "app/mode" }], from, storeId: kept.storeId };
-  socket.emit("watch:open", open, (answer: WatchOpenAck) => say(answer.ok ? "opened" : `refused: ${answer.error.code}`));
+  const from = { revision: saved.revision + 1 };
+  const open: WatchOpen = { watchId: "modes", targets: [{ kind: "config", key: "app/mode" }], from, storeId: saved.storeId };
+  socket.emit("watch:open", open, (response: WatchOpenAck) => say(response.ok ? "opened" : `refused: ${response.error.code}`));
 });
 socket.on("watch:events", ({ batches, ack }: WatchEvents) => {
   if (ack) socket.emit("watch:ack", { watchId: "modes" });
@@ -29,13 +29,13 @@ socket.on("watch:error", ({ code, detail }: WatchError) => {
   socket.close();
 });
 
-/** Writes `app/mode`; what it resolves with is what a client keeps. */
+/** Writes `app/mode`, and returns the position that a client would save. */
 async function put(value: string): Promise<{ readonly revision: number; readonly storeId: string }> {
-  const answer = await fetch(`${first}/v1/config/app/mode`, {
+  const response = await fetch(`${first}/v1/config/app/mode`, {
     method: "PUT",
     headers: { "content-type": "application/json" },
     body: JSON.stringify(value),
   });
-  const { modRevision } = (await answer.json()) as ConfigWritten;
-  return { revision: modRevision, storeId: answer.headers.get("keyhold-store") ?? "" };
+  const { modRevision } = (await response.json()) as ConfigWritten;
+  return { revision: modRevision, storeId: response.headers.get("keyhold-store") ?? "" };
 }

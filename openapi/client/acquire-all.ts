@@ -1,14 +1,15 @@
 /**
- * This file acquires several locks. The cluster grants all or none, and does not wait. To wait, this queues for the one lock that was taken, asks
- * for the others once it has that, and gives it back if they are not free: it never waits while it holds anything.
+ * Acquires several locks. The cluster grants all or none, and does not queue the request. To wait, the client queues for the one
+ * lock that was taken, requests the others once it has that one, and releases it if they are not free. It never waits while it
+ * holds a lock.
  */
 import type * as wire from "../generated/types.ts";
+import type { AcquireError, AcquireOptions } from "./acquire.ts";
 import { confirmHold } from "./acquire.ts";
 import { mutate } from "./calls.ts";
 import { pause } from "./environment.ts";
 import type { Hold } from "./hold.ts";
-import type { AcquireError, AcquireOptions, LockClient } from "./locks.ts";
-import { checkedOption, present, timeMsMax } from "./options.ts";
+import { checkedOption, defined, timeMsMax } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
 
@@ -18,20 +19,22 @@ export type AcquireAllOptions = Omit<AcquireOptions, "limit" | "reentryKey" | "l
 /** A hold on several locks, which are released together. `fences` maps each lock's name to its fencing token. */
 export type HoldOfAll = Hold & { readonly fences: ReadonlyMap<string, number> };
 
-type Parts = { readonly transport: Transport; readonly acquire: LockClient["acquire"] };
+type Parts = {
+  readonly transport: Transport;
+  readonly acquire: (name: string, options: AcquireOptions) => Promise<Result<Hold, AcquireError>>;
+};
 type Acquired = Promise<Result<HoldOfAll, AcquireError>>;
 
-/** As `locks.acquireAll`. */
 export async function acquireAll({ transport, acquire }: Parts, given: readonly string[], options: AcquireAllOptions): Acquired {
   const { clock } = transport.settings.environment;
   const { waitMs = 0, signal } = options;
   checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
-  if (signal?.aborted === true) return err({ code: "aborted", detail: "aborted" });
+  if (signal?.aborted === true || transport.closed.aborted) return err({ code: "aborted", detail: "aborted" });
   const endsAtMs = clock.monotonicMs() + waitMs;
   const names = [...new Set(given)];
   let tried = await tryAll(transport, names, options);
   for (let round = 0; !tried.ok && tried.error.code === "lock_held" && waitMs > 0; round++) {
-    // Two callers that want the same locks could otherwise take and release them in turns for ever.
+    // Without backoff, two callers that want the same locks could livelock.
     if (round > 0) await pause(clock, transport.backoffMs(Math.min(round - 1, 2)), signal, transport.closed);
     const leftMs = Math.floor(endsAtMs - clock.monotonicMs());
     if (leftMs < 1 || tried.error.name === undefined) break;
@@ -43,7 +46,7 @@ export async function acquireAll({ transport, acquire }: Parts, given: readonly 
   return tried;
 }
 
-/** Not ended by the signal: only its answer says what there is to give back. */
+/** Neither the signal nor `close` interrupts the request, because only its response identifies the locks to release. */
 async function tryAll(
   transport: Transport,
   names: readonly string[],
@@ -51,9 +54,10 @@ async function tryAll(
 ): Acquired {
   const reply = await transport.call({
     operation: "acquireLocks",
-    send: (target) => transport.rest.POST("/v1/acquire", { ...target, body: { names, ttlMs, ...present({ owner }) } }),
+    send: (target) => transport.rest.POST("/v1/acquire", { ...target, body: { names, ttlMs, ...defined({ owner }) } }),
     mutates: true,
-    name: transport.nameRequest(),
+    idempotencyKey: transport.newIdempotencyKey(),
+    isCleanup: true,
   });
   if (!reply.ok) return reply;
   const { data, firstSentAt } = reply.value;
@@ -71,12 +75,12 @@ async function tryAll(
 async function addOthers(
   transport: Transport,
   hold: Hold,
-  asked: AcquireAllOptions & { readonly names: readonly string[] },
+  options: AcquireAllOptions & { readonly names: readonly string[] },
 ): Acquired {
-  const names = asked.names.filter((name) => name !== hold.name);
+  const names = options.names.filter((name) => name !== hold.name);
   if (names.length === 0) return ok(withFences(hold, []));
-  const body = { names, leaseId: hold.leaseId, ...present({ owner: asked.owner }) };
-  const granted = await mutate(transport, asked, {
+  const body = { names, leaseId: hold.leaseId, ...defined({ owner: options.owner }) };
+  const granted = await mutate(transport, options, {
     operation: "acquireLocks",
     send: (target) => transport.rest.POST("/v1/acquire", { ...target, body }),
     storeId: hold.storeId,

@@ -1,20 +1,68 @@
-/**
- * This file acquires one lock: it waits in the cluster's queue, and makes a hold of the grant.
- */
 import type * as wire from "../generated/types.ts";
 import { elapsedMs, type Moment, momentOf, pause } from "./environment.ts";
-import { Hold, marginMs, renewalAttemptMs } from "./hold.ts";
+import type { ClientError, LockLost, ProblemOf } from "./errors.ts";
+import { Hold, renewalAttemptMs, safetyMarginMs } from "./hold.ts";
 import { renewLease } from "./leases.ts";
 import { type AcquireRequest, cancelAcquire, releaseGrant, requestAcquire } from "./lock-request.ts";
-import type { AcquireError, AcquireOptions } from "./locks.ts";
-import { checkedOption, present, timeMsMax } from "./options.ts";
+import { checkedOption, defined, timeMsMax } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
-import type { TakenLocks } from "./taken-locks.ts";
-import { type Transport, tracked } from "./transport.ts";
+import type { Transport } from "./transport.ts";
+import { tracked } from "./transport.ts";
 
-/** As `locks.acquire`. */
+/** Options of `locks.acquire` and `locks.using`. */
+export type AcquireOptions = {
+  /**
+   * The lease TTL in milliseconds, from 500 to 86,400,000: how long the lock stays held after its holder crashes. The lease is
+   * renewed every third of its TTL.
+   */
+  readonly ttlMs: number;
+  /**
+   * The maximum time to wait in the queue, in milliseconds. Default: 0, which tries once. If the waiter's lease is not renewed
+   * for a whole TTL, it loses its position and rejoins at the back for the remaining time.
+   */
+  readonly waitMs?: number;
+  /** A descriptive label for the holder, shown when the lock is inspected. At most 256 bytes. Default: the host name and process ID. */
+  readonly owner?: string;
+  /**
+   * The maximum number of concurrent holders, including this one, from 1 to 100. Default: 1, an exclusive lock. The lock is
+   * granted only if every current holder's limit also allows one more. For a read-write lock, readers pass 100 and writers pass
+   * 1. If every client passes 3, the lock is a semaphore.
+   *
+   * Fencing tokens do not order concurrent holders, so use `fencedRedis` only with exclusive locks.
+   */
+  readonly limit?: number;
+  /**
+   * Makes the lock reentrant for one unit of work. Use a random value. While the lock is held with this key, another acquire with
+   * the same key gets the same fencing token immediately, in any process of the same principal. The lock is free once all of
+   * these holds are released.
+   */
+  readonly reentryKey?: string;
+  /**
+   * If this hold ends without a release, the lock is not granted again for this many milliseconds, at most 60,000. Use it for
+   * resources that cannot check fencing tokens.
+   */
+  readonly lockDelayMs?: number;
+  /**
+   * Stop renewing after this many milliseconds, so that the hold expires within its TTL. Use it for work that may hang. Default:
+   * renew until released.
+   */
+  readonly renewForMs?: number;
+  /**
+   * Cancels the acquisition: leaves the queue, or releases a lock that was just granted. It has no effect once the hold is
+   * returned.
+   */
+  readonly signal?: AbortSignal;
+};
+
+/**
+ * The errors of an acquisition, such as `lock_held`, `wait_timeout` and `aborted`. `lease_gone` means that the queue position was
+ * lost with no time left to rejoin. `lock_lost` means that the grant arrived too late and the lease could not be renewed in time;
+ * the client then tries to release the lock.
+ */
+export type AcquireError = ProblemOf<"acquireLock"> | LockLost | ClientError;
+
 export async function acquireHold(
-  { transport, taken }: { readonly transport: Transport; readonly taken: TakenLocks },
+  { transport, contended }: { readonly transport: Transport; readonly contended: ContendedLocks },
   name: string,
   options: AcquireOptions,
 ): Promise<Result<Hold, AcquireError>> {
@@ -25,53 +73,53 @@ export async function acquireHold(
   checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
   const newRequest = (leftMs: number) => ({
     name,
-    request: transport.nameRequest(),
-    body: { ttlMs: options.ttlMs, waitMs: leftMs, ...present({ owner, limit, reentryKey, lockDelayMs }) },
+    idempotencyKey: transport.newIdempotencyKey(),
+    body: { ttlMs: options.ttlMs, waitMs: leftMs, ...defined({ owner, limit, reentryKey, lockDelayMs }) },
   });
   const beganAt = momentOf(clock);
   const deadlineMs = beganAt.monotonicMs + waitMs + transport.settings.requestTimeoutMs;
-  // Half a TTL, so that a grant which a hanging node does not report is found while its lease lives.
+  // At most half a TTL, so that a grant which a hanging node does not report is discovered before its lease expires.
   const holdMs = Math.min(waitMs, Math.max(1_000, Math.min(25_000, options.ttlMs / 2)));
-  // A free lock is granted at once, in a batch with other calls. To wait takes a request of its own.
-  let isHeldBack = taken.has(name);
+  // A free lock is granted at once, and that request can be batched. A long poll needs a request of its own.
+  let longPolls = contended.has(name);
   let request: AcquireRequest = newRequest(waitMs);
-  let placesLost = 0;
-  let earlyAnswers = 0;
-  /** The grant is not older than this: the first request, or the last one that was answered with a place in the queue. */
+  let positionsLost = 0;
+  let earlyResponses = 0;
+  /** The grant is no older than the first request, or than the last one that was still queued. */
   let notGrantedAt: Moment | undefined;
   for (;;) {
     const timeoutMs = Math.min(timeMsMax, Math.max(0, deadlineMs - clock.monotonicMs()));
-    const bounded = { holdMs: isHeldBack ? Math.round(holdMs) : 0, timeoutMs, signal: options.signal, ...request };
-    const reply = await requestAcquire(transport, bounded);
+    const attempt = { holdMs: longPolls ? Math.round(holdMs) : 0, timeoutMs, signal: options.signal, ...request };
+    const reply = await requestAcquire(transport, attempt);
     if (reply.ok && "fence" in reply.value.data) {
-      if (reply.value.data.ticket === null) taken.delete(name);
+      if (reply.value.data.ticket === null) contended.delete(name);
       notGrantedAt ??= reply.value.firstSentAt;
       return confirmHold(transport, reply.value.data, { notGrantedAt, deadlineMs, renewForMs, signal: options.signal });
     }
     if (reply.ok) {
       notGrantedAt = reply.value.sentAt;
-      taken.add(name);
-      isHeldBack = true;
-      // A node may hold answers for less time than it was asked to. Each request renews the lease, so the pause is a part of the TTL.
-      const isEarly = elapsedMs(clock, notGrantedAt) < Math.min(bounded.holdMs / 2, options.ttlMs / 4);
+      contended.add(name);
+      longPolls = true;
+      // A node may end a long poll early. Each request renews the lease, so the backoff must stay well below the TTL.
+      const isEarly = elapsedMs(clock, notGrantedAt) < Math.min(attempt.holdMs / 2, options.ttlMs / 4);
       const pauseMsMax = Math.min(options.ttlMs / 4, Math.max(0, waitMs - elapsedMs(clock, beganAt)));
       if (isEarly)
-        await pause(clock, Math.min(transport.backoffMs(earlyAnswers++), pauseMsMax), options.signal, transport.closed);
+        await pause(clock, Math.min(transport.backoffMs(earlyResponses++), pauseMsMax), options.signal, transport.closed);
       continue;
     }
     if (reply.error.code === "lease_gone") {
-      await pause(clock, transport.backoffMs(placesLost++), options.signal, transport.closed);
+      await pause(clock, transport.backoffMs(positionsLost++), options.signal, transport.closed);
       const leftMs = Math.floor(waitMs - elapsedMs(clock, beganAt));
       if (leftMs < 1) return reply;
       if (isAborted(transport.closed)) return err({ code: "aborted", detail: "aborted" });
       if (options.signal?.aborted !== true) {
-        // The old request id belongs to the lost place for ever.
+        // The old idempotency key stays bound to the lost queue position.
         request = newRequest(leftMs);
         notGrantedAt = undefined;
         continue;
       }
     } else if (reply.error.code !== "aborted") {
-      // The lock may have been granted all the same, and would then stay held, unused, until its TTL is over.
+      // The lock may have been granted anyway, and would stay held until its TTL passes.
       if (reply.error.code === "outcome_unknown") void tracked(transport, cancelAcquire(transport, request));
       return reply;
     }
@@ -80,13 +128,13 @@ export async function acquireHold(
 }
 
 /**
- * Makes a hold of a grant. The grant may be as old as the request that it answers, so one that came after a long wait is
- * renewed before it is returned; when that does not succeed in time, or the caller gives up, the lock is released.
+ * Turns a grant into a hold. The grant may be as old as its request, so after a long wait the lease is renewed first. If that
+ * does not succeed in time, or the caller aborts, the lock is released.
  */
 export async function confirmHold(
   transport: Transport,
   granted: wire.LockGranted,
-  bounds: {
+  limits: {
     readonly notGrantedAt: Moment;
     readonly deadlineMs: number;
     readonly renewForMs: number | undefined;
@@ -94,26 +142,26 @@ export async function confirmHold(
   },
 ): Promise<Result<Hold, AcquireError>> {
   const { name, fence, storeId, leaseId, ttlMs } = granted;
-  const { notGrantedAt, deadlineMs, renewForMs, signal } = bounds;
-  const facts = { name, fence, storeId, leaseId, ttlMs, renewForMs };
+  const { notGrantedAt, deadlineMs, renewForMs, signal } = limits;
+  const init = { name, fence, storeId, leaseId, ttlMs, renewForMs };
   if (isAborted(signal, transport.closed)) return err(await releaseGrant(transport, granted));
   const { clock } = transport.settings.environment;
   const ageMs = elapsedMs(clock, notGrantedAt);
-  if (ageMs < ttlMs / 3) return ok(new Hold(transport, { aliveAt: notGrantedAt, ...facts }));
+  if (ageMs < ttlMs / 3) return ok(new Hold(transport, { aliveAt: notGrantedAt, ...init }));
   const attemptTimeoutMs = renewalAttemptMs(ttlMs, transport.settings.attemptTimeoutMs);
-  const heardAtMs = clock.monotonicMs();
-  const livesMs = ttlMs - marginMs(ttlMs);
-  // A grant that came with the deadline has at least one attempt.
-  const timeoutMs = Math.min(livesMs, Math.max(deadlineMs - heardAtMs, attemptTimeoutMs));
-  const renewal = await renewLease(transport, leaseId, { timeoutMs, attemptTimeoutMs, storeId, ...present({ signal }) });
+  const receivedAtMs = clock.monotonicMs();
+  const livesMs = ttlMs - safetyMarginMs(ttlMs);
+  // A grant that arrives at the deadline still gets one attempt.
+  const timeoutMs = Math.min(livesMs, Math.max(deadlineMs - receivedAtMs, attemptTimeoutMs));
+  const renewal = await renewLease(transport, leaseId, { timeoutMs, attemptTimeoutMs, storeId, ...defined({ signal }) });
   // Closing the client aborts the renewal as well. No work has started, so the grant can be released.
   const gaveUp = isAborted(signal) || (!renewal.ok && renewal.error.code === "aborted");
   if (gaveUp) return err(await releaseGrant(transport, granted));
-  if (renewal.ok) return ok(new Hold(transport, { ...facts, aliveAt: renewal.value.sentAt }));
+  if (renewal.ok) return ok(new Hold(transport, { ...init, aliveAt: renewal.value.sentAt }));
   const isGone = renewal.error.code === "lease_not_found" || renewal.error.code === "store_changed";
   const reason = isGone ? "leaseGone" : "expired";
-  // With a long TTL the lock would outlive this call by far, and nobody would hold it.
-  const leftMs = heardAtMs + livesMs - clock.monotonicMs();
+  // With a long TTL, the unused lock would long outlive this call.
+  const leftMs = receivedAtMs + livesMs - clock.monotonicMs();
   if (reason === "expired" && leftMs > 0) await releaseGrant(transport, granted, Math.min(leftMs, 5_000));
   return err({
     code: "lock_lost",
@@ -123,7 +171,31 @@ export async function confirmHold(
   });
 }
 
-/** Asked again after each wait: the compiler takes a property that was false for one that stays so. */
+/** A function, because the compiler would narrow `signal.aborted` to false across an `await`. */
 function isAborted(...signals: readonly (AbortSignal | undefined)[]): boolean {
   return signals.some((signal) => signal?.aborted === true);
+}
+
+/** A forgotten name costs one extra request. */
+const namesMax = 1_000;
+
+/**
+ * The locks that had a queue at their last acquire. They are likely to be contended again, so their first request is a long poll.
+ */
+export class ContendedLocks {
+  readonly #names = new Set<string>();
+
+  has(name: string): boolean {
+    return this.#names.has(name);
+  }
+
+  add(name: string): void {
+    this.#names.add(name);
+    const [oldest] = this.#names;
+    if (this.#names.size > namesMax && oldest !== undefined) this.#names.delete(oldest);
+  }
+
+  delete(name: string): void {
+    this.#names.delete(name);
+  }
 }

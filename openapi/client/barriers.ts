@@ -1,9 +1,6 @@
-/**
- * This file waits at barriers: it arrives once, and asks with its ticket until all have come.
- */
 import type { CallResult } from "./calls.ts";
 import { pause } from "./environment.ts";
-import { checkedOption, present, timeMsMax, type WriteOptions } from "./options.ts";
+import { checkedOption, defined, timeMsMax, type WriteOptions } from "./options.ts";
 import { ok } from "./result.ts";
 import type { Transport } from "./transport.ts";
 
@@ -35,10 +32,9 @@ export type BarrierClient = {
   readonly arrive: (key: string, options: ArriveOptions) => CallResult<"arriveAtBarrier">;
 };
 
-/** Milliseconds that one request is held: less than proxies wait, and a node that hangs is left after it. */
-const holdMsMax = 10_000;
+/** The duration of one long poll. It is below proxy timeouts, and limits the time lost on a hanging node. */
+const longPollMsMax = 10_000;
 
-/** Makes the barrier part of a client. */
 export function createBarrierClient(transport: Transport): BarrierClient {
   const { requestTimeoutMs, environment } = transport.settings;
   const { clock } = environment;
@@ -47,23 +43,23 @@ export function createBarrierClient(transport: Transport): BarrierClient {
       checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
       const endsAtMs = clock.monotonicMs() + waitMs;
       const leftMs = () => Math.max(0, Math.floor(endsAtMs - clock.monotonicMs()));
-      const name = transport.nameRequest(options);
+      const idempotencyKey = transport.newIdempotencyKey(options);
       for (let [early, ticket] = [0, given]; ; ) {
-        const holdMs = Math.min(holdMsMax, leftMs());
+        const holdMs = Math.min(longPollMsMax, leftMs());
         const params = { path: { key }, query: { holdMs } };
         const reply = await transport.call({
           operation: "arriveAtBarrier",
           send: (target) =>
-            transport.rest.POST("/v1/barriers/{key}", { ...target, params, body: { parties, ...present({ ticket }) } }),
-          ...(ticket === undefined ? { mutates: true, name } : { mutates: false }),
-          ...{ heldMs: holdMs, signal: options.signal },
+            transport.rest.POST("/v1/barriers/{key}", { ...target, params, body: { parties, ...defined({ ticket }) } }),
+          ...(ticket === undefined ? { mutates: true, idempotencyKey } : { mutates: false }),
+          ...{ longPollMs: holdMs, signal: options.signal },
           timeoutMs: Math.min(timeMsMax, leftMs() + requestTimeoutMs),
         });
         if (!reply.ok) return reply;
         const { data, sentAt } = reply.value;
         if (data.passed || leftMs() === 0) return ok(data);
         ticket = data.ticket;
-        // A node that has no room to hold the request answers at once.
+        // A node that has no capacity for the long poll responds at once.
         if (clock.monotonicMs() - sentAt.monotonicMs < holdMs / 2)
           await pause(clock, transport.backoffMs(early++), options.signal, transport.closed);
       }

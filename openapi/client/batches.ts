@@ -1,47 +1,42 @@
-/**
- * This file lets calls that begin together travel together, in one request (`POST /v1/batch`). A call that is alone goes alone and at once. While
- * requests are under way, further calls gather for the next batch; so the fuller the client, the fewer requests for each call.
- */
 import type * as wire from "../generated/types.ts";
-import type { Ending } from "./ending.ts";
+import type { Cancellation } from "./cancellation.ts";
 import type { Clock } from "./environment.ts";
 import { isGatewayFailure } from "./errors.ts";
-import type { RequestName } from "./request-name.ts";
+import type { IdempotencyKey } from "./idempotency.ts";
 
-/** What came back for one call: `data` of a success, or the `error` of a failure. */
+/** The response to one call: `data` on success, or `error` on failure. */
 export type Fetched = {
   readonly data?: unknown;
   readonly error?: unknown;
   readonly response: { readonly status: number; readonly headers?: Pick<Headers, "get"> };
 };
 
-/** An operation as the text of a JSON object that is still open: its request's name follows. */
-export type OpenOperation = string & { readonly "~open": true };
+/** An operation as JSON text without its closing brace, so that the idempotency key can be appended. */
+export type EncodedOperation = string & { readonly "~open": true };
 
 /**
- * Calls wait only for those of their own lane: a stale read needs no leader, and a renewal must not wait for slow writes. All others
- * share one.
+ * Calls wait only for others in their lane: a stale read needs no leader, and a renewal must not wait behind slow writes. All
+ * other calls share the default lane.
  */
 export type LaneName = "stale" | "renewal";
 
-/** One attempt of a call that may travel with others. */
-export type Passenger = {
-  readonly operation: OpenOperation;
+/** One attempt of a call that can be batched. */
+export type BatchedCall = {
+  readonly operation: EncodedOperation;
   readonly lane: LaneName | undefined;
-  readonly name: RequestName | undefined;
-  /** The only store that may carry it out. */
+  readonly idempotencyKey: IdempotencyKey | undefined;
+  /** The only store that may execute the call. */
   readonly storeId: string | undefined;
-  /** For how long it waits for a node, from now on. */
+  /** The time left for the node to respond. */
   readonly timeoutMs: number;
-  /** When the attempt does not wait any more. */
-  readonly ending: Ending;
-  /** Called when the request leaves, at the latest: from then on the operation may be carried out. */
-  readonly leaves: () => void;
-  /** Sends the call as a request of its own, in the time that it has left. */
-  readonly alone: () => Promise<Fetched>;
+  /** Cancelled when the attempt stops waiting for a response. */
+  readonly cancellation: Cancellation;
+  /** Called no later than when the request is sent. From then on, the operation may take effect. */
+  readonly onSend: () => void;
+  /** Sends the call as a request of its own, in its remaining time. */
+  readonly sendAlone: () => Promise<Fetched>;
 };
 
-/** A batch to be sent: its body, the only store that may take it, and for how long its passengers wait. */
 export type BatchRequest = {
   readonly baseUrl: string;
   readonly body: string;
@@ -50,41 +45,48 @@ export type BatchRequest = {
   readonly signal: AbortSignal;
 };
 
-/** Requests of one client under way to one node before further calls gather: one is prepared while another is carried out. */
-const underWayMax = 2;
-/** Operations in one batch: as many as a node takes. */
+/** Two requests per lane keep the pipeline full: one is prepared while the other executes. */
+const inFlightMax = 2;
+/** The server's limit on the operations in one batch. */
 const operationsMax = 512;
-/** Characters of one batch. As UTF-8 they take three times as many bytes at most, and a node takes a MiB. */
+/** UTF-8 takes at most three bytes per character, and the server accepts one MiB. */
 const charactersMax = 320 * 1024;
-/** Characters of an operation. A larger one would hold up the others. */
+/** A larger operation would delay the rest of its batch. */
 const operationCharactersMax = 16 * 1024;
 
-/** `operation` to be put into a batch; undefined when it is too large for one. `json` is the text of its `value`, if it has one. */
-export function openOperation(operation: OperationWithoutName, json?: string): OpenOperation | undefined {
+/** Encodes an operation for a batch, or returns undefined if it is too large. `json` is the text of its `value`. */
+export function encodeOperation(operation: OperationFields, json?: string): EncodedOperation | undefined {
   const text = JSON.stringify(operation).slice(0, -1) + (json === undefined ? "" : `,"value":${json}`);
-  return text.length > operationCharactersMax ? undefined : (text as OpenOperation);
+  return text.length > operationCharactersMax ? undefined : (text as EncodedOperation);
 }
 
-type Named = "idempotencyKey" | "requestSince" | "value";
-type WithoutName<Operation> = Operation extends unknown ? Omit<Operation, Named> : never;
-/** What a call asks for; its name is added when it is sent. */
-export type OperationWithoutName = WithoutName<wire.BatchOperation>;
+type AddedLater = "idempotencyKey" | "requestSince" | "value";
+type WithoutAdded<Operation> = Operation extends unknown ? Omit<Operation, AddedLater> : never;
+export type OperationFields = WithoutAdded<wire.BatchOperation>;
 
-type Waiting = {
-  readonly passenger: Passenger;
-  /** Monotonic. */
-  readonly untilMs: number;
-  readonly settle: (fetched: Fetched | Promise<Fetched>) => void;
-  readonly fail: (error: unknown) => void;
-  /** Called when it does not wait any more. */
-  gone: () => void;
+type PendingCall = {
+  readonly call: BatchedCall;
+  readonly deadlineMs: number;
+  readonly resolve: (fetched: Fetched | Promise<Fetched>) => void;
+  readonly reject: (error: unknown) => void;
+  /** Called when the call is cancelled. */
+  onCancelled: () => void;
 };
 
-/** The calls of one kind to one node. `callsUnderWay` are those in the requests under way. */
-type Lane = { waiting: Waiting[]; underWay: number; callsUnderWay: number; isLeaving: boolean; takesBatches: boolean };
+/** The queue of one lane to one node. `callsInFlight` counts the calls in its in-flight requests. */
+type Lane = {
+  waiting: PendingCall[];
+  inFlight: number;
+  callsInFlight: number;
+  isFlushScheduled: boolean;
+  supportsBatches: boolean;
+};
 
-/** Puts the calls of one client together, for each node apart. */
-export class Batches {
+/**
+ * Combines concurrent calls to one node into one `POST /v1/batch`. A lone call is sent at once, as a plain request. While
+ * requests are in flight, further calls accumulate for the next batch, so batches grow with load.
+ */
+export class Batcher {
   readonly #clock: Clock;
   readonly #send: (request: BatchRequest) => Promise<Fetched>;
   readonly #lanes = new Map<string, Lane>();
@@ -94,106 +96,108 @@ export class Batches {
     this.#send = send;
   }
 
-  /** Settles with what the node at `baseUrl` answers, or rejects as `fetch` does. */
-  join(baseUrl: string, passenger: Passenger): Promise<Fetched> {
-    const key = passenger.lane === undefined ? baseUrl : `${passenger.lane} ${baseUrl}`;
+  /** Resolves with the response of the node at `baseUrl`, or rejects as `fetch` does. */
+  join(baseUrl: string, call: BatchedCall): Promise<Fetched> {
+    const key = call.lane === undefined ? baseUrl : `${call.lane} ${baseUrl}`;
     const lane = this.#lanes.get(key) ?? {
       waiting: [],
-      underWay: 0,
-      callsUnderWay: 0,
-      isLeaving: false,
-      takesBatches: true,
+      inFlight: 0,
+      callsInFlight: 0,
+      isFlushScheduled: false,
+      supportsBatches: true,
     };
     this.#lanes.set(key, lane);
-    if (!lane.takesBatches) return passenger.alone();
-    return new Promise((settle, fail) => {
-      const untilMs = this.#clock.monotonicMs() + passenger.timeoutMs;
-      const waiting: Waiting = { passenger, untilMs, settle, fail, gone: () => undefined };
-      passenger.ending.onEnd(() => {
-        fail(passenger.ending.reason);
-        waiting.gone();
+    if (!lane.supportsBatches) return call.sendAlone();
+    return new Promise((resolve, reject) => {
+      const deadlineMs = this.#clock.monotonicMs() + call.timeoutMs;
+      const waiting: PendingCall = { call, deadlineMs, resolve, reject, onCancelled: () => undefined };
+      call.cancellation.onCancel(() => {
+        reject(call.cancellation.reason);
+        waiting.onCancelled();
       });
       lane.waiting.push(waiting);
-      this.#leaveSoon(baseUrl, lane);
+      this.#scheduleFlush(baseUrl, lane);
     });
   }
 
-  /** After those that join in this turn. Beside a batch only one of its size leaves, else a few calls would make many small ones. */
-  #leaveSoon(baseUrl: string, lane: Lane): void {
-    const { waiting, underWay, callsUnderWay } = lane;
-    if (lane.isLeaving || waiting.length === 0 || underWay >= underWayMax || waiting.length < callsUnderWay) return;
-    lane.isLeaving = true;
+  /**
+   * Flushes in a microtask, to include calls made in the same tick. While a batch is in flight, the next one must be at least as
+   * large, or a few calls would produce many small batches.
+   */
+  #scheduleFlush(baseUrl: string, lane: Lane): void {
+    const { waiting, inFlight, callsInFlight } = lane;
+    if (lane.isFlushScheduled || waiting.length === 0 || inFlight >= inFlightMax || waiting.length < callsInFlight) return;
+    lane.isFlushScheduled = true;
     void Promise.resolve().then(() => {
-      lane.isLeaving = false;
-      const passengers = takeNext(lane);
-      if (passengers.length > 0) void this.#carry(baseUrl, lane, passengers);
-      this.#leaveSoon(baseUrl, lane);
+      lane.isFlushScheduled = false;
+      const calls = takeBatch(lane);
+      if (calls.length > 0) void this.#flush(baseUrl, lane, calls);
+      this.#scheduleFlush(baseUrl, lane);
     });
   }
 
-  async #carry(baseUrl: string, lane: Lane, passengers: readonly Waiting[]): Promise<void> {
-    lane.underWay += 1;
-    lane.callsUnderWay += passengers.length;
-    const [first] = passengers;
+  async #flush(baseUrl: string, lane: Lane, calls: readonly PendingCall[]): Promise<void> {
+    lane.inFlight += 1;
+    lane.callsInFlight += calls.length;
+    const [first] = calls;
     try {
-      if (first !== undefined && passengers.length === 1) await sendAlone(first);
-      else await this.#sendTogether(baseUrl, lane, passengers);
+      if (first !== undefined && calls.length === 1) await sendUnbatched(first);
+      else await this.#sendBatch(baseUrl, lane, calls);
     } finally {
-      lane.underWay -= 1;
-      lane.callsUnderWay -= passengers.length;
-      this.#leaveSoon(baseUrl, lane);
+      lane.inFlight -= 1;
+      lane.callsInFlight -= calls.length;
+      this.#scheduleFlush(baseUrl, lane);
     }
   }
 
-  /** Never rejects. */
-  async #sendTogether(baseUrl: string, lane: Lane, passengers: readonly Waiting[]): Promise<void> {
+  async #sendBatch(baseUrl: string, lane: Lane, calls: readonly PendingCall[]): Promise<void> {
     const controller = new AbortController();
-    let left = passengers.length;
-    let untilMs = Number.POSITIVE_INFINITY;
-    for (const one of passengers) {
-      one.gone = () => {
+    let left = calls.length;
+    let deadlineMs = Number.POSITIVE_INFINITY;
+    for (const one of calls) {
+      one.onCancelled = () => {
         left -= 1;
         if (left === 0) controller.abort(new Error("every call in this batch has ended"));
       };
-      untilMs = Math.min(untilMs, one.untilMs);
-      one.passenger.leaves();
+      deadlineMs = Math.min(deadlineMs, one.deadlineMs);
+      one.call.onSend();
     }
-    const timeoutMs = untilMs - this.#clock.monotonicMs();
-    const body = `{"inOrder":false,"operations":[${passengers.map(operationText).join(",")}]}`;
+    const timeoutMs = deadlineMs - this.#clock.monotonicMs();
+    const body = `{"inOrder":false,"operations":[${calls.map(operationText).join(",")}]}`;
     try {
-      const storeId = passengers.map(({ passenger }) => passenger.storeId).find((named) => named !== undefined);
+      const storeId = calls.map(({ call }) => call.storeId).find((named) => named !== undefined);
       const fetched = await this.#send({ baseUrl, body, storeId, timeoutMs, signal: controller.signal });
       const { status } = fetched.response;
-      // A node that does not know the path yet.
-      if (status === 404 || status === 405) lane.takesBatches = false;
-      const answers = answersIn(fetched, passengers.length);
-      passengers.forEach(({ passenger, settle }, i) => {
-        const answer = answers?.[i];
-        // It has its end already, and nobody would hear of an error.
-        if (passenger.ending.isOver) return;
-        if (answer !== undefined && !isToBeSentAgain(answer)) settle(answer);
-        // Refused as a whole, perhaps for one of them, before anything was done.
-        else if (answer !== undefined || (status >= 400 && status < 500 && !isGatewayFailure(status, fetched.error)))
-          settle(passenger.alone());
-        else settle({ error: fetched.error, response: fetched.response });
+      // An older node without the batch route.
+      if (status === 404 || status === 405) lane.supportsBatches = false;
+      const answers = splitResponse(fetched, calls.length);
+      calls.forEach(({ call, resolve }, i) => {
+        const result = answers?.[i];
+        // The call has already failed, so a further rejection would go unhandled.
+        if (call.cancellation.isCancelled) return;
+        if (result !== undefined && !needsResend(result)) resolve(result);
+        // The batch was rejected before anything was executed, perhaps because of a single operation.
+        else if (result !== undefined || (status >= 400 && status < 500 && !isGatewayFailure(status, fetched.error)))
+          resolve(call.sendAlone());
+        else resolve({ error: fetched.error, response: fetched.response });
       });
     } catch (error) {
-      for (const { fail } of passengers) fail(error);
+      for (const { reject } of calls) reject(error);
     }
   }
 }
 
-/** The next passengers that still wait and fit into one batch, which is for one store. */
-function takeNext(lane: Lane): readonly Waiting[] {
-  const waiting = lane.waiting.filter(({ passenger }) => !passenger.ending.isOver);
+/** Dequeues the pending calls that fit into one batch. A batch addresses only one store. */
+function takeBatch(lane: Lane): readonly PendingCall[] {
+  const waiting = lane.waiting.filter(({ call }) => !call.cancellation.isCancelled);
   let characters = 0;
   let count = 0;
   let store: string | undefined;
-  for (const { passenger } of waiting) {
-    const { storeId = store } = passenger;
+  for (const { call } of waiting) {
+    const { storeId = store } = call;
     if (store !== undefined && storeId !== store) break;
     store = storeId;
-    characters += passenger.operation.length;
+    characters += call.operation.length;
     if (count === operationsMax || (count > 0 && characters > charactersMax)) break;
     count += 1;
   }
@@ -201,23 +205,23 @@ function takeNext(lane: Lane): readonly Waiting[] {
   return waiting.slice(0, count);
 }
 
-async function sendAlone({ passenger, settle, fail }: Waiting): Promise<void> {
+async function sendUnbatched({ call, resolve, reject }: PendingCall): Promise<void> {
   try {
-    settle(await passenger.alone());
+    resolve(await call.sendAlone());
   } catch (error) {
-    fail(error);
+    reject(error);
   }
 }
 
-function operationText({ passenger }: Waiting): string {
-  const { operation, name } = passenger;
-  if (name === undefined) return `${operation}}`;
-  const since = typeof name.since === "string" ? `,"requestSince":${JSON.stringify(name.since)}` : "";
-  return `${operation},"idempotencyKey":${JSON.stringify(name.id)}${since}}`;
+function operationText({ call }: PendingCall): string {
+  const { operation, idempotencyKey } = call;
+  if (idempotencyKey === undefined) return `${operation}}`;
+  const since = typeof idempotencyKey.since === "string" ? `,"requestSince":${JSON.stringify(idempotencyKey.since)}` : "";
+  return `${operation},"idempotencyKey":${JSON.stringify(idempotencyKey.id)}${since}}`;
 }
 
-/** The answer of each call; undefined when these are not the answers to `count` operations. */
-function answersIn({ data }: Fetched, count: number): readonly Fetched[] | undefined {
+/** Splits a batch response, or returns undefined unless it has exactly `count` results. */
+function splitResponse({ data }: Fetched, count: number): readonly Fetched[] | undefined {
   const answers = (data as Partial<wire.BatchAnswers> | undefined)?.answers;
   if (!Array.isArray(answers) || answers.length !== count) return undefined;
   return (answers as wire.BatchAnswers["answers"]).map(({ status, body }) =>
@@ -225,7 +229,7 @@ function answersIn({ data }: Fetched, count: number): readonly Fetched[] | undef
   );
 }
 
-/** The answers to the other reads of the batch left no room for this one. */
-function isToBeSentAgain({ error }: Fetched): boolean {
+/** Whether the batch's other reads used up the response size limit. */
+function needsResend({ error }: Fetched): boolean {
   return typeof error === "object" && error !== null && "limit" in error && error.limit === "batchAnswerBytes";
 }

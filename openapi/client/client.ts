@@ -1,6 +1,3 @@
-/**
- * This file puts the parts of a client together.
- */
 import { type BarrierClient, createBarrierClient } from "./barriers.ts";
 import { type ClusterClient, createClusterClient } from "./cluster.ts";
 import { type ConfigClient, createConfigClient } from "./config.ts";
@@ -10,7 +7,7 @@ import { createGroupClient, type GroupClient } from "./groups.ts";
 import { createIdentityClient, type IdentityClient } from "./identity.ts";
 import { createLeaseClient, type LeaseClient } from "./leases.ts";
 import { createLockClient, type LockClient } from "./locks.ts";
-import { type CallOptions, type ClientOptions, callMsOf, toSettings } from "./options.ts";
+import { type CallOptions, type ClientOptions, callTimeoutMs, toSettings } from "./options.ts";
 import { createTransport, type Transport } from "./transport.ts";
 import { both, type OptionRules, read, transaction, withOptionChecks, write } from "./unknown-options.ts";
 import { withVariables } from "./variables.ts";
@@ -114,7 +111,7 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
 /** Waits until no operation is left that may release a lock. */
 async function drain({ settings, unfinished }: Transport, { timeoutMs, signal }: CallOptions): Promise<void> {
   const drained = new AbortController();
-  const paused = pause(settings.environment.clock, callMsOf(settings, timeoutMs), drained.signal, signal);
+  const paused = pause(settings.environment.clock, callTimeoutMs(settings, timeoutMs), drained.signal, signal);
   const waitForAll = async () => {
     while (unfinished.size > 0) await Promise.allSettled([...unfinished]);
     drained.abort();

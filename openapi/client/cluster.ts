@@ -1,16 +1,12 @@
-/**
- * This file is the cluster part of the client: the status of a node and its cluster, and its members.
- */
-
 import type * as wire from "../generated/types.ts";
 import type { CallResult } from "./calls.ts";
+import { read } from "./calls.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
-import { type CallOptions, present } from "./options.ts";
+import { type CallOptions, defined } from "./options.ts";
 import { ok, type Result } from "./result.ts";
-import type { AnswerOf, Call, Target, Transport } from "./transport.ts";
+import type { Call, Target, Transport } from "./transport.ts";
 
 type AdminOperation = "addMember" | "promoteMember" | "removeMember" | "replaceMember" | "transferLeadership";
-type Outcome<Operation extends AdminOperation> = Promise<Result<AnswerOf<Operation>, ProblemOf<Operation> | ClientError>>;
 
 /** Options of a change of the voters. */
 export type VoterChangeOptions = CallOptions & {
@@ -62,7 +58,7 @@ export type ClusterClient = {
   readonly addLearner: (
     member: { readonly id: string; readonly peerUrl: string; readonly apiUrl: string },
     options?: CallOptions,
-  ) => Outcome<"addMember">;
+  ) => CallResult<"addMember">;
   /**
    * Promotes a learner to voter. Fails with `not_caught_up`, which reports the lag in entries, if the learner is behind.
    *
@@ -72,7 +68,7 @@ export type ClusterClient = {
    * if (!promoted.ok && promoted.error.code === "not_caught_up") console.log(promoted.error.lagEntries, "entries to go");
    * ```
    */
-  readonly promote: (id: string, options?: VoterChangeOptions) => Outcome<"promoteMember">;
+  readonly promote: (id: string, options?: VoterChangeOptions) => CallResult<"promoteMember">;
   /**
    * Removes a member, even one that is down. Its id can never be reused. Fails with `last_voter` for the only voter.
    *
@@ -81,7 +77,7 @@ export type ClusterClient = {
    * await client.cluster.remove("n1");
    * ```
    */
-  readonly remove: (id: string, options?: VoterChangeOptions) => Outcome<"removeMember">;
+  readonly remove: (id: string, options?: VoterChangeOptions) => CallResult<"removeMember">;
   /**
    * Removes the voter `id` and promotes the learner `by`, in one membership change.
    *
@@ -90,7 +86,11 @@ export type ClusterClient = {
    * await client.cluster.replace("n1", { by: "n4" });
    * ```
    */
-  readonly replace: (id: string, replacement: { readonly by: string }, options?: VoterChangeOptions) => Outcome<"replaceMember">;
+  readonly replace: (
+    id: string,
+    replacement: { readonly by: string },
+    options?: VoterChangeOptions,
+  ) => CallResult<"replaceMember">;
   /**
    * Transfers leadership to `to`, or to the voter with the longest log. After `transfer_timed_out`, the leader is unchanged.
    *
@@ -99,7 +99,7 @@ export type ClusterClient = {
    * await client.cluster.transfer({ to: "n2" }); // before n1 is stopped
    * ```
    */
-  readonly transfer: (options?: CallOptions & { readonly to?: string }) => Outcome<"transferLeadership">;
+  readonly transfer: (options?: CallOptions & { readonly to?: string }) => CallResult<"transferLeadership">;
   /**
    * Compacts all revisions before `revision`, even if watchers still need them. Use it for data that must stop being readable.
    * Resolves when compaction has started.
@@ -112,15 +112,14 @@ export type ClusterClient = {
   readonly compact: (revision: number, options?: CallOptions) => CallResult<"compactHistory">;
 };
 
-/** Makes the cluster part of a client. */
 export function createClusterClient(transport: Transport): ClusterClient {
   const { rest } = transport;
   const admin = async <Operation extends AdminOperation>(
     operation: Operation,
     send: Call<Operation>["send"],
     { timeoutMs, signal, isUnsafeToRetry = false }: CallOptions & { readonly isUnsafeToRetry?: boolean },
-  ): Outcome<Operation> => {
-    // A change may take longer than other requests; an early retry would only ask another node to repeat it.
+  ): CallResult<Operation> => {
+    // A membership change can be slow, and an early retry would only duplicate it on another node.
     const attemptTimeoutMs = timeoutMs ?? transport.settings.requestTimeoutMs;
     const reply = await transport.call({ operation, send, mutates: true, timeoutMs, attemptTimeoutMs, signal, isUnsafeToRetry });
     return reply.ok ? ok(reply.value.data) : reply;
@@ -131,17 +130,12 @@ export function createClusterClient(transport: Transport): ClusterClient {
       const reply = await transport.call({ operation: "compactHistory", send, mutates: true, timeoutMs, signal });
       return reply.ok ? ok(reply.value.data) : reply;
     },
-    status: async (options = {}) => {
-      const reply = await transport.call({
+    status: async (options = {}) =>
+      read(transport, options, {
         operation: "getCluster",
         send: (target) => rest.GET("/v1/cluster", { ...target }),
-        mutates: false,
-        timeoutMs: options.timeoutMs,
-        signal: options.signal,
         endpoint: options.endpoint,
-      });
-      return reply.ok ? ok(reply.value.data) : reply;
-    },
+      }),
     storeId: async ({ timeoutMs, signal } = {}) => {
       let storeId = "";
       const send = async (target: Target) => {
@@ -173,7 +167,7 @@ export function createClusterClient(transport: Transport): ClusterClient {
         options,
       ),
     transfer: ({ to, ...options } = {}) =>
-      admin("transferLeadership", (target) => rest.POST("/v1/cluster/transfer", { ...target, body: present({ to }) }), {
+      admin("transferLeadership", (target) => rest.POST("/v1/cluster/transfer", { ...target, body: defined({ to }) }), {
         ...options,
         // Without a target, a second attempt would move the leadership again.
         isUnsafeToRetry: to === undefined,

@@ -1,80 +1,35 @@
-/**
- * This file is the config part of the client: versioned values with compare-and-set.
- */
-
 import type * as wire from "../generated/types.ts";
-import { type OpenOperation, openOperation } from "./batches.ts";
-import { mutate } from "./calls.ts";
-import { type Add, createAdd } from "./counters.ts";
-import type { ClientError, ProblemOf } from "./errors.ts";
-import { createHistory, type ReadHistory } from "./history.ts";
-import { createList } from "./lists.ts";
+import { createHistory, createRollbacks, type Diff, type ReadHistory, type Rollback, type RollbackPrefix } from "./history.ts";
+import {
+  type Add,
+  createAdd,
+  createDeletePrefix,
+  createGetText,
+  createKeys,
+  createResolve,
+  type Delete,
+  type DeletePrefix,
+  type Get,
+  type GetError,
+  type GetText,
+  type List,
+  type Put,
+  type PutError,
+  type Resolve,
+  type TypedEntry,
+} from "./keys.ts";
 import { type AnyValues, type LiveConfig, type LiveOptions, openLive } from "./live.ts";
-import { present, type ReadOptions, type WriteOptions } from "./options.ts";
 import { createPolicies, type PolicyClient } from "./policies.ts";
-import { createDeletePrefix, type DeletePrefix } from "./prefix-delete.ts";
-import { createResolve, type Resolve } from "./references.ts";
-import { ok, type Result } from "./result.ts";
-import { createPast, type Diff, type Rollback, type RollbackPrefix } from "./rollbacks.ts";
+import type { Result } from "./result.ts";
 import { createRollouts, type RolloutClient } from "./rollouts.ts";
 import type { InputOf, InvalidValue, OutputOf, StandardSchema } from "./schema.ts";
 import { type Check, createCheck, createSchemas, type SchemaClient } from "./schemas.ts";
 import { createStaged, type StagedClient } from "./staged.ts";
-import { createGetText, type GetText } from "./stored-text.ts";
-import { createTransact, type Expectation, type Guard, guardQuery, sentExpectation, type Transact } from "./transactions.ts";
+import { createTransact, type Transact } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
-import { createPatch, createUpdate, type Patch, typed } from "./update.ts";
-import { type Body, type ConfigEntry, type ConfigItem, decodeEntry, encodeComment, encodeValue, jsonOf } from "./value.ts";
-
-/** Options of `config.put`. */
-export type PutOptions = WriteOptions & {
-  readonly expect?: Expectation;
-  /** Write only while this hold still has its lock. Otherwise the call fails with `not_holder`. */
-  readonly guard?: Guard;
-  /** The value's content type. Default: `application/json`, or `application/octet-stream` for a Uint8Array. */
-  readonly contentType?: string;
-  /** Delete the key when this lease expires or is revoked. */
-  readonly leaseId?: string;
-  /** A comment for the history, at most 1,024 bytes. */
-  readonly comment?: string;
-  /** When writing a schema, set it even if existing values violate it. See `config.schemas`. */
-  readonly force?: boolean;
-};
-
-/** Options of `config.update`. */
-export type UpdateOptions = Omit<PutOptions, "expect" | "force" | "requestId"> & {
-  /** The maximum number of read-compute-write attempts. Default: 16. */
-  readonly roundsMax?: number;
-};
-
-/** Options of `config.list`. */
-export type ListOptions = ReadOptions & {
-  readonly prefix?: string;
-  /** The maximum number of items in a page. Default: 100. */
-  readonly limit?: number;
-  /** The `cursor` of the previous page. */
-  readonly cursor?: string;
-  readonly keysOnly?: boolean;
-  /** List the keys as of this revision. Default: the latest. */
-  readonly revision?: number;
-};
-
-/**
- * One page of keys. All pages of a list show the store at `revision`. A page can be short or empty even though more follow; only
- * a null `cursor` marks the last page.
- */
-export type ConfigPage = { readonly items: readonly ConfigItem[]; readonly cursor: string | null; readonly revision: number };
-
-/** Options of `config.get`. Set `revision` to read the key as of that revision. */
-export type GetOptions = ReadOptions & { readonly revision?: number };
-
-/** An entry whose value is the output of a schema. */
-export type TypedEntry<Value> = Omit<ConfigEntry, "value"> & { readonly value: Value };
-
-/** The errors of a read. */
-export type GetError = ProblemOf<"getConfig"> | ClientError;
-/** The errors of a write. */
-export type PutError = ProblemOf<"putConfig"> | ClientError;
+import type { UpdateOptions } from "./update.ts";
+import { createPatch, createUpdate, type Patch } from "./update.ts";
+import type { ConfigEntry } from "./value.ts";
 
 /**
  * Versioned values with compare-and-set.
@@ -94,13 +49,7 @@ export type ConfigClient = {
    * else if (pool.error.code === "key_not_found") console.log("there is none");
    * ```
    */
-  readonly get: {
-    <Schema extends StandardSchema>(
-      key: string,
-      options: GetOptions & { readonly schema: Schema },
-    ): Promise<Result<TypedEntry<OutputOf<Schema>>, GetError | InvalidValue>>;
-    (key: string, options?: GetOptions): Promise<Result<ConfigEntry, GetError>>;
-  };
+  readonly get: Get;
   /**
    * Reads a JSON or text value exactly as it was written, without parsing it. For binary values, use `get`.
    *
@@ -124,7 +73,7 @@ export type ConfigClient = {
    * if (!written.ok && written.error.code === "revision_mismatch") console.log("it exists, at", written.error.actual);
    * ```
    */
-  readonly put: (key: string, value: unknown, options?: PutOptions) => Promise<Result<wire.ConfigWritten, PutError>>;
+  readonly put: Put;
   /**
    * Reads a key and replaces each reference, such as `{ $ref: "keyhold:payments/host" }`, with that key's value. All keys are
    * read at one revision. Fails with `reference_broken` if a reference is dangling, cyclic or nested too deeply.
@@ -160,10 +109,7 @@ export type ConfigClient = {
    * if (entry.ok) await client.config.delete("payments/pool", { expect: { revision: entry.value.modRevision } });
    * ```
    */
-  readonly delete: (
-    key: string,
-    options?: WriteOptions & { readonly expect?: Exclude<Expectation, "absent">; readonly guard?: Guard },
-  ) => Promise<Result<wire.ConfigDeleted, ProblemOf<"deleteConfig"> | ClientError>>;
+  readonly delete: Delete;
   /**
    * Deletes all keys that start with `prefix` in one revision, or none. Succeeds with `deleted: 0` if there are none. Fails with
    * `too_large` if there are more than 1,000 keys, 128 KiB of key names or 8 MiB of values. Requires permission to delete the
@@ -186,7 +132,7 @@ export type ConfigClient = {
    * if (page.ok) console.log(page.value.items.map(({ key }) => key), page.value.cursor === null ? "" : "and more");
    * ```
    */
-  readonly list: (options?: ListOptions) => Promise<Result<ConfigPage, ProblemOf<"listConfig"> | ClientError>>;
+  readonly list: List;
   /**
    * Lists one page of a key's retained versions, newest first. Each has its author, time and comment, and the `endRevision` that
    * replaced or deleted it. Use `pagesOf` to read every page.
@@ -323,117 +269,26 @@ export type ConfigClient = {
   };
 };
 
-/** `config.get` without a schema. */
-export type PlainGet = (key: string, options?: GetOptions) => Promise<Result<ConfigEntry, GetError>>;
-
-/** Makes the config part of a client. */
 export function createConfigClient(transport: Transport): ConfigClient {
-  const { rest, settings } = transport;
-
-  const get: PlainGet = async (key, options = {}) => {
-    const query = present({ revision: options.revision, consistency: options.consistency, minRevision: options.minRevision });
-    const reply = await transport.call({
-      operation: "getConfig",
-      send: (target) => rest.GET("/v1/config/{key}", { ...target, params: { path: { key }, query } }),
-      // A read that waits for a revision would hold up the others.
-      together: options.minRevision === undefined ? openOperation({ operation: "getConfig", key, ...query }) : undefined,
-      lane: options.consistency === "stale" ? "stale" : undefined,
-      mutates: false,
-      timeoutMs: options.timeoutMs,
-      signal: options.signal,
-    });
-    return reply.ok ? ok(decodeEntry(reply.value.data)) : reply;
-  };
-
-  const put: ConfigClient["put"] = async (key, value, options = {}) => {
-    const { bytes, contentType } = encodeValue(value, options.contentType, settings.json);
-    const header = present({
-      "Keyhold-Comment": options.comment === undefined ? undefined : encodeComment(options.comment),
-      ...conditionHeaders(options.expect),
-    });
-    const { guard } = options;
-    const query = present({ lease: options.leaseId, force: options.force, ...guardQuery(guard) });
-    return mutate(transport, options, {
-      operation: "putConfig",
-      send: (target) =>
-        rest.PUT("/v1/config/{key}", {
-          ...target,
-          params: { path: { key }, query, header },
-          headers: { ...target.headers, "content-type": contentType },
-          body: bytes,
-          bodySerializer: () => bytes as string,
-        }),
-      together: guard === undefined ? putOperation(key, { bytes, contentType }, options) : undefined,
-      storeId: guard?.storeId,
-    });
-  };
-
-  const remove = createDelete(transport);
+  const keys = createKeys(transport);
   const live = (prefix: string, options: LiveOptions<StandardSchema> = {}) => openLive(transport, prefix, options);
-  const list = createList(transport);
   const check = createCheck(transport);
-  // A function cannot say of itself that its type depends on which options it gets.
-  const typedGet = createGet(get) as ConfigClient["get"];
   return {
-    get: typedGet,
+    ...keys,
     getText: createGetText(transport),
-    put,
     check,
-    schemas: createSchemas({ get: typedGet, put, delete: remove, list, check }),
-    policies: createPolicies(transport, { get: typedGet, put, delete: remove, list }),
-    delete: remove,
+    schemas: createSchemas(keys, check),
+    policies: createPolicies(transport, keys),
     deletePrefix: createDeletePrefix(transport),
-    list,
     resolve: createResolve(transport),
     history: createHistory(transport),
     add: createAdd(transport),
-    ...createPast(transport),
+    ...createRollbacks(transport),
     rollouts: createRollouts(transport),
-    staged: createStaged(transport, { put, delete: remove, list }),
+    staged: createStaged(transport, keys),
     transact: createTransact(transport),
-    update: createUpdate(transport, get, put) as ConfigClient["update"],
-    patch: createPatch(transport, get),
+    update: createUpdate(transport, keys.get, keys.put) as ConfigClient["update"],
+    patch: createPatch(transport, keys.get),
     live: live as ConfigClient["live"],
   };
-}
-
-function createDelete(transport: Transport): ConfigClient["delete"] {
-  return async (key, options = {}) => {
-    const header = conditionHeaders(options.expect);
-    const { guard } = options;
-    const query = guardQuery(guard);
-    const expect = sentExpectation(options.expect);
-    return mutate(transport, options, {
-      operation: "deleteConfig",
-      send: (target) => transport.rest.DELETE("/v1/config/{key}", { ...target, params: { path: { key }, query, header } }),
-      together: guard === undefined ? openOperation({ operation: "deleteConfig", key, ...present({ expect }) }) : undefined,
-      storeId: guard?.storeId,
-    });
-  };
-}
-
-function createGet(get: PlainGet) {
-  return async (key: string, options: GetOptions & { readonly schema?: StandardSchema } = {}) => {
-    const entry = await get(key, options);
-    return options.schema === undefined ? entry : typed(entry, options.schema);
-  };
-}
-
-/** The put as an operation of a batch; undefined when it goes alone. */
-function putOperation(key: string, body: Body, options: PutOptions): OpenOperation | undefined {
-  const json = jsonOf(body);
-  if (json === undefined || options.force === true) return undefined;
-  const { leaseId, comment } = options;
-  const type = body.contentType === "application/json" ? undefined : body.contentType;
-  return openOperation(
-    { operation: "putConfig", key, ...present({ expect: sentExpectation(options.expect), leaseId, comment, contentType: type }) },
-    json,
-  );
-}
-
-function conditionHeaders(expect: Expectation | undefined): { readonly "If-Match"?: string; readonly "If-None-Match"?: "*" } {
-  const sent = sentExpectation(expect);
-  if (sent === undefined) return {};
-  if (sent === "absent") return { "If-None-Match": "*" };
-  return { "If-Match": sent === "exists" ? "*" : `"${sent}"` };
 }

@@ -1,13 +1,10 @@
-/**
- * This file elects leaders. An election is a lock, its leader is the holder, and what others are to know of the leader is the owner; so all that
- * is promised of locks holds for leaders.
- */
+import type { AcquireError, AcquireOptions } from "./acquire.ts";
 import { type CallResult, mutate } from "./calls.ts";
 import { pause } from "./environment.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
 import type { Hold } from "./hold.ts";
-import type { AcquireError, AcquireOptions, LockClient } from "./locks.ts";
-import { present, type ReadOptions, timeMsMax, type WriteOptions } from "./options.ts";
+import type { LockClient } from "./locks.ts";
+import { defined, type ReadOptions, timeMsMax, type WriteOptions } from "./options.ts";
 import { ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
 import { openWatch, type WatchFailure } from "./watch.ts";
@@ -113,8 +110,8 @@ export type ElectionClient = {
   readonly observe: (name: string, options?: { readonly signal?: AbortSignal }) => AsyncIterable<ElectionItem>;
 };
 
-/** What only the caller can mend. */
-const lasting: ReadonlySet<string> = new Set([
+/** Errors that a retry cannot fix. */
+const permanentErrors: ReadonlySet<string> = new Set([
   "aborted",
   "bad_response",
   "invalid_request",
@@ -126,16 +123,16 @@ const lasting: ReadonlySet<string> = new Set([
   "unauthenticated",
 ]);
 
-/** Makes the election part of a client. */
+/** An election is a lock: the holder leads, and its owner is the candidate. So every guarantee of locks applies to leaders. */
 export function createElectionClient(transport: Transport, locks: LockClient): ElectionClient {
   const { environment } = transport.settings;
   return {
-    lead: async (name, asked, work) => {
-      const options = acquireOptionsOf(asked);
+    lead: async (name, leadOptions, work) => {
+      const options = acquireOptionsOf(leadOptions);
       for (let failures = 0; ; ) {
         const led = await locks.using(name, options, work);
-        if (led.ok || lasting.has(led.error.code)) return led;
-        // Lost leadership is no failure to reach the cluster; real failures back off.
+        if (led.ok || permanentErrors.has(led.error.code)) return led;
+        // Losing leadership does not mean that the cluster is unreachable, so it resets the backoff.
         failures = led.error.code === "lock_lost" ? 0 : failures + 1;
         await pause(environment.clock, transport.backoffMs(failures), options.signal, transport.closed);
       }
@@ -161,7 +158,7 @@ export function createElectionClient(transport: Transport, locks: LockClient): E
 }
 
 function acquireOptionsOf({ ttlMs, candidate, signal }: LeadOptions): AcquireOptions {
-  return { ttlMs, waitMs: timeMsMax, ...present({ owner: candidate, signal }) };
+  return { ttlMs, waitMs: timeMsMax, ...defined({ owner: candidate, signal }) };
 }
 
 async function* observe(

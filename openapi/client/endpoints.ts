@@ -1,46 +1,39 @@
-/**
- * This file chooses the endpoint that a client uses. It stays with one as long as that answers, and remembers for a while which ones did not, so
- * that the next one is not a node that is known to be down. Writes go to the leader, once an answer has named it.
- */
 import type { Clock } from "./environment.ts";
 
-/** `refused`: it answered that it cannot serve now. `silent`: it did not answer, or not as a node does. */
-export type EndpointFailure = "refused" | "silent";
+/** `rejected`: the node responded that it cannot serve now. `silent`: no response came, or not from a node. */
+export type EndpointFailure = "rejected" | "silent";
 
-/** The endpoint in use. All reads and watches of a client share one. */
+/**
+ * Endpoint selection. A client's reads and watches stay on one endpoint while it works. Failures are remembered for a while, so
+ * that failover skips nodes that are known to be down.
+ */
 export type Endpoints = {
   readonly current: () => string;
-  /**
-   * Where writes go: to the leader, when it is one of the endpoints and has not just failed, because any other node only passes them on. Else to
-   * the endpoint in use.
-   */
+  /** Returns the leader if it is an endpoint and has not failed recently, which saves a forwarding hop. Otherwise `current`. */
   readonly forWrites: () => string;
-  /** A node answered that clients reach the leader at `url`. */
-  readonly leads: (url: string) => void;
-  /** Forgets that `endpoint` ever failed. */
-  readonly answered: (endpoint: string) => void;
-  /** Remembers the failure, and changes to the best endpoint, unless another call has already left `endpoint`. */
-  readonly leave: (endpoint: string, how: EndpointFailure) => void;
+  /** Records the leader's URL from a response. */
+  readonly setLeader: (url: string) => void;
+  /** Clears the endpoint's failure. */
+  readonly markHealthy: (endpoint: string) => void;
+  /** Records a failure and fails over, unless another call has already left `endpoint`. */
+  readonly markFailed: (endpoint: string, how: EndpointFailure) => void;
 };
 
-/** Milliseconds after which a failure says nothing any more. */
+/** How long a failure is remembered. */
 const rememberedMs = 60_000;
 /**
- * When all have failed, one that refused is asked again at once: during an election all do, and one of them will lead. An attempt at one that is
- * silent may cost seconds, so it waits for so many milliseconds behind them.
+ * When every endpoint has failed, one that rejected is retried first: during an election all do, and one of them will lead. An
+ * attempt on a silent endpoint can cost seconds, so it is ranked this much later.
  */
-const delayMs = { refused: 0, silent: 5_000 } as const satisfies Record<EndpointFailure, number>;
+const delayMs = { rejected: 0, silent: 5_000 } as const satisfies Record<EndpointFailure, number>;
 
 /**
- * Milliseconds for which writes avoid a leader that failed: another node may know a newer one. One that is silent may still lead, out of reach of
- * this client only, and each attempt at it costs seconds; the other nodes pass writes on to it.
+ * How long writes avoid a leader that failed, since another node may know a newer one. A silent leader may be unreachable only
+ * from this client. Each attempt on it costs seconds, and the other nodes can forward writes to it.
  */
-const leaderAvoidedMs = { refused: 5_000, silent: rememberedMs } as const satisfies Record<EndpointFailure, number>;
+const leaderAvoidedMs = { rejected: 5_000, silent: rememberedMs } as const satisfies Record<EndpointFailure, number>;
 
-/**
- * Makes the choice. It starts at a random endpoint, and goes on to a random one of those that have not failed, so that many clients spread
- * over the nodes.
- */
+/** The first endpoint and each failover target are chosen at random, so that clients spread over the nodes. */
 export function createEndpoints(
   urls: readonly string[],
   { clock, random }: { readonly clock: Pick<Clock, "monotonicMs">; readonly random: () => number },
@@ -52,15 +45,15 @@ export function createEndpoints(
 
   const next = (): string => {
     const nowMs = clock.monotonicMs();
-    const place = urls.indexOf(current);
-    const inTurn = [...urls.slice(place + 1), ...urls.slice(0, place + 1)];
+    const index = urls.indexOf(current);
+    const rotation = [...urls.slice(index + 1), ...urls.slice(0, index + 1)];
     const dueMs = (url: string) => {
       const failure = failures.get(url);
       return failure === undefined || nowMs - failure.atMs > rememberedMs ? undefined : failure.atMs + delayMs[failure.how];
     };
-    const sound = inTurn.filter((url) => dueMs(url) === undefined);
-    if (sound.length > 0) return oneOf(sound);
-    return inTurn.reduce((best, url) => ((dueMs(url) ?? 0) < (dueMs(best) ?? 0) ? url : best));
+    const healthy = rotation.filter((url) => dueMs(url) === undefined);
+    if (healthy.length > 0) return oneOf(healthy);
+    return rotation.reduce((best, url) => ((dueMs(url) ?? 0) < (dueMs(best) ?? 0) ? url : best));
   };
 
   return {
@@ -70,11 +63,11 @@ export function createEndpoints(
       const failure = failures.get(leader);
       return failure !== undefined && clock.monotonicMs() - failure.atMs < leaderAvoidedMs[failure.how] ? current : leader;
     },
-    leads(url) {
+    setLeader(url) {
       leader = urls.find((one) => url === one || url === `${one}/`);
     },
-    answered: (endpoint) => void failures.delete(endpoint),
-    leave: (endpoint, how) => {
+    markHealthy: (endpoint) => void failures.delete(endpoint),
+    markFailed: (endpoint, how) => {
       failures.set(endpoint, { atMs: clock.monotonicMs(), how });
       if (current === endpoint) current = next();
     },

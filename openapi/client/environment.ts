@@ -1,7 +1,3 @@
-/**
- * This file declares what the client uses of its surroundings, so that a test can replace it: a clock with timers,
- * randomness, fetch, the sockets of watches. It also holds the two ways of waiting that the package uses.
- */
 import type { WatchSocket, WatchSocketOptions } from "./watch-socket.ts";
 
 /** Two clocks in milliseconds, and timers. `setTimer` returns a function that cancels the timer. */
@@ -33,7 +29,6 @@ export type Environment = {
   readonly owner?: () => string | undefined;
 };
 
-/** The surroundings of a Node process or a browser page. */
 export const hostEnvironment: Environment = {
   clock: {
     monotonicMs: () => performance.now(),
@@ -51,7 +46,7 @@ export const hostEnvironment: Environment = {
   warn: (message) => console.warn(`keyhold: ${message}`),
 };
 
-/** A UUID from random bytes: browsers have randomUUID in secure contexts only, not on plain HTTP pages. */
+/** Browsers offer `randomUUID` only in secure contexts, not on plain HTTP pages. */
 function newRequestId(): string {
   if (typeof crypto.randomUUID === "function") return crypto.randomUUID();
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -86,15 +81,14 @@ function wallTimeOf(clock: Clock): number {
   return clock.wallTimeMs?.() ?? Date.now();
 }
 
-/** The present moment of `clock`. */
 export function momentOf(clock: Clock): Moment {
   return { monotonicMs: clock.monotonicMs(), wallTimeMs: wallTimeOf(clock) };
 }
 
 /**
- * The milliseconds since `moment` on the clock that counted more of them: the monotonic one may have stood still in a suspend,
- * the wall clock may have been set back. So it is never less than the monotonic clock says; a wall clock that was set forward
- * makes it more than has passed. A suspend during which the wall clock was set back is not noticed.
+ * Returns the time since `moment` on whichever clock advanced more: the monotonic clock may stop during a suspend, and the wall
+ * clock may be set back. A forward jump of the wall clock overestimates. A suspend during which the wall clock was set back goes
+ * unnoticed.
  */
 export function elapsedMs(clock: Clock, moment: Moment): number {
   return Math.max(clock.monotonicMs() - moment.monotonicMs, wallTimeOf(clock) - moment.wallTimeMs);
@@ -103,8 +97,8 @@ export function elapsedMs(clock: Clock, moment: Moment): number {
 const fanOuts = new WeakMap<AbortSignal, Set<() => void>>();
 
 /**
- * Calls `callback` when `signal` is aborted; at once if it is. Returns a function that undoes this. A signal has one listener however many
- * callbacks there are: Node.js warns about the eleventh, and a busy client has hundreds of calls under one signal.
+ * Calls `callback` when `signal` aborts, or at once if it already has. Returns a function that unsubscribes. All callbacks share
+ * one listener, because Node.js warns about the eleventh and a busy client has hundreds of calls on one signal.
  */
 export function onAbort(signal: AbortSignal, callback: () => void): () => void {
   if (signal.aborted) {
@@ -112,7 +106,7 @@ export function onAbort(signal: AbortSignal, callback: () => void): () => void {
     return () => {};
   }
   const callbacks = fanOuts.get(signal) ?? listenOnce(signal);
-  // Wrapped, so that the same function given twice is called twice.
+  // Wrapped, so that a function that is added twice is called twice.
   const entry = () => callback();
   callbacks.add(entry);
   return () => callbacks.delete(entry);
@@ -131,7 +125,7 @@ function listenOnce(signal: AbortSignal): Set<() => void> {
   return callbacks;
 }
 
-/** Resolves after `delayMs`, or as soon as one of `signals` is aborted; check them to know which. */
+/** Resolves after `delayMs`, or as soon as one of `signals` aborts. */
 export function pause(clock: Clock, delayMs: number, ...signals: readonly (AbortSignal | undefined)[]): Promise<void> {
   return new Promise((resolve) => {
     const given = signals.filter((signal) => signal !== undefined);
@@ -147,8 +141,8 @@ export function pause(clock: Clock, delayMs: number, ...signals: readonly (Abort
 }
 
 /**
- * A controller that is aborted with any of `signals`. `unlink` must be called when it is no longer needed: the signals may
- * live as long as the program (and AbortSignal.any is known to leak on them in Node 20).
+ * Returns a controller that aborts with any of `signals`. Call `unlink` when done, because the signals may live as long as the
+ * program. `AbortSignal.any` leaks on such signals in Node.js 20.
  */
 export function linkedController(signals: readonly (AbortSignal | undefined)[]): {
   readonly controller: AbortController;

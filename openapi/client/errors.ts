@@ -1,7 +1,3 @@
-/**
- * This file is the one table of error codes: those of the API and those that only a client can detect, each with whether
- * the client repeats the request by itself, and its meaning.
- */
 import type * as wire from "../generated/types.ts";
 import type { InvalidValue } from "./schema.ts";
 
@@ -136,21 +132,20 @@ export const errorTable = Object.fromEntries(
   Object.entries(rows).map(([code, row]) => [code, { ...row, repeats: row.retryable }]),
 ) as ErrorTable;
 
-/** Whether the client repeats requests that were answered with `code`. */
-export function repeats(code: string): boolean {
+export function isRetryable(code: string): boolean {
   return Object.hasOwn(errorTable, code) && errorTable[code as KeyholdErrorCode].retryable;
 }
 
 /**
- * Whether a response is a gateway's temporary failure. The request may have reached a node all the same. Gateways send JSON with
- * a `code` too, so only the problem's `type` identifies a node.
+ * Whether a response is a gateway's temporary failure. The request may still have reached a node. Gateways send JSON with a
+ * `code` too, so only the problem's `type` identifies a node.
  */
 export function isGatewayFailure(status: number, body: unknown): boolean {
   const { type } = (body ?? {}) as { readonly type?: unknown };
   return (status === 408 || status === 429 || status >= 500) && !String(type).startsWith("urn:keyhold:problem:");
 }
 
-/** The problem `outcome_unknown`, made by the client when a request that may have been carried out got no answer. */
+/** The client's own `outcome_unknown`, for a request that may have been executed but got no response. */
 export function outcomeUnknown(detail: string): wire.OutcomeUnknownProblem {
   return {
     type: "urn:keyhold:problem:outcome_unknown",
@@ -161,7 +156,7 @@ export function outcomeUnknown(detail: string): wire.OutcomeUnknownProblem {
   };
 }
 
-/** The problem `store_changed`, made by the client when a node of another store answers, or would take what is named for its own. */
+/** The client's own `store_changed`, for a response from a different store. */
 export function storeChanged(): wire.StoreChangedProblem {
   return {
     type: "urn:keyhold:problem:store_changed",
@@ -172,7 +167,7 @@ export function storeChanged(): wire.StoreChangedProblem {
   };
 }
 
-/** The problem `invalid_request`, made by the client for arguments that no request can say. */
+/** The client's own `invalid_request`, for arguments that cannot be encoded in a request. */
 export function invalidRequest(detail: string): wire.InvalidRequestProblem {
   const type = "urn:keyhold:problem:invalid_request";
   return { type, title: "Invalid request", status: 400, code: "invalid_request", detail };

@@ -1,11 +1,8 @@
-/**
- * This file keeps groups: which processes are there now. A member is a held lock below the name of the group, and what others are to know of it is
- * the owner of that lock; so a name is taken once, and a member that died is gone with its TTL.
- */
+import type { AcquireError } from "./acquire.ts";
 import type { ElectionClient, LeadOptions } from "./elections.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
 import type { Hold } from "./hold.ts";
-import type { AcquireError, LockClient } from "./locks.ts";
+import type { LockClient } from "./locks.ts";
 import type { ReadOptions } from "./options.ts";
 import { pagesOf } from "./pages.ts";
 import { ok, type Result } from "./result.ts";
@@ -79,7 +76,7 @@ export type GroupClient = {
   readonly observe: (group: string, options?: { readonly signal?: AbortSignal }) => AsyncIterable<GroupItem>;
 };
 
-/** Makes the group part of a client. */
+/** A member is a held lock under the group's prefix, so its name is unique and it expires with its TTL. */
 export function createGroupClient(transport: Transport, locks: LockClient, elections: ElectionClient): GroupClient {
   return {
     join: (group, { member, about, ...options }, work) =>
@@ -125,7 +122,7 @@ async function* observe(
 
 type Holder = { readonly owner: string | null; readonly fence: number };
 
-/** None where somebody only waits for the name. */
+/** A lock that has only waiters yields no member. */
 function membersIn(prefix: string, { name, holders }: { readonly name: string; readonly holders: readonly Holder[] }) {
   return holders.slice(0, 1).map((holder) => memberOf(prefix, name, holder));
 }

@@ -1,9 +1,10 @@
-/**
- * This file reads the versions that a key had.
- */
+import type { CallResult } from "./calls.ts";
+import { mutate, queryOf, read } from "./calls.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
-import { present, type ReadOptions } from "./options.ts";
-import { ok, type Result } from "./result.ts";
+import { defined, type ReadOptions, type WriteOptions } from "./options.ts";
+import type { Result } from "./result.ts";
+import { ok } from "./result.ts";
+import { type Expectation, encodeExpectation } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
 import { type ConfigEntry, decodeEntry } from "./value.ts";
 
@@ -31,11 +32,10 @@ export type ReadHistory = (
   options?: HistoryOptions,
 ) => Promise<Result<HistoryPage, ProblemOf<"getConfigHistory"> | ClientError>>;
 
-/** Makes `config.history`. */
 export function createHistory(transport: Transport): ReadHistory {
   return async (key, options = {}) => {
     const { timeoutMs, signal, ...query } = options;
-    const params = { path: { key }, query: present(query) };
+    const params = { path: { key }, query: defined(query) };
     const reply = await transport.call({
       operation: "getConfigHistory",
       send: (target) => transport.rest.GET("/v1/history/{key}", { ...target, params }),
@@ -46,5 +46,67 @@ export function createHistory(transport: Transport): ReadHistory {
     if (!reply.ok) return reply;
     const { items, ...page } = reply.value.data;
     return ok({ ...page, items: items.map(({ endRevision, ...entry }) => ({ ...decodeEntry(entry), endRevision })) });
+  };
+}
+
+/** Options of `config.rollback` and `config.rollbackPrefix`. */
+export type RollbackOptions = WriteOptions & {
+  readonly toRevision: number;
+  /** A comment for the history. The default comment names the revision. */
+  readonly comment?: string;
+};
+
+/** The signature of `config.diff`. */
+export type Diff = (
+  key: string,
+  options: ReadOptions & { readonly from: number; readonly to?: number },
+) => CallResult<"diffConfig">;
+/** The signature of `config.rollback`. */
+export type Rollback = (
+  key: string,
+  options: RollbackOptions & { readonly expect?: Expectation },
+) => CallResult<"rollbackConfig">;
+/**
+ * The signature of `config.rollbackPrefix`. Pass the `fromRevision` of a dry run to apply exactly that plan or nothing. A
+ * `requestId` requires `fromRevision`.
+ */
+export type RollbackPrefix = (
+  prefix: string,
+  options: RollbackOptions & { readonly dryRun?: boolean; readonly fromRevision?: number },
+) => CallResult<"rollbackPrefix">;
+
+export function createRollbacks(transport: Transport): { diff: Diff; rollback: Rollback; rollbackPrefix: RollbackPrefix } {
+  const { rest } = transport;
+  return {
+    diff: async (key, options) =>
+      read(transport, options, {
+        operation: "diffConfig",
+        send: (target) => rest.GET("/v1/diff/{key}", { ...target, params: { path: { key }, query: queryOf(options) } }),
+      }),
+    rollback: (key, { toRevision, comment, expect, ...options }) => {
+      const body = { toRevision, ...defined({ comment, expect: encodeExpectation(expect) }) };
+      return mutate(transport, options, {
+        operation: "rollbackConfig",
+        send: (target) => rest.POST("/v1/rollback/{key}", { ...target, params: { path: { key } }, body }),
+      });
+    },
+    rollbackPrefix: async (prefix, { toRevision, fromRevision, comment, dryRun = false, ...options }) => {
+      const request = { prefix, toRevision, ...defined({ comment, fromRevision }) };
+      // With both revisions fixed, every retry is the same transaction.
+      const execute = (body: typeof request) =>
+        mutate(transport, options, {
+          operation: "rollbackPrefix",
+          send: (target) => rest.POST("/v1/rollback", { ...target, body }),
+        });
+      if (!dryRun && (fromRevision !== undefined || options.requestId !== undefined)) return execute(request);
+      const plan = await transport.call({
+        ...options,
+        operation: "rollbackPrefix",
+        send: (target) => rest.POST("/v1/rollback", { ...target, body: { ...request, dryRun: true } }),
+        mutates: false,
+      });
+      if (!plan.ok) return plan;
+      return dryRun ? ok(plan.value.data) : execute({ ...request, fromRevision: plan.value.data.fromRevision });
+    },
   };
 }

@@ -1,18 +1,12 @@
-/**
- * This file is one held lock: it renews its lease at a third of the TTL, and its signal is aborted before the cluster can give
- * the lock to somebody else. The deadline counts from the moment the last acknowledged renewal was *sent*, so a slow network
- * only makes it earlier. It is the earlier one of two: on the monotonic clock, which may stand still in a suspend, and on
- * the wall clock. A wall clock that is set back therefore never extends a hold; one that is set forward may end it early.
- */
 import type * as wire from "../generated/types.ts";
-import { openOperation } from "./batches.ts";
+import { encodeOperation } from "./batches.ts";
 import { elapsedMs, type Moment, onAbort } from "./environment.ts";
 import { type ClientError, type LockLost, LockLostError, type ProblemOf } from "./errors.ts";
+import type { IdempotencyKey } from "./idempotency.ts";
 import { renewLease } from "./leases.ts";
 import { Listeners } from "./listeners.ts";
 import { verifyFence } from "./lock-request.ts";
 import type { CallOptions } from "./options.ts";
-import type { RequestName } from "./request-name.ts";
 import { err, ok, type Result } from "./result.ts";
 import { type Transport, tracked } from "./transport.ts";
 import { read, unsupportedOption } from "./unknown-options.ts";
@@ -21,23 +15,20 @@ import { read, unsupportedOption } from "./unknown-options.ts";
 export type ReleaseError = ProblemOf<"releaseLock"> | ClientError;
 
 /**
- * Milliseconds by which a hold ends before its lease may: a tenth of the TTL, but half a second where that is no more than a
- * quarter. It covers late timers, and clocks that run at different rates (some hundred ppm).
+ * How long before its lease a hold expires: a tenth of the TTL, or half a second if that is at most a quarter. The margin covers
+ * late timers and clock drift of a few hundred ppm.
  */
-export function marginMs(ttlMs: number): number {
+export function safetyMarginMs(ttlMs: number): number {
   return Math.max(ttlMs / 10, Math.min(500, ttlMs / 4));
 }
 
-/** Milliseconds that one node may take to renew a lease: one that hangs must not use up the time in which another could. */
+/** The timeout of one renewal attempt. A hanging node must leave enough time to try another. */
 export function renewalAttemptMs(ttlMs: number, attemptTimeoutMs: number): number {
   return Math.min(attemptTimeoutMs, Math.max(150, ttlMs / 6));
 }
 
-/**
- * Milliseconds between two checks of the clocks: timers stand still during a suspend, so the signal may be aborted this much
- * after it.
- */
-const lookEveryMs = 1_000;
+/** Timers stop during a suspend, so the clocks are polled. The signal aborts at most this long after the machine resumes. */
+const clockCheckIntervalMs = 1_000;
 
 /**
  * The state of a hold. `held`: the lease is being renewed in time. `jeopardy`: no renewal was acknowledged for half of the TTL,
@@ -55,11 +46,10 @@ export type HoldToken = {
   readonly ttlMs: number;
 };
 
-/** What a grant says about a hold. */
-export type HoldFacts = HoldToken & {
-  /** The lease's TTL counts from this moment or a later one. */
+export type HoldInit = HoldToken & {
+  /** The lease's TTL started at this moment or later. */
   readonly aliveAt: Moment;
-  /** Milliseconds after which it is not renewed any more; default never. */
+  /** Stop renewing after this many milliseconds. Default: never. */
   readonly renewForMs?: number | undefined;
 };
 
@@ -89,33 +79,35 @@ export class Hold {
   readonly #transport: Transport;
   readonly #ended = new AbortController();
   #unlinkClosed = () => {};
-  /** One name for all attempts to release, so that a repeat after a lost answer is not answered `not_holder`. */
-  readonly #releaseName: RequestName;
-  /** When the grant or the last acknowledged renewal was sent. */
+  /** Shared by all release attempts, so that a retry after a lost response does not get `not_holder`. */
+  readonly #releaseKey: IdempotencyKey;
+  /**
+   * When the acquire or the last acknowledged renewal was *sent*. The deadline counts from here, so a slow network only makes it
+   * earlier, and the signal aborts before the cluster can grant the lock again.
+   */
   #aliveAt: Moment;
-  /** Monotonic. */
   readonly #renewsUntilMs: number;
   readonly #states: Listeners<HoldState>;
-  readonly #asks: Listeners<wire.ReleaseAsked>;
-  #asked: wire.ReleaseAsked | undefined;
+  readonly #releaseRequests: Listeners<wire.ReleaseAsked>;
+  #lastReleaseRequest: wire.ReleaseAsked | undefined;
   #state: HoldState = "held";
   #cancelRenewal = () => {};
   #cancelDeadline = () => {};
   #released: Promise<Result<wire.LockReleased, ReleaseError>> | undefined;
 
   /** Internal. Use `locks.acquire` to get a hold. */
-  constructor(transport: Transport, facts: HoldFacts) {
-    this.name = facts.name;
-    this.fence = facts.fence;
-    this.storeId = facts.storeId;
-    this.leaseId = facts.leaseId;
-    this.ttlMs = facts.ttlMs;
+  constructor(transport: Transport, init: HoldInit) {
+    this.name = init.name;
+    this.fence = init.fence;
+    this.storeId = init.storeId;
+    this.leaseId = init.leaseId;
+    this.ttlMs = init.ttlMs;
     this.#transport = transport;
-    this.#releaseName = transport.nameRequest();
-    this.#aliveAt = facts.aliveAt;
-    this.#renewsUntilMs = facts.aliveAt.monotonicMs + (facts.renewForMs ?? Number.POSITIVE_INFINITY);
+    this.#releaseKey = transport.newIdempotencyKey();
+    this.#aliveAt = init.aliveAt;
+    this.#renewsUntilMs = init.aliveAt.monotonicMs + (init.renewForMs ?? Number.POSITIVE_INFINITY);
     this.#states = new Listeners(transport.settings.environment.clock);
-    this.#asks = new Listeners(transport.settings.environment.clock);
+    this.#releaseRequests = new Listeners(transport.settings.environment.clock);
     this.#unlinkClosed = onAbort(transport.closed, () => {
       this.#end("expired", "the client was closed, so the hold is no longer renewed");
     });
@@ -149,7 +141,7 @@ export class Hold {
 
   /** The hold's current state. It is accurate when read, even right after a suspend. */
   get state(): HoldState {
-    this.#look();
+    this.#updateState();
     return this.#state;
   }
 
@@ -186,7 +178,7 @@ export class Hold {
    * ```
    */
   onReleaseAsked(listener: (asked: wire.ReleaseAsked) => void): () => void {
-    return this.#asks.add(listener);
+    return this.#releaseRequests.add(listener);
   }
 
   /**
@@ -212,7 +204,7 @@ export class Hold {
       return err({ code: "lock_lost", reason: isLost ? reason : "notHolder", detail: String(signal.reason?.message), fence });
     }
     const detail = "the hold was handed over; the process that resumed it must release it";
-    // Before the end: a listener may release what has ended.
+    // Set first, because an abort listener may call `release`.
     this.#released = Promise.resolve(err({ code: "aborted", detail }));
     this.#end("handedOver", "the hold was handed over");
     return ok({ name, fence, storeId, leaseId, ttlMs });
@@ -270,9 +262,9 @@ export class Hold {
           params: { path: { name: this.name } },
           body: { leaseId: this.leaseId, fence: this.fence },
         }),
-      together: openOperation({ operation: "releaseLock", name: this.name, leaseId: this.leaseId, fence: this.fence }),
+      batched: encodeOperation({ operation: "releaseLock", name: this.name, leaseId: this.leaseId, fence: this.fence }),
       mutates: true,
-      name: this.#releaseName,
+      idempotencyKey: this.#releaseKey,
       isCleanup: true,
       // In another store the same fence may belong to another holder.
       storeId: this.storeId,
@@ -280,7 +272,7 @@ export class Hold {
       signal: options.signal,
     });
     if (reply.ok) return ok(reply.value.data);
-    // Only an answer about the hold is final; after a failed call the next one tries again.
+    // Only a response about the hold is final. After any other failure, the next call tries again.
     if (reply.error.code !== "not_holder" && reply.error.code !== "store_changed") this.#released = undefined;
     return reply;
   }
@@ -291,7 +283,7 @@ export class Hold {
   }
 
   #schedule(): void {
-    this.#look();
+    this.#updateState();
     if (this.#ended.signal.aborted) return;
     this.#armDeadline();
     this.#scheduleRenewal(this.ttlMs / 3 - elapsedMs(this.#transport.settings.environment.clock, this.#aliveAt));
@@ -311,7 +303,7 @@ export class Hold {
     const { settings } = this.#transport;
     if (settings.environment.clock.monotonicMs() >= this.#renewsUntilMs) return;
     const reply = await renewLease(this.#transport, this.leaseId, {
-      // It may run out between the look above and this line.
+      // The time may have run out since the check above.
       timeoutMs: Math.max(0, this.#leftMs()),
       attemptTimeoutMs: renewalAttemptMs(this.ttlMs, settings.attemptTimeoutMs),
       signal: this.#ended.signal,
@@ -323,7 +315,7 @@ export class Hold {
     if (reply.ok) {
       this.#aliveAt = reply.value.sentAt;
       this.#schedule();
-      this.#noteAsked(reply.value.data.releaseAsked);
+      this.#onReleaseRequest(reply.value.data.releaseAsked);
     } else if (reply.error.code === "lease_not_found") {
       this.#end("leaseGone", `lease ${this.leaseId} expired or was revoked`);
     } else if (reply.error.code === "store_changed") {
@@ -333,36 +325,41 @@ export class Hold {
     }
   }
 
-  /** Each renewal names the last time. Later fences on this lease are of locks that were acquired together with this one. */
-  #noteAsked(asked: wire.ReleaseAsked | undefined): void {
-    if (asked === undefined || asked.fence < this.fence || asked.revision === this.#asked?.revision) return;
-    this.#asked = asked;
-    this.#asks.tell(asked);
+  /**
+   * Every renewal reports the latest request again. Higher fences on this lease belong to locks acquired together with this one.
+   */
+  #onReleaseRequest(asked: wire.ReleaseAsked | undefined): void {
+    if (asked === undefined || asked.fence < this.fence || asked.revision === this.#lastReleaseRequest?.revision) return;
+    this.#lastReleaseRequest = asked;
+    this.#releaseRequests.emit(asked);
   }
 
   #checkDeadline(): void {
     if (this.#leftMs() <= 0) this.#end("expired", "no lease renewal was acknowledged in time");
   }
 
-  #look(): void {
+  #updateState(): void {
     this.#checkDeadline();
-    if (!this.#ended.signal.aborted) this.#setState(this.#calmMs() > 0 ? "held" : "jeopardy");
+    if (!this.#ended.signal.aborted) this.#setState(this.#untilJeopardyMs() > 0 ? "held" : "jeopardy");
   }
 
   #setState(state: HoldState): void {
     if (this.#state === state) return;
     this.#state = state;
-    this.#states.tell(state);
+    this.#states.emit(state);
   }
 
   #armDeadline(): void {
     const { clock } = this.#transport.settings.environment;
-    const calmMs = this.#calmMs();
+    const untilJeopardyMs = this.#untilJeopardyMs();
     this.#cancelDeadline();
-    this.#cancelDeadline = clock.setTimer(Math.min(calmMs > 0 ? calmMs : this.#leftMs(), lookEveryMs), () => {
-      this.#look();
-      if (!this.#ended.signal.aborted) this.#armDeadline();
-    });
+    this.#cancelDeadline = clock.setTimer(
+      Math.min(untilJeopardyMs > 0 ? untilJeopardyMs : this.#leftMs(), clockCheckIntervalMs),
+      () => {
+        this.#updateState();
+        if (!this.#ended.signal.aborted) this.#armDeadline();
+      },
+    );
   }
 
   #end(reason: LockLostError["reason"], detail: string): void {
@@ -370,18 +367,17 @@ export class Hold {
     this.#cancelRenewal();
     this.#cancelDeadline();
     this.#unlinkClosed();
-    // Before the signal, whose listeners may ask for it.
+    // Set first, because abort listeners may read the state.
     this.#state = reason === "released" || reason === "handedOver" ? "released" : "lost";
     this.#ended.abort(new LockLostError(reason, detail));
-    this.#states.tell(this.#state);
+    this.#states.emit(this.#state);
   }
 
-  /** Milliseconds until the missing renewal is a reason to worry. */
-  #calmMs(): number {
+  #untilJeopardyMs(): number {
     return this.ttlMs / 2 - elapsedMs(this.#transport.settings.environment.clock, this.#aliveAt);
   }
 
   #leftMs(): number {
-    return this.ttlMs - marginMs(this.ttlMs) - elapsedMs(this.#transport.settings.environment.clock, this.#aliveAt);
+    return this.ttlMs - safetyMarginMs(this.ttlMs) - elapsedMs(this.#transport.settings.environment.clock, this.#aliveAt);
   }
 }

@@ -1,11 +1,7 @@
-/**
- * This file tells the caller what the client does, for logs, metrics and traces. It knows no library for them: a hook is a function.
- */
 import type { operations } from "../generated/types.ts";
+import type { Environment } from "./environment.ts";
 import type { KeyholdErrorCode } from "./errors.ts";
-import { contained } from "./listeners.ts";
-import type { Settings } from "./options.ts";
-import type { Call, Transport } from "./transport.ts";
+import { callSafely } from "./listeners.ts";
 
 /** An `operationId` from the OpenAPI spec, such as `putConfig`. */
 export type OperationName = keyof operations;
@@ -55,40 +51,10 @@ export type ClientHooks = {
 };
 
 /** Calls the `retry` hook, and its deprecated alias. */
-export function reportRetry({ environment: { clock }, hooks }: Settings, event: RetryEvent): void {
-  contained(clock, () => hooks.retry?.(event));
-  contained(clock, () => hooks.setback?.(event));
-}
-
-/** `call` with the hooks around it. */
-export function withHooks(call: Transport["call"], settings: Settings): Transport["call"] {
-  const { hooks } = settings;
-  const { clock } = settings.environment;
-  if (hooks.call === undefined && hooks.retry === undefined && hooks.setback === undefined) return call;
-  return async <Operation extends OperationName>(request: Call<Operation>) => {
-    const { operation } = request;
-    const beganMs = clock.monotonicMs();
-    const onEnd = contained(clock, () => hooks.call?.({ operation }));
-    let retries = 0;
-    const end = (code: KeyholdErrorCode | null, detail: string | null) =>
-      contained(clock, () => onEnd?.({ code, detail, durationMs: clock.monotonicMs() - beganMs, retries, setbacks: retries }));
-    const failed = (endpoint: string, detail: string) => {
-      retries += 1;
-      reportRetry(settings, { operation, endpoint, detail });
-    };
-    try {
-      const result = await call({ ...request, failed });
-      if (result.ok) end(null, null);
-      else {
-        // The compiler does not know yet which operation it is, and every problem has both.
-        const { code, detail } = result.error as { readonly code: KeyholdErrorCode; readonly detail: string };
-        end(code, detail);
-      }
-      return result;
-    } catch (error) {
-      // A mistake of the caller, such as a timeoutMs that is no number.
-      end("invalid_request", String(error));
-      throw error;
-    }
-  };
+export function reportRetry(
+  { environment: { clock }, hooks }: { readonly environment: Environment; readonly hooks: ClientHooks },
+  event: RetryEvent,
+): void {
+  callSafely(clock, () => hooks.retry?.(event));
+  callSafely(clock, () => hooks.setback?.(event));
 }

@@ -1,11 +1,10 @@
 /**
- * This file sends requests in the cheapest way that the host has. In Node.js that is its own HTTP client: there `fetch`, with the objects that
- * it takes and gives, costs some four times as much processor time for a small request. Browsers have `fetch` alone.
+ * In Node.js, requests use `node:http`, because `fetch` costs about four times as much CPU time for a small request.
+ * `PlainRequest` and `PlainResponse` stand in for the fetch classes, without their streams and copies.
  */
 import type { Agent, IncomingMessage } from "node:http";
 import type { JsonForm } from "./value.ts";
 
-/** What is sent: the parts of a Request that are used here, without its streams and copies. */
 class PlainRequest {
   readonly url: string;
   readonly method: string;
@@ -13,7 +12,7 @@ class PlainRequest {
   readonly body: string | Uint8Array | null;
   readonly signal: AbortSignal | null;
 
-  /** As openapi-fetch calls it: the headers are Headers. This package sends texts and bytes only. */
+  /** openapi-fetch always passes a Headers object, and this package sends only strings and bytes. */
   constructor(url: string, init: { method: string; headers: Headers; body?: string | Uint8Array; signal?: AbortSignal }) {
     this.url = url;
     this.method = init.method;
@@ -23,24 +22,23 @@ class PlainRequest {
   }
 }
 
-/** How the requests of a client are made, and sent. */
 export type Http = { readonly Request: typeof Request; readonly fetch: (request: Request) => Promise<Response> };
 
-/** Whom a client trusts, and what it shows to nodes that ask for a certificate; all in PEM. */
+/** The trusted CA, and the client certificate and key for mutual TLS, in PEM. */
 export type ClientTls = { readonly ca?: string; readonly cert?: string; readonly key?: string };
 
-/** The way of the host, or `own`, which is given whole requests. Throws TypeError for `tls` in a browser, which has certificates of its own. */
+/** Returns the host's HTTP client, or wraps the caller's `fetch`. Throws TypeError for `tls` in a browser. */
 export function httpOf(own: ((request: Request) => Promise<Response>) | undefined, tls?: ClientTls): Http {
   if (own !== undefined) return { Request: globalThis.Request, fetch: own };
   if (tls !== undefined && globalThis.process?.getBuiltinModule === undefined) {
     throw new TypeError("ca, cert and key are for Node.js; a browser has certificates of its own");
   }
-  // What stands for a request and an answer here has all that openapi-fetch and this package use of them.
+  // The stand-ins have every member that openapi-fetch and this package use.
   return { Request: PlainRequest, fetch: tls === undefined ? hostFetch : fetchWith(tls) } as unknown as Http;
 }
 
-/** `http` whose answers are read by `json`. */
-export function httpReading(json: JsonForm, http: Http): Http {
+/** Wraps `http` to parse responses with `json`. */
+export function withJsonParser(json: JsonForm, http: Http): Http {
   if (json === JSON) return http;
   const fetch = async (request: Request): Promise<PlainResponse> => {
     const response = await http.fetch(request);
@@ -53,34 +51,33 @@ export function httpReading(json: JsonForm, http: Http): Http {
   return { ...http, fetch: fetch as unknown as Http["fetch"] };
 }
 
-/** What is read of an answer. */
 type PlainResponse = Pick<Response, "ok" | "status" | "text" | "json"> & { readonly headers: Pick<Headers, "get"> };
 
 type Client = ReturnType<typeof clientOf>;
 
-/** Sends a request, and settles with the whole answer. Rejects as `fetch` does; redirects are answers. */
+/** Resolves with the complete response, and rejects as `fetch` does. Redirects are not followed. */
 type HostFetch = (request: PlainRequest) => Promise<PlainResponse>;
 
 function fetchWith(tls: ClientTls): HostFetch {
-  /** Each is made with the first request that needs it: what TLS brings along takes a while to load. */
+  /** Created on first use, because the TLS module is slow to load. */
   const clients: { http?: Client; https?: Client } = {};
   return (request) => {
     const load = globalThis.process?.getBuiltinModule;
-    // A browser. Read at every call, so that a page can wrap it after this package was loaded.
+    // A browser. `fetch` is looked up on every call, so that a page can wrap it after this package is loaded.
     if (load === undefined) return globalThis.fetch(request.url, request as RequestInit);
     const protocol = request.url.startsWith("https:") ? "https" : "http";
-    // Not imported: bundles for browsers must not look for the modules.
+    // Not imported, so that bundlers for browsers do not try to resolve the modules.
     clients[protocol] ??= clientOf(load(`node:${protocol}`), tls);
     const { send, agent } = clients[protocol];
     return sendByNode({ send, agent: proxyAgentFor(request.url, tls) ?? agent }, request);
   };
 }
 
-/** Shared, with its connections, by all clients that trust whom their host trusts. */
+/** All clients with the default TLS options share one connection pool. */
 const hostFetch = fetchWith({});
 
 function clientOf(module: typeof import("node:http") | typeof import("node:https"), tls: ClientTls) {
-  // Connections that nobody uses do not keep the process alive.
+  // Idle connections do not keep the process alive.
   return { send: module.request, agent: new module.Agent({ keepAlive: true, ...tls, ...direct }) };
 }
 
@@ -119,12 +116,12 @@ function sendByNode({ send, agent }: Client, request: PlainRequest): Promise<Pla
       response.on("data", (part: string) => {
         text += part;
       });
-      response.on("end", () => resolve(answerOf(response, text)));
-      // Also when the connection breaks before the end.
+      response.on("end", () => resolve(responseOf(response, text)));
+      // Also emitted when the connection breaks in the middle of the body.
       response.on("error", reject);
     });
     sent.on("error", reject);
-    // An answer may also be an upgrade to another protocol, which nobody asked for.
+    // A server may switch protocols even though the request did not ask for it.
     sent.on("upgrade", (_, socket) => {
       socket.destroy();
       reject(new Error("the server upgraded the connection instead of responding"));
@@ -133,7 +130,7 @@ function sendByNode({ send, agent }: Client, request: PlainRequest): Promise<Pla
   });
 }
 
-function answerOf({ statusCode: status = 0, headers }: IncomingMessage, text: string): PlainResponse {
+function responseOf({ statusCode: status = 0, headers }: IncomingMessage, text: string): PlainResponse {
   return {
     status,
     ok: status >= 200 && status < 300,

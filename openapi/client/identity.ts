@@ -1,27 +1,8 @@
-/**
- * This file is the identity part of the client: who the caller is and what it may do, and roles, principals and tokens for those who manage them.
- */
-
 import type * as wire from "../generated/types.ts";
 import type { CallResult } from "./calls.ts";
-import { type CallOptions, present, type WriteOptions } from "./options.ts";
-import { ok } from "./result.ts";
+import { mutate, read } from "./calls.ts";
+import { type CallOptions, defined, type WriteOptions } from "./options.ts";
 import type { Call, Transport } from "./transport.ts";
-
-type IdentityOperation =
-  | "getSelf"
-  | "getPermission"
-  | "listRoles"
-  | "putRole"
-  | "deleteRole"
-  | "listPrincipals"
-  | "putPrincipal"
-  | "limitPrincipal"
-  | "deletePrincipal"
-  | "listTokens"
-  | "createToken"
-  | "revokeToken"
-  | "listAudit";
 
 /** Pagination options. */
 export type IdentityListOptions = CallOptions & { readonly limit?: number; readonly cursor?: string };
@@ -183,24 +164,19 @@ export type IdentityClient = {
 };
 
 const identity = "/v1/identity";
-const pageOf = ({ limit, cursor }: IdentityListOptions = {}) => ({ query: present({ limit, cursor }) });
+const pageOf = ({ limit, cursor }: IdentityListOptions = {}) => ({ query: defined({ limit, cursor }) });
 
-/** How operations are called: those that change something by a name of their own. */
+/** Every identity operation except `get*` and `list*` is a mutation. */
 function createCall(transport: Transport) {
-  return async <Operation extends IdentityOperation>(
+  return async <Operation extends keyof wire.operations>(
     operation: Operation,
     send: Call<Operation>["send"],
     options: WriteOptions = {},
   ): CallResult<Operation> => {
-    const { timeoutMs, signal } = options;
-    const mutates = !/^(get|list)/.test(operation);
-    const name = mutates ? { name: transport.nameRequest(options) } : {};
-    const reply = await transport.call({ operation, send, mutates, ...name, timeoutMs, signal });
-    return reply.ok ? ok(reply.value.data) : reply;
+    return (/^(get|list)/.test(operation) ? read : mutate)(transport, options, { operation, send });
   };
 }
 
-/** Makes the identity part of a client. */
 export function createIdentityClient(transport: Transport): IdentityClient {
   const { rest } = transport;
   const call = createCall(transport);
@@ -210,7 +186,7 @@ export function createIdentityClient(transport: Transport): IdentityClient {
       call(
         "getPermission",
         (target) =>
-          rest.GET(`${identity}/permission`, { ...target, params: { query: { verb, kind, ...present({ name, prefix }) } } }),
+          rest.GET(`${identity}/permission`, { ...target, params: { query: { verb, kind, ...defined({ name, prefix }) } } }),
         options,
       ),
     roles: (options) =>
@@ -255,7 +231,7 @@ export function createIdentityClient(transport: Transport): IdentityClient {
     createToken: ({ principal, expiresInMs, label }, options) =>
       call(
         "createToken",
-        (target) => rest.POST(`${identity}/tokens`, { ...target, body: { principal, ...present({ expiresInMs, label }) } }),
+        (target) => rest.POST(`${identity}/tokens`, { ...target, body: { principal, ...defined({ expiresInMs, label }) } }),
         options,
       ),
     revokeToken: (token, options) =>
@@ -265,7 +241,7 @@ export function createIdentityClient(transport: Transport): IdentityClient {
         options,
       ),
     audit: ({ limit, cursor, principal, action, after, ...options } = {}) => {
-      const query = present({ limit, cursor, principal, action, after });
+      const query = defined({ limit, cursor, principal, action, after });
       return call("listAudit", (target) => rest.GET("/v1/audit", { ...target, params: { query } }), options);
     },
   };

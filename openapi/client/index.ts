@@ -1,6 +1,4 @@
-/**
- * This file is the public interface of @keyhold/client: everything that a program may use.
- */
+/** The public API of @keyhold/client. */
 export type {
   AuditRecord,
   ClusterNodes,
@@ -22,21 +20,13 @@ export type {
   SnapshotLine,
   WatchTarget,
 } from "../generated/types.ts";
+export type { AcquireError, AcquireOptions } from "./acquire.ts";
 export type { AcquireAllOptions, HoldOfAll } from "./acquire-all.ts";
 export type { ArriveOptions, BarrierClient } from "./barriers.ts";
 export type { CallResult } from "./calls.ts";
 export { createClient, type KeyholdClient } from "./client.ts";
 export type { VoterChangeOptions } from "./cluster.ts";
-export type {
-  ConfigClient,
-  ConfigPage,
-  GetOptions,
-  ListOptions,
-  PutOptions,
-  TypedEntry,
-  UpdateOptions,
-} from "./config.ts";
-export type { Add, AddOptions } from "./counters.ts";
+export type { ConfigClient } from "./config.ts";
 export type { Answered, CallSetback, Deed, RefusedValue } from "./deprecated.ts";
 export type { ElectionClient, ElectionItem, Leader, LeadOptions } from "./elections.ts";
 export type { Clock, Environment } from "./environment.ts";
@@ -49,30 +39,48 @@ export {
   type ProblemOf,
 } from "./errors.ts";
 export type { GroupClient, GroupItem, GroupMember, JoinOptions } from "./groups.ts";
-export type { ConfigVersion, HistoryOptions, HistoryPage, ReadHistory } from "./history.ts";
+export type {
+  ConfigVersion,
+  Diff,
+  HistoryOptions,
+  HistoryPage,
+  ReadHistory,
+  Rollback,
+  RollbackOptions,
+  RollbackPrefix,
+} from "./history.ts";
 export type { Hold, HoldState, HoldToken } from "./hold.ts";
-export type { ResumeError } from "./hold-token.ts";
 export type { CallEnd, ClientHooks, OperationName, RetryEvent } from "./hooks.ts";
 export type { AuditOptions, IdentityClient, IdentityListOptions, PermissionQuery } from "./identity.ts";
+export type {
+  Add,
+  AddOptions,
+  ConfigPage,
+  DeletePrefix,
+  DeletePrefixOptions,
+  GetOptions,
+  ListOptions,
+  PutOptions,
+  Resolve,
+  TypedEntry,
+} from "./keys.ts";
 export type { AnyValues, LiveChange, LiveConfig, LiveError, LiveOptions, LiveStatus } from "./live.ts";
 export type { LiveCache } from "./live-cache.ts";
 export type { LiveDifference, RejectedValue } from "./live-values.ts";
-export type { AcquireError, AcquireOptions, LockClient } from "./locks.ts";
+export type { LockClient } from "./locks.ts";
 export type { CallOptions, ClientOptions, ReadOptions, RetryOptions, WriteOptions } from "./options.ts";
 export { pagesOf } from "./pages.ts";
 export type { PolicyClient } from "./policies.ts";
-export type { DeletePrefix, DeletePrefixOptions } from "./prefix-delete.ts";
-export type { Resolve } from "./references.ts";
 export type { Result } from "./result.ts";
-export type { Diff, Rollback, RollbackOptions, RollbackPrefix } from "./rollbacks.ts";
+export { KeyholdError, unwrap } from "./result.ts";
+export type { ResumeError } from "./resume.ts";
 export { type RolloutClient, type RolloutEndOptions, type RolloutOptions, type RolloutSubject, valueFor } from "./rollouts.ts";
 export type { ListRules, RulePage, SetRuleOptions } from "./rules.ts";
 export type { InputOf, InvalidValue, OutputOf, SchemaIssue, SchemaResult, StandardSchema } from "./schema.ts";
 export type { Check, CheckOptions, SchemaClient, SetSchemaOptions } from "./schemas.ts";
 export type { StagedClient, StagedPage, StageOptions } from "./staged.ts";
 export type { Condition, Expectation, Guard, Transact, Transacted, Transaction, TransactionWrite } from "./transactions.ts";
-export { KeyholdError, unwrap } from "./unwrap.ts";
-export type { Patch } from "./update.ts";
+export type { Patch, UpdateOptions } from "./update.ts";
 export type { ConfigEntry, ConfigItem, JsonForm } from "./value.ts";
 export type { Watch, WatchFailure, WatchItem, WatchOptions } from "./watch.ts";
 export type { EventsItem, SnapshotItem, WatchEvent } from "./watch-cursor.ts";

@@ -1,10 +1,8 @@
-/**
- * This file is the lease part of the client: leases must be renewed; keys and locks are tied to them.
- */
 import type * as wire from "../generated/types.ts";
-import { openOperation } from "./batches.ts";
+import { encodeOperation } from "./batches.ts";
+import { mutate, queryOf, read } from "./calls.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
-import { type CallOptions, present, type ReadOptions, type WriteOptions } from "./options.ts";
+import { type CallOptions, defined, type ReadOptions, type WriteOptions } from "./options.ts";
 import { ok, type Result } from "./result.ts";
 import type { Reply, Transport } from "./transport.ts";
 
@@ -82,66 +80,42 @@ export type LeaseClient = {
   ) => Promise<Result<wire.LeasePage, ProblemOf<"listLeases"> | ClientError>>;
 };
 
-/** Makes the lease part of a client. */
 export function createLeaseClient(transport: Transport): LeaseClient {
   const { rest } = transport;
   return {
     grant: async ({ ttlMs, owner: named, ...options }) => {
       // Another process may retry with the same requestId, and must then send the same arguments.
       const owner = named ?? (options.requestId === undefined ? transport.settings.environment.owner?.() : undefined);
-      const reply = await transport.call({
+      return mutate(transport, options, {
         operation: "grantLease",
-        send: (target) => rest.POST("/v1/leases", { ...target, body: { ttlMs, ...present({ owner }) } }),
-        together: openOperation({ operation: "grantLease", ttlMs, ...present({ owner }) }),
-        mutates: true,
-        name: transport.nameRequest(options),
-        timeoutMs: options.timeoutMs,
-        signal: options.signal,
+        send: (target) => rest.POST("/v1/leases", { ...target, body: { ttlMs, ...defined({ owner }) } }),
+        batched: encodeOperation({ operation: "grantLease", ttlMs, ...defined({ owner }) }),
       });
-      return reply.ok ? ok(reply.value.data) : reply;
     },
     keepAlive: async (leaseId, options = {}) => {
       const reply = await renewLease(transport, leaseId, options);
       return reply.ok ? ok(reply.value.data) : reply;
     },
-    revoke: async (leaseId, options = {}) => {
-      const reply = await transport.call({
+    revoke: async (leaseId, options = {}) =>
+      mutate(transport, options, {
         operation: "revokeLease",
         send: (target) => rest.DELETE("/v1/leases/{id}", { ...target, params: { path: { id: leaseId } } }),
-        together: openOperation({ operation: "revokeLease", leaseId }),
-        mutates: true,
-        name: transport.nameRequest(options),
-        timeoutMs: options.timeoutMs,
-        signal: options.signal,
-      });
-      return reply.ok ? ok(reply.value.data) : reply;
-    },
-    get: async (leaseId, options = {}) => {
-      const { timeoutMs, signal, ...query } = options;
-      const reply = await transport.call({
+        batched: encodeOperation({ operation: "revokeLease", leaseId }),
+      }),
+    get: async (leaseId, options = {}) =>
+      read(transport, options, {
         operation: "getLease",
-        send: (target) => rest.GET("/v1/leases/{id}", { ...target, params: { path: { id: leaseId }, query: present(query) } }),
-        mutates: false,
-        timeoutMs,
-        signal,
-      });
-      return reply.ok ? ok(reply.value.data) : reply;
-    },
-    list: async (options = {}) => {
-      const { timeoutMs, signal, ...query } = options;
-      const reply = await transport.call({
+        send: (target) => rest.GET("/v1/leases/{id}", { ...target, params: { path: { id: leaseId }, query: queryOf(options) } }),
+      }),
+    list: async (options = {}) =>
+      read(transport, options, {
         operation: "listLeases",
-        send: (target) => rest.GET("/v1/leases", { ...target, params: { query: present(query) } }),
-        mutates: false,
-        timeoutMs,
-        signal,
-      });
-      return reply.ok ? ok(reply.value.data) : reply;
-    },
+        send: (target) => rest.GET("/v1/leases", { ...target, params: { query: queryOf(options) } }),
+      }),
   };
 }
 
-/** Renews, and returns when the acknowledged attempt was sent: the TTL counts from that moment or a later one. */
+/** Renews a lease. The TTL restarts no earlier than the reply's `sentAt`. */
 export function renewLease(
   transport: Transport,
   leaseId: string,
@@ -150,7 +124,7 @@ export function renewLease(
   return transport.call({
     operation: "keepAliveLease",
     send: (target) => transport.rest.POST("/v1/leases/{id}/keepalive", { ...target, params: { path: { id: leaseId } } }),
-    together: openOperation({ operation: "keepAliveLease", leaseId }),
+    batched: encodeOperation({ operation: "keepAliveLease", leaseId }),
     lane: "renewal",
     mutates: true,
     timeoutMs: options.timeoutMs,

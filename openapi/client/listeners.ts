@@ -1,10 +1,7 @@
-/**
- * This file calls functions of the caller that are told what has happened, and keeps their mistakes out of what happens next.
- */
 import type { Clock } from "./environment.ts";
 
-/** What `act` returns. What it throws is thrown in a turn of its own, as the host does for its own events. */
-export function contained<Value>(clock: Clock, act: () => Value): Value | undefined {
+/** Runs a user callback. An exception is rethrown asynchronously, as EventTarget does, so that it cannot disrupt the client. */
+export function callSafely<Value>(clock: Clock, act: () => Value): Value | undefined {
   try {
     return act();
   } catch (error) {
@@ -15,7 +12,6 @@ export function contained<Value>(clock: Clock, act: () => Value): Value | undefi
   }
 }
 
-/** Functions that are called with each event. */
 export class Listeners<Event> {
   readonly #clock: Clock;
   readonly #listeners = new Set<(event: Event) => void>();
@@ -24,16 +20,14 @@ export class Listeners<Event> {
     this.#clock = clock;
   }
 
-  /** Calls `listener` from now on. Returns a function that ends this. */
   add(listener: (event: Event) => void): () => void {
-    // Wrapped, so that the same function given twice is called twice.
+    // Wrapped, so that a function that is added twice is called twice.
     const entry = (event: Event) => listener(event);
     this.#listeners.add(entry);
     return () => this.#listeners.delete(entry);
   }
 
-  /** Calls them in the order in which they came. */
-  tell(event: Event): void {
-    for (const listener of [...this.#listeners]) contained(this.#clock, () => listener(event));
+  emit(event: Event): void {
+    for (const listener of [...this.#listeners]) callSafely(this.#clock, () => listener(event));
   }
 }

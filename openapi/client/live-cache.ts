@@ -1,7 +1,3 @@
-/**
- * This file keeps the last good values of a live copy outside of the process, so that a program can start while the cluster is away. Where
- * they are kept is a port: a file in Node.js (`@keyhold/client/node`), anything else elsewhere.
- */
 import { onAbort, pause } from "./environment.ts";
 import type { StoredValues } from "./live-values.ts";
 import type { Settings } from "./options.ts";
@@ -15,13 +11,12 @@ export type LiveCache = {
   readonly write: (text: string) => Promise<void>;
 };
 
-/** The good values of a prefix, as they were at a revision of a store. */
-export type KeptValues = { readonly storeId: string; readonly revision: number; readonly stored: StoredValues };
+/** The valid values under a prefix, at one revision of one store. */
+export type CachedValues = { readonly storeId: string; readonly revision: number; readonly stored: StoredValues };
 
-/** Which keys are kept, and how their values are written. */
-type LiveForm = { readonly prefix: string; readonly json: JsonForm };
+type CacheFormat = { readonly prefix: string; readonly json: JsonForm };
 
-type KeptText = {
+type CacheFile = {
   readonly keyhold: 1;
   readonly prefix: string;
   readonly storeId: string;
@@ -29,67 +24,67 @@ type KeptText = {
   readonly values: readonly { readonly name: string; readonly value: unknown; readonly encoding?: "base64" }[];
 };
 
-/** Milliseconds that a cache may take to answer, before the copy goes on without it. */
+/** After this timeout, the live config starts without its cache. */
 const readMsMax = 1_000;
 
-/** One cache with its failures. */
-export class LiveKeeper {
-  /** Why the last read or write failed; null when it did not. */
+/** Reads and writes a `LiveCache`, and tracks its last error. */
+export class CacheStore {
+  /** Why the last read or write failed, or null if it succeeded. */
   failure: string | null = null;
   readonly #cache: LiveCache;
-  readonly #form: LiveForm;
+  readonly #format: CacheFormat;
   readonly #notify: () => void;
-  #next: KeptValues | undefined;
+  #next: CachedValues | undefined;
   #writing: Promise<void> | undefined;
 
-  /** Calls `told` when `failure` may have changed. */
-  constructor(cache: LiveCache, form: LiveForm, notify: () => void) {
+  /** Calls `notify` when `failure` may have changed. */
+  constructor(cache: LiveCache, format: CacheFormat, notify: () => void) {
     this.#cache = cache;
-    this.#form = form;
+    this.#format = format;
     this.#notify = notify;
   }
 
-  /** What was kept; undefined when there is nothing that can be used, or it does not come in time. Never rejects. */
-  async read({ environment }: Settings, signal: AbortSignal): Promise<KeptValues | undefined> {
-    const answered = new AbortController();
-    const unlink = onAbort(signal, () => answered.abort());
-    let kept: KeptValues | undefined;
+  /** Returns the cached values, or undefined if they are missing, unusable or late. Never rejects. */
+  async read({ environment }: Settings, signal: AbortSignal): Promise<CachedValues | undefined> {
+    const finished = new AbortController();
+    const unlink = onAbort(signal, () => finished.abort());
+    let cached: CachedValues | undefined;
     this.failure = `the cache did not respond within ${readMsMax} ms`;
     const reading = async () => {
       try {
         const text = await this.#cache.read();
-        kept = text === null ? undefined : parseKept(text, this.#form);
+        cached = text === null ? undefined : parseCache(text, this.#format);
         this.failure = null;
       } catch (error) {
         this.failure = `the cache cannot be read: ${String(error)}`;
       }
-      answered.abort();
+      finished.abort();
     };
     void reading();
-    await pause(environment.clock, readMsMax, answered.signal);
+    await pause(environment.clock, readMsMax, finished.signal);
     unlink();
-    return kept;
+    return cached;
   }
 
-  /** Writes `kept`, after what is being written; of several that wait only the last. */
-  keep(kept: KeptValues): void {
-    this.#next = kept;
+  /** Schedules a write. Writes run one at a time, and only the newest pending one is kept. */
+  save(cached: CachedValues): void {
+    this.#next = cached;
     this.#writing ??= this.#writeAll();
   }
 
-  /** Settles when everything was written, or could not be. */
+  /** Resolves when no write is pending. */
   async idle(): Promise<void> {
     await this.#writing;
   }
 
   async #writeAll(): Promise<void> {
-    // Not in the turn that shows the values.
+    // Let the caller publish the values first.
     await Promise.resolve();
     while (this.#next !== undefined) {
-      const kept = this.#next;
+      const cached = this.#next;
       this.#next = undefined;
       try {
-        await this.#cache.write(textOf(kept, this.#form));
+        await this.#cache.write(textOf(cached, this.#format));
         this.failure = null;
       } catch (error) {
         this.failure = `the cache cannot be written: ${String(error)}`;
@@ -100,20 +95,20 @@ export class LiveKeeper {
   }
 }
 
-function textOf({ storeId, revision, stored }: KeptValues, { prefix, json }: LiveForm): string {
+function textOf({ storeId, revision, stored }: CachedValues, { prefix, json }: CacheFormat): string {
   const values = [...stored].map(([name, value]) =>
     value instanceof Uint8Array ? { name, value: encodeBase64(value), encoding: "base64" as const } : { name, value },
   );
-  return json.stringify({ keyhold: 1, prefix, storeId, revision, values } satisfies KeptText);
+  return json.stringify({ keyhold: 1, prefix, storeId, revision, values } satisfies CacheFile);
 }
 
-function parseKept(text: string, { prefix, json }: LiveForm): KeptValues {
-  const kept = json.parse(text) as Partial<KeptText> | null;
-  const { keyhold, prefix: ofPrefix, storeId, revision, values } = kept ?? {};
+function parseCache(text: string, { prefix, json }: CacheFormat): CachedValues {
+  const cached = json.parse(text) as Partial<CacheFile> | null;
+  const { keyhold, prefix: ofPrefix, storeId, revision, values } = cached ?? {};
   if (keyhold !== 1 || typeof storeId !== "string" || typeof revision !== "number" || !Array.isArray(values))
     throw new Error("its content is not a Keyhold cache");
   if (ofPrefix !== prefix) throw new Error(`it was written for the prefix ${JSON.stringify(ofPrefix)}`);
-  const stored = (values as KeptText["values"]).map(
+  const stored = (values as CacheFile["values"]).map(
     ({ name, value, encoding }) => [name, encoding === "base64" ? decodeBase64(String(value)) : value] as const,
   );
   return { storeId, revision, stored: new Map(stored) };

@@ -1,26 +1,22 @@
-/**
- * This file decides what a live copy shows: the newest values where the schema takes them, and the last good ones where it does not. Pure:
- * it knows neither the cluster nor time.
- */
 import { checkValueNow, type InputOf, type InvalidValue, type OutputOf, pathOf, type StandardSchema } from "./schema.ts";
 import { isSameValue, type JsonForm } from "./value.ts";
 
-/** What the cluster has, by name: the key without the prefix of the copy. */
+/** The stored values by name, which is the key without the prefix. */
 export type StoredValues = ReadonlyMap<string, unknown>;
 
 /** A stored value that does not match the schema. The live config keeps the name's last valid value, or its default. */
 export type RejectedValue = { readonly name: string; readonly detail: string };
 
-/** What a copy shows: `value` is what the schema makes of `stored`. */
-export type Shown<Value> = { readonly value: Value; readonly stored: StoredValues };
+/** The published state. `value` is the schema's output for `stored`. */
+export type Published<Value> = { readonly value: Value; readonly stored: StoredValues };
 
-/** What became of new values: `shown` is null when the schema refuses even what was good before. */
-export type Acceptance<Value> = { readonly shown: Shown<Value> | null; readonly refused: readonly RejectedValue[] };
+/** `published` is null if the schema rejects even the last valid values. */
+export type Acceptance<Value> = { readonly published: Published<Value> | null; readonly rejected: readonly RejectedValue[] };
 
 /** A name whose value changed. `before` or `after` is undefined if the name had no value. */
 export type LiveDifference = { readonly name: string; readonly before: unknown; readonly after: unknown };
 
-/** What a copy must be, what stands in it for names that are not stored, and how its values are written, by which they are compared. */
+/** `json` serializes values to compare them. */
 export type LiveRules<Schema extends StandardSchema> = {
   readonly schema: Schema;
   readonly defaults: InputOf<Schema> | undefined;
@@ -28,26 +24,26 @@ export type LiveRules<Schema extends StandardSchema> = {
 };
 
 /**
- * Takes `newest` as far as `schema` does. The names that it complains about go back to `good`, one after the other; a complaint about no
- * name that has changed sends all of them back, because only together they are wrong.
+ * Accepts as much of `newest` as the schema allows. Each name that fails validation reverts to its value in `lastValid`. If an
+ * error names no changed value, all changes revert, because they are invalid only in combination.
  */
 export function acceptValues<Schema extends StandardSchema>(
   { schema, defaults, json }: LiveRules<Schema>,
   newest: StoredValues,
-  good: StoredValues,
+  lastValid: StoredValues,
 ): Acceptance<OutputOf<Schema>> {
-  const refused = new Map<string, string>();
+  const rejected = new Map<string, string>();
   for (let stored = newest; ; ) {
     const checked = checkValueNow(schema, { ...(defaults as object | undefined), ...Object.fromEntries(stored) });
-    const complaints = [...refused].map(([name, detail]) => ({ name, detail }));
-    if (checked.ok) return { shown: { value: frozen(checked.value), stored }, refused: complaints };
-    const changed = changedNames(stored, good, json);
-    if (changed.length === 0) return { shown: null, refused: [...complaints, { name: "", detail: checked.error.detail }] };
+    const rejections = [...rejected].map(([name, detail]) => ({ name, detail }));
+    if (checked.ok) return { published: { value: frozen(checked.value), stored }, rejected: rejections };
+    const changed = changedNames(stored, lastValid, json);
+    if (changed.length === 0) return { published: null, rejected: [...rejections, { name: "", detail: checked.error.detail }] };
     const named = changed.filter((name) => isAbout(checked.error, name));
     const next = new Map(stored);
     for (const name of named.length > 0 ? named : changed) {
-      refused.set(name, checked.error.detail);
-      if (good.has(name)) next.set(name, good.get(name));
+      rejected.set(name, checked.error.detail);
+      if (lastValid.has(name)) next.set(name, lastValid.get(name));
       else next.delete(name);
     }
     stored = next;
@@ -58,20 +54,21 @@ function isAbout({ issues }: InvalidValue, name: string): boolean {
   return issues.some((issue) => pathOf(issue)[0] === name);
 }
 
-/** Each name whose stored value, or default, differs, with what the copy showed and shows under it. */
+/** Lists the names whose stored value or default changed, with their published values. */
 export function differencesOf(
-  before: Shown<unknown> | null,
-  after: Shown<unknown>,
+  before: Published<unknown> | null,
+  after: Published<unknown>,
   { defaults, json }: Pick<LiveRules<StandardSchema>, "defaults" | "json">,
 ): readonly LiveDifference[] {
-  const shownAs = (shown: Shown<unknown> | null, name: string) => (shown?.value as Record<string, unknown> | undefined)?.[name];
-  // Compared before the schema makes something of them: that may be anything.
-  const withDefaults = (shown: Shown<unknown> | null): StoredValues =>
-    new Map([...Object.entries((shown === null ? undefined : defaults) ?? {}), ...(shown?.stored ?? [])]);
+  const publishedAs = (published: Published<unknown> | null, name: string) =>
+    (published?.value as Record<string, unknown> | undefined)?.[name];
+  // Compare the schema's input, because its output may be of any type.
+  const withDefaults = (published: Published<unknown> | null): StoredValues =>
+    new Map([...Object.entries((published === null ? undefined : defaults) ?? {}), ...(published?.stored ?? [])]);
   return changedNames(withDefaults(after), withDefaults(before), json).map((name) => ({
     name,
-    before: shownAs(before, name),
-    after: shownAs(after, name),
+    before: publishedAs(before, name),
+    after: publishedAs(after, name),
   }));
 }
 
@@ -83,8 +80,8 @@ function changedNames(stored: StoredValues, others: StoredValues, json: JsonForm
 }
 
 /**
- * `value`, whose objects and lists nobody can change any more: one object is read by the whole program, and compared with what comes. A copy
- * for each reader would cost as much as the value at each look. Classes are left alone, and so are bytes, which cannot be frozen.
+ * Deeply freezes plain objects and arrays, because the whole program shares one value and copying it on each read would be
+ * costly. Class instances and byte arrays are left alone.
  */
 export function frozen<Value>(value: Value): Value {
   if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;

@@ -1,13 +1,8 @@
-/**
- * This file is a live copy of config: the values under a prefix, in memory, always readable, typed by a schema, and followed by a watch.
- * While the cluster is away the copy stays as it was; a cache gives it to the next start of the program.
- */
-
 import type { WatchTarget } from "../generated/types.ts";
 import { linkedController, pause } from "./environment.ts";
 import type { Aborted, Unreachable } from "./errors.ts";
 import { Listeners } from "./listeners.ts";
-import { type LiveCache, LiveKeeper } from "./live-cache.ts";
+import { CacheStore, type LiveCache } from "./live-cache.ts";
 import {
   type Acceptance,
   acceptValues,
@@ -15,11 +10,11 @@ import {
   frozen,
   type LiveDifference,
   type LiveRules,
+  type Published,
   type RejectedValue,
-  type Shown,
   type StoredValues,
 } from "./live-values.ts";
-import { type CallOptions, callMsOf } from "./options.ts";
+import { type CallOptions, callTimeoutMs } from "./options.ts";
 import { type ResolvedView, watchResolved } from "./resolved-watch.ts";
 import { err, ok, type Result } from "./result.ts";
 import { type RolloutSubject, valueFor } from "./rollouts.ts";
@@ -158,13 +153,13 @@ export type LiveConfig<Value, Before = never> = {
   readonly [Symbol.asyncDispose]: () => Promise<void>;
 };
 
-/** Begins a copy. Throws TypeError when the schema refuses the defaults. */
+/** Starts a live config. Throws TypeError if the defaults do not match the schema. */
 export function openLive<Schema extends StandardSchema>(
   transport: Transport,
   prefix: string,
   options: LiveOptions<Schema>,
 ): LiveConfig<OutputOf<Schema>, undefined> {
-  const run = new LiveRun<Schema>(transport, prefix, options);
+  const run = new LiveConfigRunner<Schema>(transport, prefix, options);
   const ended = run.follow();
   return {
     get value() {
@@ -192,7 +187,7 @@ type Position = { readonly storeId: string; readonly revision: number };
 const anything: StandardSchema = { "~standard": { version: 1, vendor: "keyhold", validate: (value) => ({ value }) } };
 const nothing: StoredValues = new Map();
 
-class LiveRun<Schema extends StandardSchema> {
+class LiveConfigRunner<Schema extends StandardSchema> {
   readonly changes: Listeners<LiveChange<OutputOf<Schema>>>;
   readonly statuses: Listeners<LiveStatus>;
   status: LiveStatus = {
@@ -208,16 +203,16 @@ class LiveRun<Schema extends StandardSchema> {
   readonly #subject: RolloutSubject | undefined;
   readonly #resolves: boolean;
   readonly #rules: LiveRules<Schema>;
-  readonly #keeper: LiveKeeper | undefined;
+  readonly #cache: CacheStore | undefined;
   readonly #closing = new AbortController();
   readonly #signal: AbortSignal;
   readonly #unlink: () => void;
-  /** Aborted when the values came from the cluster, or never will. */
+  /** Aborted once values have arrived from the cluster, or never will. */
   readonly #loaded = new AbortController();
-  #shown: Shown<OutputOf<Schema>> | null = null;
-  /** What the cluster has, refused values included. */
+  #published: Published<OutputOf<Schema>> | null = null;
+  /** The cluster's values, including rejected ones. */
   #newest = new Map<string, unknown>();
-  /** The newest revision that was shown, and its store. The copy never shows an older one. */
+  /** The newest published revision. The live config never goes back to an older one of the same store. */
   #position: Position | undefined;
   #watchesEnded = 0;
   /** The names whose references cannot be resolved. */
@@ -234,14 +229,14 @@ class LiveRun<Schema extends StandardSchema> {
     this.#resolves = resolve === true;
     this.#rules = { schema: schema ?? (anything as Schema), defaults, json };
     if (cache !== undefined) {
-      const keeper = new LiveKeeper(cache, { prefix, json }, () => this.#tell({ cacheFailure: keeper.failure }));
-      this.#keeper = keeper;
+      const store = new CacheStore(cache, { prefix, json }, () => this.#updateStatus({ cacheFailure: store.failure }));
+      this.#cache = store;
     }
     if (defaults !== undefined) {
-      const { shown, refused } = acceptValues(this.#rules, nothing, nothing);
-      if (shown === null)
-        throw new TypeError(`the defaults do not match the schema: ${refused.map(({ detail }) => detail).join("; ")}`);
-      this.#shown = shown;
+      const { published, rejected } = acceptValues(this.#rules, nothing, nothing);
+      if (published === null)
+        throw new TypeError(`the defaults do not match the schema: ${rejected.map(({ detail }) => detail).join("; ")}`);
+      this.#published = published;
       this.status = { ...this.status, source: "defaults" };
     }
     const { controller, unlink } = linkedController([transport.closed, signal, this.#closing.signal]);
@@ -250,7 +245,7 @@ class LiveRun<Schema extends StandardSchema> {
   }
 
   get value(): OutputOf<Schema> | undefined {
-    return this.#shown?.value;
+    return this.#published?.value;
   }
 
   get revision(): number | null {
@@ -263,76 +258,77 @@ class LiveRun<Schema extends StandardSchema> {
 
   async ready(options: CallOptions): Promise<Result<OutputOf<Schema>, LiveError>> {
     const { settings } = this.#transport;
-    const timeoutMs = callMsOf(settings, options.timeoutMs);
+    const timeoutMs = callTimeoutMs(settings, options.timeoutMs);
     const { controller, unlink } = linkedController([this.#loaded.signal, options.signal]);
     await pause(settings.environment.clock, timeoutMs, controller.signal);
     unlink();
-    const { source, refused, state } = this.status;
-    if (this.#shown !== null && (source === "cluster" || source === "cache")) return ok(this.#shown.value);
+    const { source, rejected, state } = this.status;
+    if (this.#published !== null && (source === "cluster" || source === "cache")) return ok(this.#published.value);
     if (state === "closed" || options.signal?.aborted === true) return err({ code: "aborted", detail: "aborted" });
-    if (refused.length > 0) {
-      const issues = refused.map(({ name, detail }) => ({ message: detail, path: [name] }));
-      return err({ code: "invalid_value", detail: refused.map(({ detail }) => detail).join("; "), issues });
+    if (rejected.length > 0) {
+      const issues = rejected.map(({ name, detail }) => ({ message: detail, path: [name] }));
+      return err({ code: "invalid_value", detail: rejected.map(({ detail }) => detail).join("; "), issues });
     }
     const detail = this.status.watchFailure?.detail ?? `no node returned the keys under ${this.#prefix} within ${timeoutMs} ms`;
     return err({ code: "unreachable", detail, attempts: this.#watchesEnded + 1 });
   }
 
-  /** Settles at the end of the copy. Never rejects. */
+  /** Resolves when the live config is closed. Never rejects. */
   async follow(): Promise<void> {
     const { settings, backoffMs } = this.#transport;
-    await this.#begin();
+    await this.#loadCache();
     for (let failures = 0; !this.#signal.aborted; failures++) {
       if (await this.#watchOnce()) failures = 0;
       await pause(settings.environment.clock, backoffMs(failures), this.#signal);
     }
     this.#unlink();
-    this.#tell({ state: "closed" });
+    this.#updateStatus({ state: "closed" });
     this.#loaded.abort();
-    await this.#keeper?.idle();
+    await this.#cache?.idle();
   }
 
-  /** Shows what the cache has. */
-  async #begin(): Promise<void> {
-    const keeper = this.#keeper;
-    if (keeper === undefined) return;
-    const kept = await keeper.read(this.#transport.settings, this.#signal);
-    if (kept !== undefined) {
-      this.#newest = new Map(kept.stored);
-      this.#show("cache", { storeId: kept.storeId, revision: kept.revision });
+  async #loadCache(): Promise<void> {
+    const store = this.#cache;
+    if (store === undefined) return;
+    const cached = await store.read(this.#transport.settings, this.#signal);
+    if (cached !== undefined) {
+      this.#newest = new Map(cached.stored);
+      this.#publish("cache", { storeId: cached.storeId, revision: cached.revision });
     }
-    this.#tell({ cacheFailure: keeper.failure });
+    this.#updateStatus({ cacheFailure: store.failure });
   }
 
-  /** Follows one watch to its end; says whether it showed anything. */
+  /** Runs one watch until it ends. Returns whether it published anything. */
   async #watchOnce(): Promise<boolean> {
     const { endpoints } = this.#transport;
     let watch: Watch | undefined;
     const open = (targets: readonly WatchTarget[]): Watch => {
-      watch = openWatch(this.#transport, { targets, resync: true, signal: this.#signal }, (isSynced) => this.#noteLink(isSynced));
+      watch = openWatch(this.#transport, { targets, resync: true, signal: this.#signal }, (isSynced) =>
+        this.#onSyncChange(isSynced),
+      );
       return watch;
     };
     const targets = [{ kind: "config", prefix: this.#prefix }] as const;
     const items: AsyncIterable<WatchItem | ResolvedView> = this.#resolves
       ? watchResolved({ targets, subject: this.#subject, open, get: (key) => this.#read(key) })
       : open(targets);
-    let hasShown = false;
+    let hasPublished = false;
     for await (const item of items) {
       const storeId = watch?.storeId() ?? "";
-      if (item.kind === "failed") this.#tell({ watchFailure: item.error });
+      if (item.kind === "failed") this.#updateStatus({ watchFailure: item.error });
       if (item.kind === "progress") this.#position = { storeId, revision: item.revision };
       if (item.kind !== "snapshot" && item.kind !== "events" && item.kind !== "resolved") continue;
       if (item.kind !== "events" && this.#isAhead(storeId, item.revision)) {
-        // This node lags behind what an earlier run has seen already.
-        endpoints.leave(endpoints.current(), "refused");
+        // This node is behind the revision that is already published.
+        endpoints.markFailed(endpoints.current(), "rejected");
         break;
       }
       if (item.kind === "resolved") this.#takeResolved(item);
       else this.#newest = item.kind === "snapshot" ? this.#namesIn(item) : this.#after(item);
-      this.#show("cluster", { storeId, revision: item.revision });
-      hasShown = true;
+      this.#publish("cluster", { storeId, revision: item.revision });
+      hasPublished = true;
     }
-    return hasShown;
+    return hasPublished;
   }
 
   #read(key: string): Promise<Result<unknown, { readonly code: string }>> {
@@ -347,7 +343,7 @@ class LiveRun<Schema extends StandardSchema> {
 
   #takeResolved({ entries, broken }: ResolvedView): void {
     const nameOf = (key: string) => key.slice(this.#prefix.length);
-    const lastValid = this.#shown?.stored ?? nothing;
+    const lastValid = this.#published?.stored ?? nothing;
     this.#newest = new Map([...entries].map(([key, { value }]) => [nameOf(key), value]));
     this.#broken = [...broken].map(([key, detail]) => ({ name: nameOf(key), detail }));
     for (const { name } of this.#broken) if (lastValid.has(name)) this.#newest.set(name, lastValid.get(name));
@@ -370,36 +366,37 @@ class LiveRun<Schema extends StandardSchema> {
     return newest;
   }
 
-  /** Shows the newest values as far as they are good, and keeps them when they came from the cluster. */
-  #show(source: "cache" | "cluster", position: Position): void {
-    const before = this.#shown;
+  /** Publishes the newest valid values, and caches them if they came from the cluster. */
+  #publish(source: "cache" | "cluster", position: Position): void {
+    const before = this.#published;
     const accepted: Acceptance<OutputOf<Schema>> = acceptValues(this.#rules, this.#newest, before?.stored ?? nothing);
-    const { shown } = accepted;
-    const refused = [...this.#broken, ...accepted.refused];
+    const { published } = accepted;
+    const rejected = [...this.#broken, ...accepted.rejected];
     const isFirst = this.status.source !== source;
     this.#position = position;
-    if (shown === null) this.#tell({ rejected: refused, refused });
+    if (published === null) this.#updateStatus({ rejected, refused: rejected });
     else {
-      const differences = differencesOf(before, shown, this.#rules);
-      // The same object as long as nothing has changed.
-      this.#shown = before === null || differences.length > 0 ? shown : { ...shown, value: before.value };
-      if (source === "cluster" && (isFirst || differences.length > 0)) this.#keeper?.keep({ ...position, stored: shown.stored });
-      this.#tell({ rejected: refused, refused, source });
-      if (differences.length > 0) this.changes.tell({ value: shown.value, differences, ...position });
+      const differences = differencesOf(before, published, this.#rules);
+      // Keep the object's identity while nothing changes.
+      this.#published = before === null || differences.length > 0 ? published : { ...published, value: before.value };
+      if (source === "cluster" && (isFirst || differences.length > 0))
+        this.#cache?.save({ ...position, stored: published.stored });
+      this.#updateStatus({ rejected, refused: rejected, source });
+      if (differences.length > 0) this.changes.emit({ value: published.value, differences, ...position });
     }
     if (source === "cluster") this.#loaded.abort();
   }
 
-  #noteLink(isSynced: boolean): void {
+  #onSyncChange(isSynced: boolean): void {
     if (!isSynced) this.#watchesEnded += 1;
-    if (isSynced) this.#tell({ state: "live", watchFailure: null });
-    else if (this.status.state === "live") this.#tell({ state: "away" });
+    if (isSynced) this.#updateStatus({ state: "live", watchFailure: null });
+    else if (this.status.state === "live") this.#updateStatus({ state: "away" });
   }
 
-  #tell(news: Partial<LiveStatus>): void {
-    const next = frozen({ ...this.status, ...news });
+  #updateStatus(changed: Partial<LiveStatus>): void {
+    const next = frozen({ ...this.status, ...changed });
     if (this.status.state === "closed" || JSON.stringify(next) === JSON.stringify(this.status)) return;
     this.status = next;
-    this.statuses.tell(next);
+    this.statuses.emit(next);
   }
 }

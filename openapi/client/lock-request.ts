@@ -1,23 +1,20 @@
-/**
- * This file sends one acquire under its request id, and cancels it. Both rely on the id: the same request is the same
- * place in the queue, or the same grant, on every node. It also asks whether a grant still stands.
- */
 import type * as wire from "../generated/types.ts";
-import { type OpenOperation, openOperation } from "./batches.ts";
+import { encodeOperation } from "./batches.ts";
+import { read } from "./calls.ts";
 import type { Aborted, ClientError, ProblemOf } from "./errors.ts";
+import type { IdempotencyKey } from "./idempotency.ts";
 import type { CallOptions } from "./options.ts";
-import type { RequestName } from "./request-name.ts";
-import { ok, type Result } from "./result.ts";
+import type { Result } from "./result.ts";
 import type { Reply, Transport } from "./transport.ts";
 
-/** The name and the body of one acquire, the same in every repeat. */
+/** One acquire. Every retry sends the same idempotency key, which identifies the same queue position or grant on any node. */
 export type AcquireRequest = {
   readonly name: string;
-  readonly request: RequestName;
+  readonly idempotencyKey: IdempotencyKey;
   readonly body: wire.LockRequestWithTtl;
 };
 
-/** Settles with a grant, with a place in the queue after `holdMs`, or with an error. With `holdMs` 0 it may travel in a batch. */
+/** Resolves with a grant, an error, or the queue position after a long poll of `holdMs`. With `holdMs` 0, it can be batched. */
 export function requestAcquire(
   transport: Transport,
   request: AcquireRequest & {
@@ -36,42 +33,32 @@ export function requestAcquire(
         params: { path: { name }, query: { holdMs } },
         body,
       }),
-    together: holdMs === 0 ? acquireOperation(name, body) : undefined,
+    batched: holdMs === 0 ? encodeOperation({ operation: "acquireLock", name, ...body }) : undefined,
     mutates: true,
-    name: request.request,
+    idempotencyKey: request.idempotencyKey,
     timeoutMs: request.timeoutMs,
-    heldMs: holdMs,
+    longPollMs: holdMs,
     signal: request.signal,
     isCleanup: request.isCleanup === true,
   });
 }
 
-/** An acquire whose answer is not held back, as an operation of a batch. */
-function acquireOperation(name: string, body: wire.LockRequestWithTtl): OpenOperation | undefined {
-  return openOperation({ operation: "acquireLock", name, ...body });
-}
-
-/** Asks the cluster, linearizably, whether a fence holds the lock. */
+/** Checks with a linearizable read that a fencing token holds the lock. */
 export async function verifyFence(
   transport: Transport,
   { name, fence, storeId }: Pick<wire.LockGranted, "name" | "fence" | "storeId">,
   options: CallOptions,
 ): Promise<Result<wire.LockVerified, ProblemOf<"verifyLock"> | ClientError>> {
-  const reply = await transport.call({
+  return read(transport, options, {
     operation: "verifyLock",
     send: (target) => transport.rest.POST("/v1/locks/{name}/verify", { ...target, params: { path: { name } }, body: { fence } }),
-    together: openOperation({ operation: "verifyLock", name, fence }),
-    mutates: false,
+    batched: encodeOperation({ operation: "verifyLock", name, fence }),
     storeId,
-    timeoutMs: options.timeoutMs,
-    signal: options.signal,
   });
-  return reply.ok ? ok(reply.value.data) : reply;
 }
 
 /**
- * Gives back a lock that was granted to a caller who does not want it. Best effort: if it fails, the TTL ends it. Settles within
- * `timeoutMs`, default 5,000, with the error for the caller that aborted.
+ * Releases a lock whose caller has aborted, and returns the error for that caller. If this fails, the lock expires with its TTL.
  */
 export async function releaseGrant(transport: Transport, granted: wire.LockGranted, timeoutMs = 5_000): Promise<Aborted> {
   const { name, leaseId, fence, storeId } = granted;
@@ -79,9 +66,9 @@ export async function releaseGrant(transport: Transport, granted: wire.LockGrant
     operation: "releaseLock",
     send: (target) =>
       transport.rest.POST("/v1/locks/{name}/release", { ...target, params: { path: { name } }, body: { leaseId, fence } }),
-    together: openOperation({ operation: "releaseLock", name, leaseId, fence }),
+    batched: encodeOperation({ operation: "releaseLock", name, leaseId, fence }),
     mutates: true,
-    name: transport.nameRequest(),
+    idempotencyKey: transport.newIdempotencyKey(),
     storeId,
     isCleanup: true,
     timeoutMs: Math.min(transport.settings.requestTimeoutMs, timeoutMs),
@@ -92,9 +79,9 @@ export async function releaseGrant(transport: Transport, granted: wire.LockGrant
 }
 
 /**
- * Leaves the queue, or the lock if it was granted meanwhile. Repeats the request without waiting, because its answer has the
- * ticket or the fence, whatever became of the aborted attempt. Best effort: if it fails, the wait or the TTL ends it.
- * Settles within 5,000 ms for all of its steps, with the error for the caller that aborted.
+ * Leaves the queue, or releases the lock if it was granted meanwhile, and returns the error for the caller that aborted. It first
+ * retries the request without waiting, because that response has the ticket or the fencing token whatever became of the aborted
+ * attempt. All steps together take at most 5 seconds. If they fail, the wait times out or the lock expires.
  */
 export async function cancelAcquire(transport: Transport, request: AcquireRequest): Promise<Aborted> {
   const { rest, settings } = transport;
@@ -102,7 +89,7 @@ export async function cancelAcquire(transport: Transport, request: AcquireReques
   const { clock } = settings.environment;
   const deadlineMs = clock.monotonicMs() + Math.min(settings.requestTimeoutMs, 5_000);
   const leftMs = () => Math.max(1, deadlineMs - clock.monotonicMs());
-  // Twice: between learning the ticket and cancelling it the lock may be granted.
+  // Two rounds, because the lock may be granted between reading the ticket and cancelling it.
   for (let round = 0; round < 2; round++) {
     const reply = await requestAcquire(transport, {
       ...request,
@@ -119,7 +106,7 @@ export async function cancelAcquire(transport: Transport, request: AcquireReques
       operation: "cancelWait",
       send: (target) => rest.DELETE("/v1/locks/{name}/queue/{ticket}", { ...target, params: { path: { name, ticket } } }),
       mutates: true,
-      name: transport.nameRequest(),
+      idempotencyKey: transport.newIdempotencyKey(),
       timeoutMs: leftMs(),
       isCleanup: true,
     });

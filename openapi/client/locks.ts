@@ -1,74 +1,19 @@
-/**
- * This file is the lock part of the client: acquiring with a wait in the cluster's queue, and reading and managing
- * locks. A held lock is in hold.ts.
- */
-
 import type * as wire from "../generated/types.ts";
-import { acquireHold } from "./acquire.ts";
+import type { AcquireError, AcquireOptions } from "./acquire.ts";
+import { acquireHold, ContendedLocks } from "./acquire.ts";
 import { type AcquireAllOptions, acquireAll, type HoldOfAll } from "./acquire-all.ts";
+import { mutate, queryOf, read } from "./calls.ts";
 import { type ClientError, type LockLost, LockLostError, type ProblemOf } from "./errors.ts";
 import type { Hold, HoldToken } from "./hold.ts";
-import { type ResumeError, resumeHold } from "./hold-token.ts";
-import { createLockCare } from "./lock-care.ts";
-import { type CallOptions, present, type ReadOptions, type WriteOptions } from "./options.ts";
+import type { CallOptions, ReadOptions, WriteOptions } from "./options.ts";
+import { defined } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
-import { TakenLocks } from "./taken-locks.ts";
-import { type Transport, tracked } from "./transport.ts";
-
-/** Options of `locks.acquire` and `locks.using`. */
-export type AcquireOptions = {
-  /**
-   * The lease TTL in milliseconds, from 500 to 86,400,000: how long the lock stays held after its holder crashes. The lease is
-   * renewed every third of its TTL.
-   */
-  readonly ttlMs: number;
-  /**
-   * The maximum time to wait in the queue, in milliseconds. Default: 0, which tries once. If the waiter's lease is not renewed
-   * for a whole TTL, it loses its position and rejoins at the back for the remaining time.
-   */
-  readonly waitMs?: number;
-  /** A descriptive label for the holder, shown when the lock is inspected. At most 256 bytes. Default: the host name and process ID. */
-  readonly owner?: string;
-  /**
-   * The maximum number of concurrent holders, including this one, from 1 to 100. Default: 1, an exclusive lock. The lock is
-   * granted only if every current holder's limit also allows one more. For a read-write lock, readers pass 100 and writers pass
-   * 1. If every client passes 3, the lock is a semaphore.
-   *
-   * Fencing tokens do not order concurrent holders, so use `fencedRedis` only with exclusive locks.
-   */
-  readonly limit?: number;
-  /**
-   * Makes the lock reentrant for one unit of work. Use a random value. While the lock is held with this key, another acquire with
-   * the same key gets the same fencing token immediately, in any process of the same principal. The lock is free once all of
-   * these holds are released.
-   */
-  readonly reentryKey?: string;
-  /**
-   * If this hold ends without a release, the lock is not granted again for this many milliseconds, at most 60,000. Use it for
-   * resources that cannot check fencing tokens.
-   */
-  readonly lockDelayMs?: number;
-  /**
-   * Stop renewing after this many milliseconds, so that the hold expires within its TTL. Use it for work that may hang. Default:
-   * renew until released.
-   */
-  readonly renewForMs?: number;
-  /**
-   * Cancels the acquisition: leaves the queue, or releases a lock that was just granted. It has no effect once the hold is
-   * returned.
-   */
-  readonly signal?: AbortSignal;
-};
+import { type ResumeError, resumeHold } from "./resume.ts";
+import type { Transport } from "./transport.ts";
+import { tracked } from "./transport.ts";
 
 /** Options of `locks.list`: up to `limit` locks (default 100) under `prefix`, after `cursor`. */
 export type LockListOptions = ReadOptions & { readonly prefix?: string; readonly limit?: number; readonly cursor?: string };
-
-/**
- * The errors of an acquisition, such as `lock_held`, `wait_timeout` and `aborted`. `lease_gone` means that the queue position was
- * lost with no time left to rejoin. `lock_lost` means that the grant arrived too late and the lease could not be renewed in time;
- * the client then tries to release the lock.
- */
-export type AcquireError = ProblemOf<"acquireLock"> | LockLost | ClientError;
 
 /** Distributed locks with fencing tokens. */
 export type LockClient = {
@@ -216,15 +161,15 @@ export type LockClient = {
 
 /** Creates the lock part of a client. `defaultOwner` labels the holds that have no `owner`. */
 export function createLockClient(transport: Transport, defaultOwner?: () => string | undefined): LockClient {
-  const taken = new TakenLocks();
+  const contended = new ContendedLocks();
 
   const owned = <Options extends AcquireAllOptions>(options: Options): Options => ({
     ...options,
-    ...present({ owner: options?.owner ?? defaultOwner?.() }),
+    ...defined({ owner: options?.owner ?? defaultOwner?.() }),
   });
 
   const acquire: LockClient["acquire"] = (name, options) =>
-    tracked(transport, acquireHold({ transport, taken }, name, owned(options)));
+    tracked(transport, acquireHold({ transport, contended }, name, owned(options)));
 
   const using: LockClient["using"] = async (name, options, work) => {
     const acquired = await acquire(name, options);
@@ -236,9 +181,10 @@ export function createLockClient(transport: Transport, defaultOwner?: () => stri
       return signal.aborted ? (lostWhileWorking(hold, signal) ?? ok(value)) : ok(value);
     } catch (error) {
       const { signal } = hold;
-      // What listens to the signal throws its reason, or an AbortError with it as cause.
-      const isOfSignal = signal.aborted && (error === signal.reason || (error instanceof Error && error.cause === signal.reason));
-      const lost = isOfSignal ? lostWhileWorking(hold, signal) : undefined;
+      // An aborted operation throws the signal's reason, or an AbortError with that reason as its cause.
+      const isAbortError =
+        signal.aborted && (error === signal.reason || (error instanceof Error && error.cause === signal.reason));
+      const lost = isAbortError ? lostWhileWorking(hold, signal) : undefined;
       if (lost === undefined) throw error;
       return lost;
     } finally {
@@ -255,7 +201,7 @@ export function createLockClient(transport: Transport, defaultOwner?: () => stri
     },
     resume: (token, options = {}) => resumeHold(transport, token, options),
     using: (name, options, work) => tracked(transport, using(name, options, work)),
-    ...createLockCare(transport),
+    ...createLockAdmin(transport),
   };
 }
 
@@ -263,4 +209,38 @@ function lostWhileWorking(hold: Hold, signal: AbortSignal): Result<never, LockLo
   const { reason } = signal;
   if (!(reason instanceof LockLostError) || reason.reason === "released" || reason.reason === "handedOver") return undefined;
   return err({ code: "lock_lost", reason: reason.reason, detail: reason.message, fence: hold.fence });
+}
+
+function createLockAdmin(transport: Transport): Pick<LockClient, "inspect" | "list" | "cancelWait" | "askForRelease" | "break"> {
+  const { rest } = transport;
+  return {
+    inspect: async (name, options = {}) =>
+      read(transport, options, {
+        operation: "getLock",
+        send: (target) => rest.GET("/v1/locks/{name}", { ...target, params: { path: { name }, query: queryOf(options) } }),
+      }),
+    list: async (options = {}) =>
+      read(transport, options, {
+        operation: "listLocks",
+        send: (target) => rest.GET("/v1/locks", { ...target, params: { query: queryOf(options) } }),
+      }),
+    cancelWait: async (name, ticket, options = {}) =>
+      mutate(transport, options, {
+        operation: "cancelWait",
+        send: (target) => rest.DELETE("/v1/locks/{name}/queue/{ticket}", { ...target, params: { path: { name, ticket } } }),
+      }),
+    askForRelease: async (name, { by, reason, ...options } = {}) => {
+      const body = defined({ by, reason });
+      return mutate(transport, options, {
+        operation: "askForRelease",
+        send: (target) => rest.POST("/v1/locks/{name}/ask", { ...target, params: { path: { name } }, body }),
+      });
+    },
+    break: async (name, { reason, ...options } = {}) =>
+      mutate(transport, options, {
+        operation: "breakLock",
+        send: (target) =>
+          rest.DELETE("/v1/locks/{name}/holder", { ...target, params: { path: { name }, query: defined({ reason }) } }),
+      }),
+  };
 }

@@ -1,9 +1,6 @@
-/**
- * This file lists the options of a client and of one call, with their defaults and the reasons for them.
- */
 import { type Environment, hostEnvironment } from "./environment.ts";
 import type { ClientHooks } from "./hooks.ts";
-import { type ClientTls, type Http, httpOf, httpReading } from "./host-fetch.ts";
+import { type ClientTls, type Http, httpOf, withJsonParser } from "./host-fetch.ts";
 import type { JsonForm } from "./value.ts";
 
 /** Options of `createClient`. */
@@ -102,24 +99,21 @@ export type Settings = {
   readonly tls: ClientTls | undefined;
 };
 
-/** A day, in milliseconds: the longest time that any option takes. Timers of a host end at 25 days, or fire at once. */
+/** One day, the maximum of every duration option. Host timers overflow at 25 days and then fire at once. */
 export const timeMsMax = 86_400_000;
 
-/** `value`. Throws TypeError when it is not a number from `min` to `max`; not a number at all is neither. */
+/** Returns `value`, or throws TypeError if it is out of range or NaN. */
 export function checkedOption(name: string, value: number, { min, max }: { readonly min: number; readonly max: number }): number {
   if (value >= min && value <= max) return value;
   throw new TypeError(`${name} is ${value}: it must be a number from ${min} to ${max}`);
 }
 
-/** The milliseconds that a call has, by its own option or the client's. Throws TypeError when they are out of bounds. */
-export function callMsOf(settings: Settings, timeoutMs: number | undefined): number {
+/** Returns a call's timeout, which defaults to the client's. Throws TypeError if it is out of range. */
+export function callTimeoutMs(settings: Settings, timeoutMs: number | undefined): number {
   return checkedOption("timeoutMs", timeoutMs ?? settings.requestTimeoutMs, { min: 0, max: timeMsMax });
 }
 
-/**
- * Fills in defaults. Throws TypeError when there is no endpoint, one is not an HTTP(S) URL, a
- * number is out of its bounds, or a certificate has no key.
- */
+/** Fills in defaults and validates the options. Throws TypeError for an invalid one. */
 export function toSettings(options: ClientOptions): Settings {
   if (options.endpoints.length === 0) throw new TypeError("endpoints is empty: pass the URL of at least one node");
   const environment = { ...hostEnvironment, ...options.environment };
@@ -145,14 +139,14 @@ export function toSettings(options: ClientOptions): Settings {
     hooks: options.hooks ?? {},
     environment,
     json,
-    http: httpReading(json, httpOf(options.environment?.fetch, tls)),
+    http: withJsonParser(json, httpOf(options.environment?.fetch, tls)),
     tls,
   };
 }
 
 function tlsOf({ ca, cert, key }: ClientOptions): ClientTls | undefined {
   if ((cert === undefined) !== (key === undefined)) throw new TypeError("pass both cert and key, or neither");
-  return ca === undefined && cert === undefined ? undefined : present({ ca, cert, key });
+  return ca === undefined && cert === undefined ? undefined : defined({ ca, cert, key });
 }
 
 function authorizationOf(token: ClientOptions["token"]): Settings["authorization"] {
@@ -162,7 +156,8 @@ function authorizationOf(token: ClientOptions["token"]): Settings["authorization
     try {
       if (typeof token === "function") header = bearer(token());
     } catch {
-      // Its file may be half written. A renewal must not fail for that, and the node says so if the old token has ended.
+      // The token file may be half written. That must not fail a renewal, and the node will reject the old token if it has
+      // expired.
     }
     return header;
   };
@@ -192,7 +187,7 @@ function basicOf(endpoint: string): string | undefined {
 
 function bearer(token: string): string {
   if (typeof token !== "string") throw new TypeError("token must be a string, or a synchronous function that returns one");
-  // What is read from a file often ends with a line break; a header with one would be refused with the token in the message.
+  // A token read from a file often ends with a newline. The error for such a header would include the token.
   const text = token.trim();
   if (!/^[\x21-\x7e]+$/.test(text)) throw new TypeError("token is empty, or contains whitespace or non-ASCII characters");
   return `Bearer ${text}`;
@@ -205,8 +200,8 @@ function toBaseUrl(endpoint: string): string {
   return url.origin + url.pathname.replace(/\/+$/, "");
 }
 
-/** A copy of `fields` without those that are undefined. */
-export function present<Fields extends object>(fields: Fields): { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> } {
+/** Returns a copy of `fields` without the undefined ones. */
+export function defined<Fields extends object>(fields: Fields): { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> } {
   const entries = Object.entries(fields).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as { [Name in keyof Fields]?: Exclude<Fields[Name], undefined> };
 }

@@ -1,6 +1,3 @@
-/**
- * This file reads a list to its end, page by page.
- */
 import type { Result } from "./result.ts";
 
 /**

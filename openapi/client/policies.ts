@@ -1,11 +1,9 @@
-/**
- * This file is the policies of config: what all keys that begin alike ask of their writers, besides a schema.
- */
 import type * as wire from "../generated/types.ts";
-import type { ConfigClient, GetOptions } from "./config.ts";
+import { queryOf, read } from "./calls.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
-import { present, type ReadOptions } from "./options.ts";
-import { ok, type Result } from "./result.ts";
+import type { Delete, Get, GetOptions, Keys, Put } from "./keys.ts";
+import type { ReadOptions } from "./options.ts";
+import type { Result } from "./result.ts";
 import { createRules, type ListRules, type SetRuleOptions } from "./rules.ts";
 import type { Transport } from "./transport.ts";
 
@@ -21,7 +19,7 @@ export type PolicyClient = {
    * console.log(set.ok ? set.value.version : set.error.code);
    * ```
    */
-  readonly set: (prefix: string, policy: wire.Policy, options?: SetRuleOptions) => ReturnType<ConfigClient["put"]>;
+  readonly set: (prefix: string, policy: wire.Policy, options?: SetRuleOptions) => ReturnType<Put>;
   /**
    * Reads the policy for exactly this prefix, as a config entry. Policies of shorter prefixes also apply to its keys. Fails with
    * `key_not_found` if there is none.
@@ -32,7 +30,7 @@ export type PolicyClient = {
    * console.log(policy.ok ? policy.value.value : policy.error.code);
    * ```
    */
-  readonly get: (prefix: string, options?: GetOptions) => ReturnType<ConfigClient["get"]>;
+  readonly get: (prefix: string, options?: GetOptions) => ReturnType<Get>;
   /**
    * Lists the policies in effect, with their current key and byte usage, for the prefixes that the caller may read in full.
    *
@@ -61,27 +59,18 @@ export type PolicyClient = {
    * await client.config.policies.delete("flags/");
    * ```
    */
-  readonly delete: (prefix: string, options?: Parameters<ConfigClient["delete"]>[1]) => ReturnType<ConfigClient["delete"]>;
+  readonly delete: (prefix: string, options?: Parameters<Delete>[1]) => ReturnType<Delete>;
 };
 
-/** Makes `config.policies` of what config can do. */
-export function createPolicies(
-  transport: Transport,
-  config: Pick<ConfigClient, "get" | "put" | "delete" | "list">,
-): PolicyClient {
+export function createPolicies(transport: Transport, config: Keys): PolicyClient {
   const root = "_policies/";
   return {
     ...createRules(root, config),
     set: (prefix, policy, options) => config.put(root + prefix, policy, options),
-    usage: async ({ timeoutMs, signal, ...query } = {}) => {
-      const reply = await transport.call({
+    usage: async (options = {}) =>
+      read(transport, options, {
         operation: "getPolicies",
-        send: (target) => transport.rest.GET("/v1/policies", { ...target, params: { query: present(query) } }),
-        mutates: false,
-        timeoutMs,
-        signal,
-      });
-      return reply.ok ? ok(reply.value.data) : reply;
-    },
+        send: (target) => transport.rest.GET("/v1/policies", { ...target, params: { query: queryOf(options) } }),
+      }),
   };
 }

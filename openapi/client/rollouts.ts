@@ -1,10 +1,7 @@
-/**
- * This file starts and ends rollouts, and decides which of the two values of a key is that of a client.
- */
 import type * as wire from "../generated/types.ts";
 import { type CallResult, mutate } from "./calls.ts";
-import { present, type WriteOptions } from "./options.ts";
-import { sentExpectation } from "./transactions.ts";
+import { defined, type WriteOptions } from "./options.ts";
+import { encodeExpectation } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
 import type { ConfigEntry } from "./value.ts";
 
@@ -65,17 +62,16 @@ export type RolloutClient = {
   readonly abort: (key: string, options?: RolloutEndOptions) => CallResult<"abortRollout">;
 };
 
-/** Makes `config.rollouts`. */
 export function createRollouts(transport: Transport): RolloutClient {
   const { rest, settings } = transport;
   const ending = (key: string, { expect }: RolloutEndOptions) => ({
     params: { path: { key } },
-    body: present({ expect: sentExpectation<undefined>(expect) }),
+    body: defined({ expect: encodeExpectation<undefined>(expect) }),
   });
   return {
     start: async (key, value, { steps, labels, healthKey, comment, expect, ...options }) => {
-      const body = { value, steps, ...present({ labels, healthKey, comment, expect: sentExpectation<undefined>(expect) }) };
-      // Written once: the caller may change its objects while the request is repeated.
+      const body = { value, steps, ...defined({ labels, healthKey, comment, expect: encodeExpectation<undefined>(expect) }) };
+      // Serialized once, because the caller may modify its objects between retries.
       const text = settings.json.stringify(body);
       return mutate(transport, options, {
         operation: "startRollout",
@@ -116,7 +112,10 @@ export function valueFor(
   return isSelected || bucketOf(`${key}\n${subject.id}`) < rollout.percent ? rollout.value : value;
 }
 
-/** From 0 to below 100: FNV-1a, and the finalizer of MurmurHash3, without which ids that differ in their last digit would be neighbours. */
+/**
+ * Hashes to [0, 100) with FNV-1a and the MurmurHash3 finalizer. Without the finalizer, consecutive ids would get adjacent
+ * buckets.
+ */
 function bucketOf(text: string): number {
   let hash = 0x811c9dc5;
   for (const byte of new TextEncoder().encode(text)) hash = Math.imul(hash ^ byte, 0x01000193);

@@ -1,9 +1,5 @@
-/**
- * This file reads and deletes the rules for keys that begin alike: schemas and policies. A rule is a value of its own, under `_schemas/` or `_policies/` and
- * what the keys begin with, so it has versions, a history and watches as every value has.
- */
-import type { ConfigClient, ConfigPage, GetOptions, ListOptions, PutOptions } from "./config.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
+import type { ConfigPage, Delete, GetOptions, Keys, ListOptions, PutOptions } from "./keys.ts";
 import { ok, type Result } from "./result.ts";
 import type { ConfigItem } from "./value.ts";
 
@@ -16,8 +12,8 @@ export type RulePage = Omit<ConfigPage, "items"> & { readonly items: readonly (C
 /** The signature of `schemas.list` and `policies.list`. */
 export type ListRules = (options?: ListOptions) => Promise<Result<RulePage, ProblemOf<"listConfig"> | ClientError>>;
 
-/** What schemas and policies have in common. */
-export function createRules(root: string, config: Pick<ConfigClient, "get" | "list" | "delete">) {
+/** Schemas and policies are ordinary keys under `root`, so they have versions, history and watches. */
+export function createRules(root: string, config: Keys) {
   const list: ListRules = async (options = {}) => {
     const page = await config.list({ ...options, prefix: root + (options.prefix ?? "") });
     if (!page.ok) return page;
@@ -27,6 +23,6 @@ export function createRules(root: string, config: Pick<ConfigClient, "get" | "li
   return {
     get: (prefix: string, options?: GetOptions) => config.get(root + prefix, options),
     list,
-    delete: (prefix: string, options?: Parameters<ConfigClient["delete"]>[1]) => config.delete(root + prefix, options),
+    delete: (prefix: string, options?: Parameters<Delete>[1]) => config.delete(root + prefix, options),
   };
 }

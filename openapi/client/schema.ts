@@ -1,7 +1,3 @@
-/**
- * This file checks values by a schema of the caller. It takes whatever has the interface of Standard Schema (https://standardschema.dev),
- * as the schemas of zod, valibot and arktype do, so this package needs none of them.
- */
 import { err, ok, type Result } from "./result.ts";
 
 /** The part of Standard Schema version 1 that the client uses. */
@@ -33,7 +29,7 @@ export type InputOf<Schema extends StandardSchema> = NonNullable<Schema["~standa
 /** The output type of `Schema`. */
 export type OutputOf<Schema extends StandardSchema> = NonNullable<Schema["~standard"]["types"]>["output"];
 
-/** The value as the schema returns it. A schema that throws refuses the value. */
+/** Returns the schema's output. An exception from the schema is a validation error. */
 export async function checkValue<Schema extends StandardSchema>(
   schema: Schema,
   value: unknown,
@@ -45,31 +41,30 @@ export async function checkValue<Schema extends StandardSchema>(
   }
 }
 
-/** As `checkValue`, at once: a schema that answers later refuses every value. */
+/** Like `checkValue`, but synchronous. An asynchronous schema rejects every value. */
 export function checkValueNow<Schema extends StandardSchema>(
   schema: Schema,
   value: unknown,
 ): Result<OutputOf<Schema>, InvalidValue> {
   try {
-    const answer = schema["~standard"].validate(value);
-    if (!(answer instanceof Promise)) return read(answer);
-    // Nobody waits for it, so nobody would hear of its failure.
-    answer.catch(() => undefined);
+    const result = schema["~standard"].validate(value);
+    if (!(result instanceof Promise)) return read(result);
+    // Avoid an unhandled rejection.
+    result.catch(() => undefined);
     return read({ issues: [{ message: "the schema is asynchronous, but config.live requires a synchronous one" }] });
   } catch (error) {
     return read({ issues: [{ message: String(error) }] });
   }
 }
 
-function read<Output>(answer: SchemaResult<unknown>): Result<Output, InvalidValue> {
-  if (answer.issues === undefined) return ok(answer.value as Output);
-  const detail = answer.issues
+function read<Output>(result: SchemaResult<unknown>): Result<Output, InvalidValue> {
+  if (result.issues === undefined) return ok(result.value as Output);
+  const detail = result.issues
     .map((issue) => `${pathOf(issue).map(String).join(".") || "the value"}: ${issue.message}`)
     .join("; ");
-  return err({ code: "invalid_value", detail, issues: answer.issues });
+  return err({ code: "invalid_value", detail, issues: result.issues });
 }
 
-/** The way to what is wrong, as plain keys. */
 export function pathOf({ path = [] }: SchemaIssue): readonly PropertyKey[] {
   return path.map((segment) => (typeof segment === "object" ? segment.key : segment));
 }

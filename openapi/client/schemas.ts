@@ -1,11 +1,9 @@
-/**
- * This file is the schemas of config: what the values of all keys that begin alike must be.
- */
 import type * as wire from "../generated/types.ts";
-import type { ConfigClient, GetOptions, PutOptions } from "./config.ts";
+import { read } from "./calls.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
+import type { Delete, Get, GetOptions, Keys, Put, PutOptions } from "./keys.ts";
 import type { CallOptions } from "./options.ts";
-import { ok, type Result } from "./result.ts";
+import type { Result } from "./result.ts";
 import { createRules, type ListRules, type SetRuleOptions } from "./rules.ts";
 import type { Transport } from "./transport.ts";
 import { encodeValue } from "./value.ts";
@@ -36,7 +34,7 @@ export type SchemaClient = {
    * if (!set.ok && set.error.code === "schema_violation") console.log(set.error.violations);
    * ```
    */
-  readonly set: (prefix: string, schema: object, options?: SetSchemaOptions) => ReturnType<ConfigClient["put"]>;
+  readonly set: (prefix: string, schema: object, options?: SetSchemaOptions) => ReturnType<Put>;
   /**
    * Reads the schema for exactly this prefix, as a config entry. Schemas of shorter prefixes also apply to its keys. Fails with
    * `key_not_found` if there is none.
@@ -47,7 +45,7 @@ export type SchemaClient = {
    * console.log(schema.ok ? schema.value.value : schema.error.code);
    * ```
    */
-  readonly get: (prefix: string, options?: GetOptions) => ReturnType<ConfigClient["get"]>;
+  readonly get: (prefix: string, options?: GetOptions) => ReturnType<Get>;
   /**
    * Lists one page of the schemas whose prefix starts with `prefix`. Use `pagesOf` to read every page.
    *
@@ -66,7 +64,7 @@ export type SchemaClient = {
    * await client.config.schemas.delete("pools/");
    * ```
    */
-  readonly delete: (prefix: string, options?: Parameters<ConfigClient["delete"]>[1]) => ReturnType<ConfigClient["delete"]>;
+  readonly delete: (prefix: string, options?: Parameters<Delete>[1]) => ReturnType<Delete>;
   /**
    * Checks whether a schema could be set, without writing it. Fails with `schema_violation`, naming the values that violate it.
    *
@@ -83,11 +81,10 @@ export type SchemaClient = {
   ) => Promise<Result<wire.ConfigChecked, ProblemOf<"checkConfig"> | ClientError>>;
 };
 
-/** Makes `config.check`. */
 export function createCheck(transport: Transport): Check {
   return async (key, value, options = {}) => {
     const { bytes, contentType } = encodeValue(value, options.contentType, transport.settings.json);
-    const reply = await transport.call({
+    return read(transport, options, {
       operation: "checkConfig",
       send: (target) =>
         transport.rest.POST("/v1/check/{key}", {
@@ -97,20 +94,15 @@ export function createCheck(transport: Transport): Check {
           body: bytes,
           bodySerializer: () => bytes as string,
         }),
-      mutates: false,
-      timeoutMs: options.timeoutMs,
-      signal: options.signal,
     });
-    return reply.ok ? ok(reply.value.data) : reply;
   };
 }
 
-/** Makes `config.schemas` of what config can do. */
-export function createSchemas(config: Pick<ConfigClient, "get" | "put" | "delete" | "list" | "check">): SchemaClient {
+export function createSchemas(config: Keys, check: Check): SchemaClient {
   const root = "_schemas/";
   return {
     ...createRules(root, config),
     set: (prefix, schema, options) => config.put(root + prefix, schema, options),
-    check: (prefix, schema, options) => config.check(root + prefix, schema, options),
+    check: (prefix, schema, options) => check(root + prefix, schema, options),
   };
 }

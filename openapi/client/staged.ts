@@ -1,9 +1,6 @@
-/**
- * This file stages changes that need a second principal, lists them, and approves or rejects them.
- */
 import { type CallResult, mutate } from "./calls.ts";
-import type { ConfigClient, ConfigPage, ListOptions, PutOptions } from "./config.ts";
 import type { ClientError, ProblemOf } from "./errors.ts";
+import type { ConfigPage, Delete, Keys, ListOptions, Put, PutOptions } from "./keys.ts";
 import type { WriteOptions } from "./options.ts";
 import { ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
@@ -29,7 +26,7 @@ export type StagedClient = {
    * if (staged.ok) console.log("please approve revision", staged.value.modRevision);
    * ```
    */
-  readonly put: (key: string, value: unknown, options?: StageOptions) => ReturnType<ConfigClient["put"]>;
+  readonly put: (key: string, value: unknown, options?: StageOptions) => ReturnType<Put>;
   /**
    * Stages the deletion of a key.
    *
@@ -38,7 +35,7 @@ export type StagedClient = {
    * await client.config.staged.delete("prod/pool", { comment: "not used any more" });
    * ```
    */
-  readonly delete: (key: string, options?: StageOptions) => ReturnType<ConfigClient["put"]>;
+  readonly delete: (key: string, options?: StageOptions) => ReturnType<Put>;
   /**
    * Lists one page of the pending changes for keys under `prefix`.
    *
@@ -67,11 +64,10 @@ export type StagedClient = {
    * await client.config.staged.reject("prod/pool");
    * ```
    */
-  readonly reject: ConfigClient["delete"];
+  readonly reject: Delete;
 };
 
-/** Makes `config.staged` of what config can do. */
-export function createStaged(transport: Transport, config: Pick<ConfigClient, "put" | "delete" | "list">): StagedClient {
+export function createStaged(transport: Transport, config: Keys): StagedClient {
   return {
     put: (key, value, options) => config.put(root + key, value, options),
     delete: (key, options) => config.put(root + key, null, { ...options, contentType: deletionType }),

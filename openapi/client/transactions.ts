@@ -1,10 +1,7 @@
-/**
- * This file writes several keys together, if conditions on keys and locks hold.
- */
 import type * as wire from "../generated/types.ts";
 import { type ClientError, type ProblemOf, storeChanged } from "./errors.ts";
 import type { Hold } from "./hold.ts";
-import { present, type WriteOptions } from "./options.ts";
+import { defined, type WriteOptions } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
 import { type ConfigEntry, decodeEntry, encodeBase64, encodeValue, isJson, type JsonForm } from "./value.ts";
@@ -59,26 +56,25 @@ export type Transact = (
   options?: WriteOptions,
 ) => Promise<Result<Transacted, ProblemOf<"runTransaction"> | ClientError>>;
 
-/** Makes `config.transact`. */
 export function createTransact(transport: Transport): Transact {
   return async ({ conditions = [], writes, otherwise = [], reads }, options = {}) => {
     const { json } = transport.settings;
     const stores = new Set(conditions.flatMap((condition) => ("lock" in condition ? (condition.lock.storeId ?? []) : [])));
-    // No store has granted both holds.
+    // Holds from different stores cannot both be valid.
     if (stores.size > 1) return err(storeChanged());
     const body = {
-      conditions: conditions.map((condition) => sentCondition(condition, json)),
-      ...present({ reads }),
-      writes: writes.map((write) => sentWrite(write, json)),
-      otherwise: otherwise.map((write) => sentWrite(write, json)),
+      conditions: conditions.map((condition) => encodeCondition(condition, json)),
+      ...defined({ reads }),
+      writes: writes.map((write) => encodeWrite(write, json)),
+      otherwise: otherwise.map((write) => encodeWrite(write, json)),
     };
-    // Written once: the caller may change its objects while the request is repeated.
+    // Serialized once, because the caller may modify its objects between retries.
     const text = json.stringify(body);
     const reply = await transport.call({
       operation: "runTransaction",
       send: (target) => transport.rest.POST("/v1/txn", { ...target, body, bodySerializer: () => text }),
       mutates: true,
-      name: transport.nameRequest(options),
+      idempotencyKey: transport.newIdempotencyKey(options),
       storeId: [...stores][0],
       timeoutMs: options.timeoutMs,
       signal: options.signal,
@@ -93,21 +89,23 @@ function readOf({ status, body }: wire.BatchAnswer): Result<ConfigEntry, Problem
   return status === 200 ? ok(decodeEntry(body as wire.ConfigEntry)) : err(body as ProblemOf<"getConfig">);
 }
 
-function sentCondition(condition: Condition, json: JsonForm): wire.TransactionCondition {
-  // A condition that names both a key and a lock is sent as it is, so that the node refuses it.
+function encodeCondition(condition: Condition, json: JsonForm): wire.TransactionCondition {
+  // A condition with both a key and a lock is sent as it is, so that the node rejects it.
   const ofLock = "lock" in condition ? { lock: condition.lock.name, fence: condition.lock.fence } : {};
   if (!("key" in condition)) return ofLock;
   return {
     ...ofLock,
     key: condition.key,
-    ...("expect" in condition ? { expect: sentExpectation(condition.expect) } : {}),
+    ...("expect" in condition ? { expect: encodeExpectation(condition.expect) } : {}),
     ...("version" in condition ? { version: condition.version } : {}),
-    ...("value" in condition ? sentWrite(condition, json) : {}),
+    ...("value" in condition ? encodeWrite(condition, json) : {}),
   };
 }
 
-/** An expectation as batches and transactions have it. */
-export function sentExpectation<Words extends string | undefined>(expect: Words | { readonly revision: number }): Words | number {
+/** Converts an expectation to its form in batches and transactions. */
+export function encodeExpectation<Words extends string | undefined>(
+  expect: Words | { readonly revision: number },
+): Words | number {
   if (expect === undefined || expect === "absent" || expect === "exists") return expect as Words;
   // Plain JavaScript can pass anything, and `{ modRevision: 7 }` must not become a write without a condition.
   const revision: unknown = typeof expect === "object" ? expect?.revision : expect;
@@ -122,13 +120,13 @@ export function guardQuery(guard: Guard | undefined): { readonly lock?: string; 
   return { lock: guard.name, fence: guard.fence };
 }
 
-function sentWrite(write: TransactionWrite, json: JsonForm): wire.TransactionWrite {
+function encodeWrite(write: TransactionWrite, json: JsonForm): wire.TransactionWrite {
   if ("delete" in write) return { key: write.key, delete: true };
   const { key, value, leaseId, comment } = write;
-  // Throws for what has no JSON form.
+  // Throws if the value cannot be serialized.
   const { bytes, contentType } = encodeValue(value, write.contentType, json);
   const sent = typeof bytes === "string" ? { value } : { value: encodeBase64(bytes), encoding: "base64" as const };
   const isPlain = typeof bytes !== "string" || isJson(contentType) || /^text\//i.test(contentType);
-  if (!isPlain) return sentWrite({ ...write, value: new TextEncoder().encode(bytes) }, json);
-  return { key, ...sent, ...present({ contentType, leaseId, comment }) };
+  if (!isPlain) return encodeWrite({ ...write, value: new TextEncoder().encode(bytes) }, json);
+  return { key, ...sent, ...defined({ contentType, leaseId, comment }) };
 }

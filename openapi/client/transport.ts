@@ -1,14 +1,10 @@
-/**
- * This file carries one call to a cluster: it stays with an endpoint while that works, goes on to the next when it does not,
- * repeats what can be repeated under the same request id, and ends by a deadline. It returns an answer, or a
- * statement of what is known.
- */
 import createFetchClient from "openapi-fetch";
 import type { operations, Problem, paths } from "../generated/types.ts";
-import { Batches, type Fetched, type LaneName, type OpenOperation } from "./batches.ts";
-import { Ending } from "./ending.ts";
+import { Batcher, type EncodedOperation, type Fetched, type LaneName } from "./batches.ts";
+import { Cancellation } from "./cancellation.ts";
 import { createEndpoints, type Endpoints } from "./endpoints.ts";
 import { type Clock, type Moment, momentOf, onAbort, pause } from "./environment.ts";
+import type { KeyholdErrorCode } from "./errors.ts";
 import {
   type Aborted,
   type BadResponse,
@@ -16,25 +12,24 @@ import {
   errorTable,
   invalidRequest,
   isGatewayFailure,
+  isRetryable,
   outcomeUnknown,
   type ProblemOf,
-  repeats,
   storeChanged,
 } from "./errors.ts";
-import { withHooks } from "./hooks.ts";
+import { type OperationName, reportRetry } from "./hooks.ts";
+import { type IdempotencyKey, idempotencyHeaders, SeenPosition } from "./idempotency.ts";
+import { callSafely } from "./listeners.ts";
 import { withExactNames } from "./names.ts";
-import { callMsOf, type Settings, type WriteOptions } from "./options.ts";
-import { nameHeaders, type RequestName, SeenPosition } from "./request-name.ts";
+import type { Settings } from "./options.ts";
+import { callTimeoutMs, type WriteOptions } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
-import { afterSetback, backoffMs, newRetries, type Retries, type Setback, toldMs } from "./retries.ts";
+import { backoffMs, type FailedAttempt, newRetryState, planRetry, type RetryState, wireTimeoutMs } from "./retries.ts";
 
 /** The typed REST client; every request has its own `baseUrl` and `signal`. */
 export type Rest = ReturnType<typeof createFetchClient<paths, "application/json" | "application/problem+json">>;
 
-/**
- * The endpoint and the signal of one attempt, the headers that name the request, and what carries it. To be spread into the
- * request.
- */
+/** The request options of one attempt, to be spread into the `rest` call. */
 export type Target = {
   readonly fetch: (request: Request) => Promise<Response>;
   readonly baseUrl: string;
@@ -43,7 +38,7 @@ export type Target = {
 };
 
 /** The JSON that an operation documents for its 2xx responses. */
-export type AnswerOf<Operation extends keyof operations> = {
+export type ResponseOf<Operation extends keyof operations> = {
   [Status in keyof operations[Operation]["responses"]]: Status extends 200 | 201 | 202
     ? operations[Operation]["responses"][Status] extends { readonly content: { readonly "application/json": infer Body } }
       ? Body
@@ -53,27 +48,26 @@ export type AnswerOf<Operation extends keyof operations> = {
 
 /** One call, from its first attempt to its result. */
 export type Call<Operation extends keyof operations> = {
-  /** Decides the types of the answer and of the problems; `send` must request this operation. */
+  /** Determines the response and error types. `send` must request this operation. */
   readonly operation: Operation;
   readonly send: (target: Target) => Promise<Fetched>;
-  /** The same request as an operation of a batch; undefined when it does not travel with others. */
-  readonly together?: OpenOperation | undefined;
+  /** The same request as a batch operation, or undefined if it cannot be batched. */
+  readonly batched?: EncodedOperation | undefined;
   readonly lane?: LaneName | undefined;
-  /** Whether an attempt without an answer may have changed something. */
+  /** Whether an attempt without a response may have changed something. */
   readonly mutates: boolean;
-  /** The name of a mutation, so that it is not carried out twice. */
-  readonly name?: RequestName;
-  /** The store that gave out the fence or the lease which the call names: another one answers `store_changed`. */
+  readonly idempotencyKey?: IdempotencyKey;
+  /** The store that issued the call's fencing token or lease. Any other store returns `store_changed`. */
   readonly storeId?: string | undefined;
   readonly timeoutMs?: number | undefined;
-  /** For how long one node may take, besides `heldMs`. */
+  /** The timeout of one attempt, not counting `longPollMs`. */
   readonly attemptTimeoutMs?: number | undefined;
-  /** For how long a node was asked to hold its answer back. */
-  readonly heldMs?: number;
+  /** How long the node was asked to delay its response. */
+  readonly longPollMs?: number;
   readonly signal?: AbortSignal | undefined;
-  /** Called after each attempt without a final answer. */
+  /** Called after each attempt without a final response. */
   readonly failed?: (endpoint: string, detail: string) => void;
-  /** Ask this endpoint only. */
+  /** Use only this endpoint. */
   readonly endpoint?: string | undefined;
   /** True for a mutation that has no idempotency key and is not idempotent. It is not retried after an unknown outcome. */
   readonly isUnsafeToRetry?: boolean;
@@ -81,18 +75,17 @@ export type Call<Operation extends keyof operations> = {
   readonly isCleanup?: boolean;
 };
 
-/** Bounds how long a closed client that cannot reach the cluster keeps its process alive. */
+/** Limits how long a closed client that cannot reach the cluster keeps its process alive. */
 const cleanupMsMax = 2_000;
 
-/** An answer, with the moments at which the first attempt and the answered one were sent. */
+/** A response, with the send times of the first attempt and of the successful one. */
 export type Reply<Data> = { readonly data: Data; readonly firstSentAt: Moment; readonly sentAt: Moment };
 
-type Attempted =
-  | { readonly kind: "answered"; readonly data: unknown }
-  | Setback
-  | { readonly kind: "foreign"; readonly error: BadResponse };
+type AttemptOutcome =
+  | { readonly kind: "succeeded"; readonly data: unknown }
+  | FailedAttempt
+  | { readonly kind: "badResponse"; readonly error: BadResponse };
 
-/** Carries the calls of one client. */
 export type Transport = {
   readonly rest: Rest;
   readonly settings: Settings;
@@ -102,19 +95,19 @@ export type Transport = {
   readonly unfinished: Set<Promise<unknown>>;
   readonly endpoints: Endpoints;
   /**
-   * Settles with an answer, or with an error once the deadline has passed or nothing is left to try: at once, as `invalid_request`,
-   * when the arguments make no request. Rejects with a TypeError when `timeoutMs` is out of its bounds.
+   * Sends a call, with retries and failover, until it has a final response or its deadline passes. Arguments that cannot be
+   * encoded fail at once with `invalid_request`. Rejects with a TypeError if `timeoutMs` is out of range.
    */
   readonly call: <Operation extends keyof operations>(
     call: Call<Operation>,
-  ) => Promise<Result<Reply<AnswerOf<Operation>>, ProblemOf<Operation> | ClientError>>;
-  /** A name for a new request. With an id of the caller it may be a repeat, so it carries no position. */
-  readonly nameRequest: (options?: WriteOptions) => RequestName;
-  /** Milliseconds before repeat number `repeat` (from 0) of something that is not a single call. */
-  readonly backoffMs: (repeat: number) => number;
+  ) => Promise<Result<Reply<ResponseOf<Operation>>, ProblemOf<Operation> | ClientError>>;
+  /** A caller's own `requestId` may be a retry from elsewhere, so it carries no position. */
+  readonly newIdempotencyKey: (options?: WriteOptions) => IdempotencyKey;
+  /** The delay before retry number `retry` (from 0), for loops that span several calls. */
+  readonly backoffMs: (retry: number) => number;
 };
 
-/** Makes the transport of a client; `closed` ends all its calls. */
+/** Creates a client's transport. Aborting `closed` cancels all its calls. */
 export function createTransport(settings: Settings, closed: AbortSignal): Transport {
   const { clock, random } = settings.environment;
   const endpoints = createEndpoints(settings.endpoints, settings.environment);
@@ -126,65 +119,80 @@ export function createTransport(settings: Settings, closed: AbortSignal): Transp
 
   const call = async <Operation extends keyof operations>(
     request: Call<Operation>,
-  ): Promise<Result<Reply<AnswerOf<Operation>>, ProblemOf<Operation> | ClientError>> => {
-    type Answer = AnswerOf<Operation>;
+  ): Promise<Result<Reply<ResponseOf<Operation>>, ProblemOf<Operation> | ClientError>> => {
+    type Data = ResponseOf<Operation>;
     type Failure = ProblemOf<Operation>;
-    const callMs = callMsOf(settings, request.timeoutMs);
-    const ending = new Ending();
-    const unlink = endOnAbort(ending, request, { closed, clock });
+    const callMs = callTimeoutMs(settings, request.timeoutMs);
+    const cancellation = new Cancellation();
+    const unlink = cancelOnAbort(cancellation, request, { closed, clock });
     const firstSentAt = momentOf(clock);
     const deadlineMs = firstSentAt.monotonicMs + callMs;
-    const retries = newRetries();
+    const retries = newRetryState();
     const context = { options: settings.retry, mutates: request.mutates, callMs, deadlineMs, random };
-    const { name } = request;
-    let isNew = name?.since === undefined;
+    const { idempotencyKey } = request;
+    let isNew = idempotencyKey?.since === undefined;
     try {
       for (;;) {
-        if (ending.isOver) return err(aborted(retries));
+        if (cancellation.isCancelled) return err(aborted(retries));
         const baseUrl = request.endpoint ?? (request.mutates ? endpoints.forWrites() : endpoints.current());
-        const bounds = () => ({ baseUrl, ending, batches, ...timesOf(request, settings, deadlineMs - clock.monotonicMs()) });
+        const limits = () => ({
+          baseUrl,
+          cancellation,
+          batches,
+          ...attemptTimeouts(request, settings, deadlineMs - clock.monotonicMs()),
+        });
         const sentAt = momentOf(clock);
-        const outcome = await attempt(request, bounds);
-        if (request.endpoint === undefined && !ending.isOver) noteHealth(endpoints, baseUrl, outcome);
-        if (outcome.kind === "answered") {
-          // Answers are not checked here: contract tests compare what nodes send with the document.
-          return ok({ data: outcome.data as Answer, firstSentAt, sentAt });
+        const outcome = await attempt(request, limits);
+        if (request.endpoint === undefined && !cancellation.isCancelled) recordHealth(endpoints, baseUrl, outcome);
+        if (outcome.kind === "succeeded") {
+          // Responses are not validated here. Contract tests check them against the OpenAPI spec.
+          return ok({ data: outcome.data as Data, firstSentAt, sentAt });
         }
-        const rejection = outcome.kind === "foreign" ? outcome.error : outcome.kind === "refused" ? outcome.problem : undefined;
+        const rejection =
+          outcome.kind === "badResponse" ? outcome.error : outcome.kind === "rejected" ? outcome.problem : undefined;
         if (retries.mayHaveHappened && rejection !== undefined && isSilentOnEarlierAttempts(rejection.code))
           return err(outcomeUnknown(`an earlier attempt may have taken effect, and its retry failed: ${rejection.detail}`));
-        if (outcome.kind === "foreign") return err(outcome.error);
+        if (outcome.kind === "badResponse") return err(outcome.error);
         if (
-          outcome.kind === "refused" &&
+          outcome.kind === "rejected" &&
           isForgotten(outcome.problem) &&
           isNew &&
           !retries.mayHaveHappened &&
-          name !== undefined
+          idempotencyKey !== undefined
         ) {
-          // A request that was never sent cannot be forgotten: only this client's position was old. The answer has the present one.
+          // No earlier attempt can have executed, so only the client's position was stale. This response has refreshed it.
           isNew = false;
-          name.since = seen.text ?? null;
+          idempotencyKey.since = seen.text ?? null;
           continue;
         }
-        if (outcome.kind === "refused" && isFinal(outcome.problem)) return err(outcome.problem as Failure);
-        const detail = outcome.kind === "refused" ? outcome.problem.detail : outcome.detail;
+        if (outcome.kind === "rejected" && isFinal(outcome.problem)) return err(outcome.problem as Failure);
+        const detail = outcome.kind === "rejected" ? outcome.problem.detail : outcome.detail;
         request.failed?.(baseUrl, detail);
-        const next = afterSetback(retries, outcome, { ...context, nowMs: clock.monotonicMs() });
-        if (ending.isOver) return err(aborted(retries));
+        const next = planRetry(retries, outcome, { ...context, nowMs: clock.monotonicMs() });
+        if (cancellation.isCancelled) return err(aborted(retries));
         if (next.kind === "giveUp") return err(next.error as Failure | ClientError);
         if (retries.mayHaveHappened && request.isUnsafeToRetry === true)
           return err(outcomeUnknown(`the request is not safe to retry; last error: ${detail}`));
-        await pause(clock, next.pauseMs, ending.signal);
+        await pause(clock, next.pauseMs, cancellation.signal);
       }
     } finally {
       unlink();
     }
   };
-  const pauseBefore = (repeat: number) => backoffMs({ options: settings.retry, random, repeat, floorMs: 0 });
-  const nameRequest = ({ requestId }: WriteOptions = {}): RequestName =>
+  const pauseBefore = (retry: number) => backoffMs({ options: settings.retry, random, retry, floorMs: 0 });
+  const newIdempotencyKey = ({ requestId }: WriteOptions = {}): IdempotencyKey =>
     requestId === undefined ? { id: settings.environment.newRequestId(), since: undefined } : { id: requestId, since: null };
   const unfinished = new Set<Promise<unknown>>();
-  return { rest, settings, closed, unfinished, endpoints, call: withHooks(call, settings), nameRequest, backoffMs: pauseBefore };
+  return {
+    rest,
+    settings,
+    closed,
+    unfinished,
+    endpoints,
+    call: withHooks(call, settings),
+    newIdempotencyKey,
+    backoffMs: pauseBefore,
+  };
 }
 
 /** Makes `shutdown` wait for `operation`, and returns it. */
@@ -195,18 +203,18 @@ export function tracked<Value>({ unfinished }: Transport, operation: Promise<Val
   return operation;
 }
 
-/** Ends a call when its signal aborts or the client is closed. Returns a function that undoes this. */
-function endOnAbort(
-  ending: Ending,
+/** Cancels a call when its signal aborts or the client is closed. Returns a function that unsubscribes. */
+function cancelOnAbort(
+  cancellation: Cancellation,
   { signal, isCleanup }: Pick<Call<keyof operations>, "signal" | "isCleanup">,
   { closed, clock }: { readonly closed: AbortSignal; readonly clock: Clock },
 ): () => void {
   let cancelTimer: (() => void) | undefined;
   const unlinkClosed = onAbort(closed, () => {
-    if (isCleanup === true) cancelTimer = clock.setTimer(cleanupMsMax, () => ending.end(closed.reason));
-    else ending.end(closed.reason);
+    if (isCleanup === true) cancelTimer = clock.setTimer(cleanupMsMax, () => cancellation.cancel(closed.reason));
+    else cancellation.cancel(closed.reason);
   });
-  const unlinkSignal = signal && onAbort(signal, () => ending.end(signal.reason));
+  const unlinkSignal = signal && onAbort(signal, () => cancellation.cancel(signal.reason));
   return () => {
     unlinkClosed();
     unlinkSignal?.();
@@ -220,42 +228,47 @@ function isSilentOnEarlierAttempts(code: string): boolean {
   return early.includes(code) || !Object.hasOwn(errorTable, code);
 }
 
-/** Said of nodes that do not look at `Keyhold-Store` yet, by what their answers say of their store. */
-const elsewhere = { kind: "refused", problem: storeChanged() } as const;
+/** Older nodes ignore `Keyhold-Store`, so the client also compares the store in their responses. */
+const wrongStore = { kind: "rejected", problem: storeChanged() } as const;
 
-/** Makes what asks one node once for a call: by its name, and for the store that it is meant for. */
+/** Returns a function that makes one attempt, with the call's idempotency key and store id. */
 function createAttempt(
   rest: Rest,
   settings: Settings,
   seen: SeenPosition,
-): (request: Call<keyof operations>, bounds: () => AttemptBounds) => Promise<Attempted> {
-  /** Sets the position that was seen before the first attempt; if none was, it asks the node for it, within the attempt. */
-  const beginName = async (name: RequestName | undefined, bounds: AttemptBounds): Promise<Attempted | undefined> => {
-    if (name === undefined || name.since !== undefined) return undefined;
+): (request: Call<keyof operations>, limits: () => AttemptLimits) => Promise<AttemptOutcome> {
+  /**
+   * Fixes the key's position before the first attempt. If no position is known yet, it fetches one within the attempt's timeout.
+   */
+  const fixPosition = async (
+    idempotencyKey: IdempotencyKey | undefined,
+    limits: AttemptLimits,
+  ): Promise<AttemptOutcome | undefined> => {
+    if (idempotencyKey === undefined || idempotencyKey.since !== undefined) return undefined;
     if (seen.text === undefined) {
-      // Not read as JSON: a proxy that passes on only `/v1` may answer with a page, which says nothing and is no failure.
+      // Not parsed as JSON: a proxy that forwards only `/v1` may return an HTML page, which is not a failure.
       const send: Call<"getLiveness">["send"] = (target) => rest.GET("/livez", { ...target, parseAs: "text" });
-      const probe = await attemptOnce(settings, { send }, { ...bounds, headers: {} });
-      const isDown = probe.kind === "unanswered" && [502, 503, 504, undefined].includes(probe.gateway?.status);
+      const probe = await attemptOnce(settings, { send }, { ...limits, headers: {} });
+      const isDown = probe.kind === "noResponse" && [502, 503, 504, undefined].includes(probe.gateway?.status);
       if (isDown && seen.text === undefined) return { ...probe, wasSent: false };
     }
-    // A node that is not in a cluster yet sends none, and carries nothing out.
-    name.since = seen.text ?? null;
+    // A node that has not joined a cluster sends no position, and executes nothing.
+    idempotencyKey.since = seen.text ?? null;
     return undefined;
   };
 
-  return async (request, bounds) => {
-    const { name, storeId } = request;
-    const obstacle = await beginName(name, bounds());
-    if (obstacle !== undefined) return obstacle;
-    if (seen.isOther(storeId)) return elsewhere;
-    const headers = { ...nameHeaders(name), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }) };
-    const outcome = await attemptOnce(settings, request, { headers, ...bounds() });
-    return outcome.kind === "answered" && seen.isOther(storeId) ? elsewhere : outcome;
+  return async (request, limits) => {
+    const { idempotencyKey, storeId } = request;
+    const failure = await fixPosition(idempotencyKey, limits());
+    if (failure !== undefined) return failure;
+    if (seen.isOther(storeId)) return wrongStore;
+    const headers = { ...idempotencyHeaders(idempotencyKey), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }) };
+    const outcome = await attemptOnce(settings, request, { headers, ...limits() });
+    return outcome.kind === "succeeded" && seen.isOther(storeId) ? wrongStore : outcome;
   };
 }
 
-/** Notes what every answer says beside its body: where the store is, and who leads. */
+/** Creates a REST client that records the store position and the leader from every response's headers. */
 function createRest(
   { http, headers, authorization }: Settings,
   known: { readonly seen: SeenPosition; readonly endpoints: Endpoints },
@@ -273,106 +286,114 @@ function createRest(
     onResponse({ response }) {
       known.seen.note(response.headers.get("keyhold-position"));
       const leaderUrl = response.headers.get("keyhold-leader");
-      if (leaderUrl !== null) known.endpoints.leads(leaderUrl);
+      if (leaderUrl !== null) known.endpoints.setLeader(leaderUrl);
     },
   });
   return withExactNames(rest);
 }
 
-function createBatches(rest: Rest, { environment: { clock }, http: { fetch } }: Settings): Batches {
-  return new Batches(clock, ({ baseUrl, body, storeId, timeoutMs, signal }) =>
+function createBatches(rest: Rest, { environment: { clock }, http: { fetch } }: Settings): Batcher {
+  return new Batcher(clock, ({ baseUrl, body, storeId, timeoutMs, signal }) =>
     rest.POST("/v1/batch", {
       fetch,
       baseUrl,
       signal,
       headers: {
         "content-type": "application/json",
-        "Keyhold-Timeout-Ms": String(toldMs(timeoutMs)),
+        "Keyhold-Timeout-Ms": String(wireTimeoutMs(timeoutMs)),
         ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }),
       },
-      // Written already, from texts that are JSON.
+      // The body is already serialized.
       body: { operations: [] },
       bodySerializer: () => body,
     }),
   );
 }
 
-/** `nodeMs`: `timeoutMs` without what the node was asked to hold the answer back. */
-type AttemptBounds = Pick<Target, "baseUrl"> & {
-  readonly ending: Ending;
+/** `nodeMs` is `timeoutMs` without the long poll. */
+type AttemptLimits = Pick<Target, "baseUrl"> & {
+  readonly cancellation: Cancellation;
   readonly timeoutMs: number;
   readonly nodeMs: number;
-  readonly batches: Batches;
+  readonly batches: Batcher;
 };
 
-/** Remembers what an attempt says about its endpoint, and leaves one that cannot serve now. */
-function noteHealth(endpoints: Endpoints, endpoint: string, outcome: Attempted): void {
-  const isWell = outcome.kind === "answered" || (outcome.kind === "refused" && isFinal(outcome.problem));
-  if (isWell) endpoints.answered(endpoint);
-  else endpoints.leave(endpoint, outcome.kind === "refused" ? "refused" : "silent");
+function recordHealth(endpoints: Endpoints, endpoint: string, outcome: AttemptOutcome): void {
+  const isHealthy = outcome.kind === "succeeded" || (outcome.kind === "rejected" && isFinal(outcome.problem));
+  if (isHealthy) endpoints.markHealthy(endpoint);
+  else endpoints.markFailed(endpoint, outcome.kind === "rejected" ? "rejected" : "silent");
 }
 
-/** How long an attempt of `request` may take when the call has `leftMs` left. */
-function timesOf(
-  { heldMs = 0, attemptTimeoutMs }: Pick<Call<keyof operations>, "heldMs" | "attemptTimeoutMs">,
+function attemptTimeouts(
+  { longPollMs = 0, attemptTimeoutMs }: Pick<Call<keyof operations>, "longPollMs" | "attemptTimeoutMs">,
   settings: Settings,
   leftMs: number,
-): Pick<AttemptBounds, "timeoutMs" | "nodeMs"> {
+): Pick<AttemptLimits, "timeoutMs" | "nodeMs"> {
   const nodeMs = attemptTimeoutMs ?? settings.attemptTimeoutMs;
-  return { timeoutMs: Math.min(nodeMs + heldMs, leftMs), nodeMs: Math.min(nodeMs, leftMs) };
+  return { timeoutMs: Math.min(nodeMs + longPollMs, leftMs), nodeMs: Math.min(nodeMs, leftMs) };
 }
 
-/** A forgotten request stays forgotten, whichever node is asked. */
+/** A forgotten request stays forgotten on every node. */
 function isFinal(problem: Problem): boolean {
-  return !repeats(problem.code) || isForgotten(problem);
+  return !isRetryable(problem.code) || isForgotten(problem);
 }
 
 function isForgotten(problem: Problem): boolean {
   return problem.code === "outcome_unknown" && "forgotten" in problem && problem.forgotten === true;
 }
 
-/** One request to one endpoint. Never rejects. */
+/** Sends one request to one endpoint. Never rejects. */
 async function attemptOnce(
   settings: Settings,
-  request: Pick<Call<keyof operations>, "send" | "together" | "lane" | "name" | "storeId">,
-  target: AttemptBounds & Pick<Target, "headers">,
-): Promise<Attempted> {
-  const ending = new Ending();
-  const unlink = target.ending.onEnd(() => ending.end(target.ending.reason));
+  request: Pick<Call<keyof operations>, "send" | "batched" | "lane" | "idempotencyKey" | "storeId">,
+  target: AttemptLimits & Pick<Target, "headers">,
+): Promise<AttemptOutcome> {
+  const cancellation = new Cancellation();
+  const unlink = target.cancellation.onCancel(() => cancellation.cancel(target.cancellation.reason));
   const { clock } = settings.environment;
   const beganAtMs = clock.monotonicMs();
-  const cancelTimer = clock.setTimer(target.timeoutMs, () => ending.end(new Error("timeout")));
-  let hasLeft = false;
-  const leaves = () => {
-    hasLeft = true;
+  const cancelTimer = clock.setTimer(target.timeoutMs, () => cancellation.cancel(new Error("timeout")));
+  let isSent = false;
+  const onSend = () => {
+    isSent = true;
   };
   try {
     const { baseUrl, nodeMs: timeoutMs } = target;
-    // It may have waited for other calls, or have been part of a batch that was refused.
+    // The call may have waited for a batch, or been part of one that was rejected.
     const leftMs = () => timeoutMs - Math.floor(clock.monotonicMs() - beganAtMs);
-    const headers = () => ({ ...target.headers, "Keyhold-Timeout-Ms": String(toldMs(leftMs())) });
-    const alone = () => sendAlone(settings, request, { baseUrl, headers: headers(), signal: ending.signal, leaves });
-    const { together: operation, lane, name, storeId } = request;
+    const headers = () => ({ ...target.headers, "Keyhold-Timeout-Ms": String(wireTimeoutMs(leftMs())) });
+    const sendAlone = () =>
+      sendUnbatched(settings, request, { baseUrl, headers: headers(), signal: cancellation.signal, onSend });
+    const { batched: operation, lane, idempotencyKey, storeId } = request;
     const { data, error, response } =
-      operation !== undefined && mayTravel(name, timeoutMs, settings)
-        ? await target.batches.join(baseUrl, { operation, lane, name, storeId, timeoutMs, ending, leaves, alone })
-        : await alone();
-    if (data !== undefined) return { kind: "answered", data };
+      operation !== undefined && canBatch(idempotencyKey, timeoutMs, settings)
+        ? await target.batches.join(baseUrl, {
+            operation,
+            lane,
+            idempotencyKey,
+            storeId,
+            timeoutMs,
+            cancellation,
+            onSend,
+            sendAlone,
+          })
+        : await sendAlone();
+    if (data !== undefined) return { kind: "succeeded", data };
     const detail = `${target.baseUrl} returned HTTP ${response.status} without a Keyhold error body`;
     if (isGatewayFailure(response.status, error)) {
       const retryAfterMs = 1_000 * (Number(response.headers?.get("retry-after")) || 0);
-      return { kind: "unanswered", detail, wasSent: true, gateway: { status: response.status, retryAfterMs } };
+      return { kind: "noResponse", detail, wasSent: true, gateway: { status: response.status, retryAfterMs } };
     }
-    if (isProblem(error)) return { kind: "refused", problem: error };
-    return { kind: "foreign", error: { code: "bad_response", detail, status: response.status } };
+    if (isProblem(error)) return { kind: "rejected", problem: error };
+    return { kind: "badResponse", error: { code: "bad_response", detail, status: response.status } };
   } catch (error) {
-    if (!hasLeft) return { kind: "unanswered", detail: "the request timed out before it was sent", wasSent: false };
-    if (ending.isOver) {
+    if (!isSent) return { kind: "noResponse", detail: "the request timed out before it was sent", wasSent: false };
+    if (cancellation.isCancelled) {
       const detail = `${target.baseUrl} did not respond within ${Math.round(target.timeoutMs)} ms`;
-      return { kind: "unanswered", detail, wasSent: true };
+      return { kind: "noResponse", detail, wasSent: true };
     }
     const { message, wasSent } = readNetworkError(error);
-    return { kind: "unanswered", detail: `${target.baseUrl}: ${message}`, wasSent };
+    return { kind: "noResponse", detail: `${target.baseUrl}: ${message}`, wasSent };
   } finally {
     cancelTimer();
     unlink();
@@ -380,18 +401,18 @@ async function attemptOnce(
 }
 
 /**
- * Sends a request of its own. Arguments that no URL or header can hold are answered as a node answers them in a batch, which has them as
- * JSON: nothing is sent, and nothing ever will be.
+ * Sends an unbatched request. Arguments that cannot be encoded in a URL or header fail with `invalid_request`, as they would in a
+ * batch, and nothing is sent.
  */
-async function sendAlone(
+async function sendUnbatched(
   { http }: Settings,
   { send }: Pick<Call<keyof operations>, "send">,
-  { leaves, ...target }: Omit<Target, "fetch"> & { readonly leaves: () => void },
+  { onSend, ...target }: Omit<Target, "fetch"> & { readonly onSend: () => void },
 ): Promise<Fetched> {
   let isMade = false;
   const fetch = (made: Request): Promise<Response> => {
     isMade = true;
-    leaves();
+    onSend();
     return http.fetch(made);
   };
   try {
@@ -403,19 +424,19 @@ async function sendAlone(
 }
 
 /**
- * Whether an attempt may be one of a batch. The node answers all of them when the first would leave, so one that has much less time than
- * usual goes alone; and so does one whose name no header can hold, which is refused without a node.
+ * A batch has the timeout of its most urgent call, so an attempt with much less time than usual is sent alone. So is one whose
+ * idempotency key is not a valid header value, which fails without being sent.
  */
-function mayTravel(name: RequestName | undefined, timeoutMs: number, settings: Settings): boolean {
+function canBatch(idempotencyKey: IdempotencyKey | undefined, timeoutMs: number, settings: Settings): boolean {
   const usualMs = Math.min(settings.attemptTimeoutMs, settings.requestTimeoutMs);
-  return timeoutMs >= usualMs / 2 && (name === undefined || /^[!-~]+$/.test(name.id));
+  return timeoutMs >= usualMs / 2 && (idempotencyKey === undefined || /^[!-~]+$/.test(idempotencyKey.id));
 }
 
 function isProblem(error: unknown): error is Problem {
   return typeof error === "object" && error !== null && "code" in error && typeof error.code === "string";
 }
 
-/** Failures before a byte of the request was sent. Browsers do not report them; there every request may have been sent. */
+/** Failures before any byte was sent. Browsers do not report causes, so there every request may have been sent. */
 const unsentCauses = [
   "ECONNREFUSED",
   "ENOTFOUND",
@@ -425,22 +446,54 @@ const unsentCauses = [
   "UND_ERR_CONNECT_TIMEOUT",
   "ERR_PROXY_TUNNEL",
 ];
-/** The certificate of the node was refused, before anything was sent. */
-const refusedCertificate = /^(CERT_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|ERR_TLS_CERT_)/;
+/** The node's certificate was rejected, so nothing was sent. */
+const rejectedCertificate = /^(CERT_|DEPTH_ZERO_|SELF_SIGNED_|UNABLE_TO_|ERR_TLS_CERT_)/;
 
 function readNetworkError(error: unknown): { readonly message: string; readonly wasSent: boolean } {
   const causes = [error, error instanceof Error ? error.cause : undefined];
   for (const cause of causes) {
     if (typeof cause !== "object" || cause === null || !("code" in cause)) continue;
     const code = String(cause.code);
-    if (refusedCertificate.test(code)) return { message: `TLS certificate verification failed (${code})`, wasSent: false };
+    if (rejectedCertificate.test(code)) return { message: `TLS certificate verification failed (${code})`, wasSent: false };
     return { message: code, wasSent: !unsentCauses.includes(code) };
   }
-  // "fetch failed" says less than why.
+  // The cause is more informative than "fetch failed".
   const innermost = causes.findLast((cause) => cause instanceof Error);
   return { message: innermost?.message ?? String(error), wasSent: true };
 }
 
-function aborted({ mayHaveHappened }: Retries): Aborted {
+function aborted({ mayHaveHappened }: RetryState): Aborted {
   return { code: "aborted", detail: mayHaveHappened ? "aborted; the write may or may not take effect" : "aborted" };
+}
+
+function withHooks(call: Transport["call"], settings: Settings): Transport["call"] {
+  const { hooks } = settings;
+  const { clock } = settings.environment;
+  if (hooks.call === undefined && hooks.retry === undefined && hooks.setback === undefined) return call;
+  return async <Operation extends OperationName>(request: Call<Operation>) => {
+    const { operation } = request;
+    const beganMs = clock.monotonicMs();
+    const onEnd = callSafely(clock, () => hooks.call?.({ operation }));
+    let retries = 0;
+    const end = (code: KeyholdErrorCode | null, detail: string | null) =>
+      callSafely(clock, () => onEnd?.({ code, detail, durationMs: clock.monotonicMs() - beganMs, retries, setbacks: retries }));
+    const failed = (endpoint: string, detail: string) => {
+      retries += 1;
+      reportRetry(settings, { operation, endpoint, detail });
+    };
+    try {
+      const result = await call({ ...request, failed });
+      if (result.ok) end(null, null);
+      else {
+        // The operation is generic here, but every error has both fields.
+        const { code, detail } = result.error as { readonly code: KeyholdErrorCode; readonly detail: string };
+        end(code, detail);
+      }
+      return result;
+    } catch (error) {
+      // A programming error, such as a `timeoutMs` that is not a number.
+      end("invalid_request", String(error));
+      throw error;
+    }
+  };
 }

@@ -1,38 +1,31 @@
-/**
- * This file changes a value by a function of the caller, or by a merge patch: it reads, computes, and writes only over what it has read.
- */
-
 import type * as wire from "../generated/types.ts";
 import { mutate } from "./calls.ts";
-import type { ConfigClient, GetError, PlainGet, PutError, PutOptions, UpdateOptions } from "./config.ts";
 import { pause } from "./environment.ts";
 import type { ProblemOf } from "./errors.ts";
-import { callMsOf, present } from "./options.ts";
+import type { GetError, PlainGet, Put, PutError, PutOptions } from "./keys.ts";
+import { typed } from "./keys.ts";
+import { callTimeoutMs, defined } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
-import { checkValue, type InvalidValue, type StandardSchema } from "./schema.ts";
+import type { InvalidValue, StandardSchema } from "./schema.ts";
+import { checkValue } from "./schema.ts";
 import type { Expectation } from "./transactions.ts";
 import type { Transport } from "./transport.ts";
 import { type ConfigEntry, encodeComment, encodeValue } from "./value.ts";
 
-/** The entry with the value that the schema returns for it. */
-export async function typed(
-  entry: Result<ConfigEntry, GetError>,
-  schema: StandardSchema,
-): Promise<Result<ConfigEntry, GetError | InvalidValue>> {
-  if (!entry.ok) return entry;
-  const checked = await checkValue(schema, entry.value.value);
-  return checked.ok ? ok({ ...entry.value, value: checked.value }) : checked;
-}
+/** Options of `config.update`. */
+export type UpdateOptions = Omit<PutOptions, "expect" | "force" | "requestId"> & {
+  /** The maximum number of read-compute-write attempts. Default: 16. */
+  readonly roundsMax?: number;
+};
 
-/** Makes `config.update`. */
-export function createUpdate(transport: Transport, get: PlainGet, put: ConfigClient["put"]) {
+export function createUpdate(transport: Transport, get: PlainGet, put: Put) {
   return async (
     key: string,
     compute: (current: ConfigEntry | null) => unknown,
     options: UpdateOptions & { readonly schema?: StandardSchema } = {},
   ): Promise<Result<wire.ConfigWritten, GetError | PutError | InvalidValue>> => {
     const { schema, ...rest } = options;
-    return untilUnchanged<GetError | PutError | InvalidValue>(transport, options, async (callOptions) => {
+    return retryOnConflict<GetError | PutError | InvalidValue>(transport, options, async (callOptions) => {
       const read = await get(key, callOptions());
       if (!read.ok && read.error.code !== "key_not_found") return err(read.error);
       const current = read.ok ? read.value : null;
@@ -56,17 +49,17 @@ export type Patch = (
   },
 ) => Promise<Result<wire.ConfigWritten, GetError | ProblemOf<"patchConfig">>>;
 
-/** Makes `config.patch`. The node merges, so numbers of any length keep their digits. */
+/** The node applies the patch, so large numbers keep all their digits. */
 export function createPatch(transport: Transport, get: PlainGet): Patch {
   return async (key, patch, options = {}) => {
     const { bytes, contentType } = encodeValue(patch, "application/merge-patch+json", transport.settings.json);
     if (hasNonFinite(patch))
       throw new TypeError("a patch must not contain NaN or Infinity: JSON encodes them as null, which would remove the member");
-    const comment = present({ "Keyhold-Comment": options.comment === undefined ? undefined : encodeComment(options.comment) });
+    const comment = defined({ "Keyhold-Comment": options.comment === undefined ? undefined : encodeComment(options.comment) });
     const { expect } = options;
     const rounds = expect === undefined ? options : { ...options, roundsMax: 1 };
-    return untilUnchanged<GetError | ProblemOf<"patchConfig">>(transport, rounds, async (callOptions) => {
-      // Only a patch that names its version can be repeated after a lost answer.
+    return retryOnConflict<GetError | ProblemOf<"patchConfig">>(transport, rounds, async (callOptions) => {
+      // A patch can be retried after a lost response only if it names a version.
       const read = expect === undefined ? await get(key, callOptions()) : ok({ modRevision: expect.revision });
       if (!read.ok) return read;
       const params = { path: { key }, header: { "If-Match": `"${read.value.modRevision}"`, ...comment } };
@@ -86,18 +79,18 @@ function hasNonFinite(value: unknown): boolean {
   return typeof value === "object" && value !== null && Object.values(value).some(hasNonFinite);
 }
 
-type Bounds = Pick<UpdateOptions, "signal" | "timeoutMs">;
+type Limits = Pick<UpdateOptions, "signal" | "timeoutMs">;
 
-/** Repeats `readAndWrite` as long as somebody else writes between the two, within the rounds and the time of `options`. */
-async function untilUnchanged<Failure extends { readonly code: string }>(
+/** Retries `readAndWrite` on a conflict, up to `roundsMax` times and within the timeout. */
+async function retryOnConflict<Failure extends { readonly code: string }>(
   transport: Transport,
-  { roundsMax = 16, signal, timeoutMs }: Bounds & Pick<UpdateOptions, "roundsMax">,
-  readAndWrite: (callOptions: () => Bounds) => Promise<Result<wire.ConfigWritten, Failure>>,
+  { roundsMax = 16, signal, timeoutMs }: Limits & Pick<UpdateOptions, "roundsMax">,
+  readAndWrite: (callOptions: () => Limits) => Promise<Result<wire.ConfigWritten, Failure>>,
 ): Promise<Result<wire.ConfigWritten, Failure>> {
   const { clock } = transport.settings.environment;
-  const deadlineMs = clock.monotonicMs() + callMsOf(transport.settings, timeoutMs);
+  const deadlineMs = clock.monotonicMs() + callTimeoutMs(transport.settings, timeoutMs);
   // Computed for each call: the write has only the time that the read left.
-  const callOptions = () => present({ signal, timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });
+  const callOptions = () => defined({ signal, timeoutMs: Math.max(1, deadlineMs - clock.monotonicMs()) });
   for (let round = 0; ; round++) {
     const written = await readAndWrite(callOptions);
     if (written.ok || written.error.code !== "revision_mismatch" || round + 1 >= roundsMax) return written;
@@ -115,5 +108,5 @@ function toExpectation(current: ConfigEntry | null): Expectation {
 function keptOptions(current: ConfigEntry | null, value: unknown): PutOptions {
   if (current === null) return {};
   const sameForm = typeof value === typeof current.value && value instanceof Uint8Array === current.value instanceof Uint8Array;
-  return present({ leaseId: current.leaseId ?? undefined, contentType: sameForm ? current.contentType : undefined });
+  return defined({ leaseId: current.leaseId ?? undefined, contentType: sameForm ? current.contentType : undefined });
 }

@@ -1,6 +1,3 @@
-/**
- * This file turns values into bodies and back: JSON as JSON, `text/*` as a string, everything else as bytes.
- */
 import type * as wire from "../generated/types.ts";
 
 /** A version of a key. `value` is the parsed JSON, a string for `text/*`, or a Uint8Array for any other type. */
@@ -11,12 +8,12 @@ export type ConfigItem = Omit<wire.ConfigItem, "encoding">;
 /** A replacement for `JSON.parse` and `JSON.stringify`. */
 export type JsonForm = { readonly parse: (text: string) => unknown; readonly stringify: (value: unknown) => string };
 
-/** A value as it is sent. */
+/** An encoded value. */
 export type Body = { readonly bytes: string | Uint8Array; readonly contentType: string };
 
 /**
- * The body for `value`: a Uint8Array or a string with a `text/*` type as it is, everything else as JSON. Throws
- * TypeError for values that have no JSON form (undefined, functions, cycles, bigint).
+ * Encodes a value. Bytes, and strings with a non-JSON content type, are sent as they are, and everything else as JSON. Throws
+ * TypeError if the value cannot be serialized (undefined, functions, cycles, bigint).
  */
 export function encodeValue(value: unknown, contentType: string | undefined, json: JsonForm): Body {
   if (value instanceof Uint8Array) return { bytes: value, contentType: contentType ?? "application/octet-stream" };
@@ -30,8 +27,8 @@ export function encodeValue(value: unknown, contentType: string | undefined, jso
 }
 
 /**
- * A body as the `value` of an operation: JSON as it is, text as a string. Undefined for bytes, which would have to be encoded once more,
- * and for text with half a surrogate pair, which only its encoding as UTF-8 repairs.
+ * Returns a body as the JSON `value` of a batch operation. Returns undefined for bytes, which would need base64, and for text
+ * with a lone surrogate, which only UTF-8 encoding repairs.
  */
 export function jsonOf({ bytes, contentType }: Body): string | undefined {
   if (typeof bytes !== "string") return undefined;
@@ -46,18 +43,16 @@ export function isJson(contentType: string): boolean {
   return type === "application/json" || type.endsWith("+json");
 }
 
-/** An entry with its base64 turned into bytes. */
+/** Decodes a base64 value to bytes. */
 export function decodeEntry(entry: wire.ConfigEntry): ConfigEntry {
   const { encoding, ...rest } = entry;
   return encoding === "base64" && typeof rest.value === "string" ? { ...rest, value: decodeBase64(rest.value) } : rest;
 }
 
-/** As `decodeEntry`, for an item of a list. */
 export function decodeItem(item: wire.ConfigItem): ConfigItem {
   return decodeEntry(item as wire.ConfigEntry);
 }
 
-/** The bytes of a base64 text. */
 export function decodeBase64(text: string): Uint8Array {
   // atob exists in Node.js and in browsers; Buffer only in Node.js.
   const binary = atob(text);
@@ -68,16 +63,15 @@ export function decodeBase64(text: string): Uint8Array {
 
 const partLength = 8192;
 
-/** Bytes as base64. */
 export function encodeBase64(bytes: Uint8Array): string {
   let binary = "";
-  // In parts, because a call takes only so many arguments; and not spread, which takes five times as long.
+  // In chunks, because the number of arguments is limited. Spreading them is five times slower than `apply`.
   for (let start = 0; start < bytes.length; start += partLength)
     binary += String.fromCharCode.apply(null, bytes.subarray(start, start + partLength) as unknown as number[]);
   return btoa(binary);
 }
 
-/** Whether two values, as they come from the cluster, are the same: JSON, text or bytes. */
+/** Compares two decoded values: JSON, text or bytes. */
 export function isSameValue(a: unknown, b: unknown, json: JsonForm): boolean {
   if (a === b) return true;
   if (a instanceof Uint8Array && b instanceof Uint8Array)
@@ -85,7 +79,7 @@ export function isSameValue(a: unknown, b: unknown, json: JsonForm): boolean {
   return !(a instanceof Uint8Array || b instanceof Uint8Array) && json.stringify(a) === json.stringify(b);
 }
 
-/** A comment as a header value: everything but printable ASCII, `%` itself, and spaces at the ends, which headers lose, is percent-encoded. */
+/** Percent-encodes a comment for a header: everything except printable ASCII, plus `%` and leading and trailing spaces. */
 export function encodeComment(comment: string): string {
   return comment.replace(/[^ -$&-~]+|^ +| +$/gu, (text) => encodeURIComponent(text));
 }

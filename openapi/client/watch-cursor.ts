@@ -1,7 +1,3 @@
-/**
- * This file remembers how far a watch has come: it turns messages of nodes into items, once each, and knows where to continue
- * after a reconnect. Pure: no sockets, no time.
- */
 import type * as wire from "../generated/types.ts";
 import { type ConfigEntry, decodeEntry } from "./value.ts";
 
@@ -37,30 +33,29 @@ export type CursorItem =
 /** Where a watch starts: from a snapshot, now, or at a revision. */
 export type WatchStart = wire.WatchOpen["from"];
 
-/** The progress of one watch over all its sessions. */
+/** Tracks a watch's progress across sessions. It turns messages into items, each exactly once, and knows where to resume. */
 export class WatchCursor {
   #from: WatchStart;
-  /** Everything up to here was yielded; undefined before the first message of a node. */
+  /** Everything up to this revision was yielded. Undefined before the first message. */
   #revision: number | undefined;
   #synced = false;
   #parts: wire.WatchSnapshot[] = [];
-  /** The first events of a revision whose last fragment has not come. */
-  #begun: readonly wire.WatchEvent[] = [];
+  /** The events of a revision whose last fragment has not arrived. */
+  #partialEvents: readonly wire.WatchEvent[] = [];
 
   constructor(from: WatchStart) {
     this.#from = from;
     if (typeof from === "object") this.#revision = from.revision - 1;
   }
 
-  /** Where to open the watch now. Parts of an incomplete snapshot or revision are dropped. */
+  /** Returns where to resume, and drops any incomplete snapshot or revision. */
   reopen(): WatchStart {
-    this.#begun = [];
+    this.#partialEvents = [];
     this.#parts = [];
     if (this.#from === "snapshot" && !this.#synced) return "snapshot";
     return this.#revision === undefined ? this.#from : { revision: this.#revision + 1 };
   }
 
-  /** Whether a snapshot is wanted and not complete yet. */
   get awaitsSnapshot(): boolean {
     return this.#from === "snapshot" && !this.#synced;
   }
@@ -100,12 +95,12 @@ export class WatchCursor {
     return [snapshot, synced];
   }
 
-  /** The batches that are new; a revision is never yielded twice. */
+  /** Returns the new revisions. None is yielded twice. */
   takeEvents(message: wire.WatchEvents): readonly CursorItem[] {
     const items: CursorItem[] = [];
     for (const { revision, wallTimeMs, events: fragment, more } of message.batches) {
-      const events = [...this.#begun, ...fragment];
-      this.#begun = more === true ? events : [];
+      const events = [...this.#partialEvents, ...fragment];
+      this.#partialEvents = more === true ? events : [];
       if (more === true) continue;
       if (this.#revision !== undefined && revision <= this.#revision) continue;
       this.#revision = revision;

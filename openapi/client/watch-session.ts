@@ -1,15 +1,11 @@
-/**
- * This file is one watch on one socket to one node: it returns what arrives, in order, until the watch or the socket ends.
- * watch.ts continues on another node.
- */
 import type * as wire from "../generated/types.ts";
 import { type Environment, onAbort } from "./environment.ts";
 import type { ClientTls } from "./host-fetch.ts";
-import { toldMs } from "./retries.ts";
+import { wireTimeoutMs } from "./retries.ts";
 import type { JsonForm } from "./value.ts";
 import { openWatchSocket, type WatchSocket } from "./watch-socket.ts";
 
-/** What one session returns. Nothing follows `dead` or `refused`. */
+/** A message from a session. Nothing follows `disconnected` or `rejected`. */
 export type SessionMessage =
   | { readonly kind: "hello"; readonly hello: wire.Hello }
   | { readonly kind: "opened"; readonly startRevision: number }
@@ -18,17 +14,16 @@ export type SessionMessage =
   | { readonly kind: "events"; readonly message: wire.WatchEvents }
   | { readonly kind: "progress"; readonly message: wire.WatchProgress }
   /** The node ended the watch, with its reason. */
-  | { readonly kind: "refused"; readonly error: wire.WatchError }
+  | { readonly kind: "rejected"; readonly error: wire.WatchError }
   /** The socket was closed, or received invalid messages. */
-  | { readonly kind: "dead"; readonly detail: string };
+  | { readonly kind: "disconnected"; readonly detail: string };
 
-/** The node, and the limits of one session. */
 export type SessionOptions = {
   readonly endpoint: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly tls: ClientTls | undefined;
   readonly json: JsonForm;
-  /** Milliseconds for the connection with its `hello`, and again for the answer to `watch:open`. */
+  /** The timeout for connecting and receiving `hello`, and again for the response to `watch:open`. */
   readonly timeoutMs: number;
   readonly environment: Pick<Environment, "clock" | "openSocket">;
   readonly signal: AbortSignal;
@@ -36,17 +31,17 @@ export type SessionOptions = {
 
 const watchId = "w";
 
-/** One watch on one node. */
+/** One watch on one socket to one node. It returns messages in order until the watch or the socket ends. */
 export class WatchSession {
   readonly #socket: WatchSocket;
   readonly #options: SessionOptions;
-  /** Bounded by the node: it sends no more than `limits.unackedMax` messages ahead of what was acknowledged. */
+  /** Limited by the node, which sends at most `limits.unackedMax` unacknowledged messages. */
   readonly #queue: SessionMessage[] = [];
   #wake: (() => void) | undefined;
   #cancelTimer = () => {};
   #unlink = () => {};
 
-  /** Starts to connect; the first message is `hello`, or `dead`. */
+  /** Starts connecting. The first message is `hello` or `disconnected`. */
   constructor(options: SessionOptions) {
     this.#options = options;
     const { endpoint, headers, tls, json, environment } = options;
@@ -54,23 +49,22 @@ export class WatchSession {
     this.#startTimer("no hello message");
     this.#listen();
     this.#unlink = onAbort(options.signal, () => {
-      this.#push({ kind: "dead", detail: "closed" });
-      // At once, and not at the consumer's next call, which may never come: an open socket keeps a process alive.
+      this.#push({ kind: "disconnected", detail: "closed" });
+      // Close now: the consumer may never call again, and an open socket keeps the process alive.
       this.close();
     });
   }
 
-  /** Asks for the watch; `opened` or `refused` follows. */
+  /** Requests the watch. `opened` or `rejected` follows. */
   open(request: Omit<wire.WatchOpen, "watchId">): void {
     this.#startTimer("no response to watch:open");
-    this.#socket.emit("watch:open", { watchId, ...request, timeoutMs: toldMs(this.#options.timeoutMs) }, (ack) => {
+    this.#socket.emit("watch:open", { watchId, ...request, timeoutMs: wireTimeoutMs(this.#options.timeoutMs) }, (ack) => {
       this.#cancelTimer();
       if (ack.ok) this.#push({ kind: "opened", startRevision: ack.startRevision });
-      else this.#push({ kind: "refused", error: ack.error });
+      else this.#push({ kind: "rejected", error: ack.error });
     });
   }
 
-  /** Resolves with the next message, as soon as there is one. */
   async next(): Promise<SessionMessage> {
     for (;;) {
       const message = this.#queue.shift();
@@ -81,12 +75,12 @@ export class WatchSession {
     }
   }
 
-  /** Gives the node credit for more messages: one that asked for this was consumed. */
+  /** Acknowledges a consumed message, which lets the node send more. */
   acknowledge(): void {
     this.#socket.emit("watch:ack", { watchId });
   }
 
-  /** Ends the connection; messages that have arrived can still be read. A second call does nothing. */
+  /** Closes the connection. Messages that have arrived can still be read. Idempotent. */
   close(): void {
     this.#cancelTimer();
     this.#unlink();
@@ -96,7 +90,7 @@ export class WatchSession {
   #listen(): void {
     const socket = this.#socket;
     socket.onClose((detail, code) => {
-      this.#push(code === undefined ? { kind: "dead", detail } : { kind: "refused", error: { watchId, code, detail } });
+      this.#push(code === undefined ? { kind: "disconnected", detail } : { kind: "rejected", error: { watchId, code, detail } });
     });
     socket.on("hello", (hello) => {
       this.#cancelTimer();
@@ -115,7 +109,7 @@ export class WatchSession {
       if (message.watchId === watchId) this.#push({ kind: "progress", message });
     });
     socket.on("watch:error", (error) => {
-      if (error.watchId === watchId) this.#push({ kind: "refused", error });
+      if (error.watchId === watchId) this.#push({ kind: "rejected", error });
     });
   }
 
@@ -129,7 +123,7 @@ export class WatchSession {
     const { environment, timeoutMs } = this.#options;
     this.#cancelTimer();
     this.#cancelTimer = environment.clock.setTimer(timeoutMs, () =>
-      this.#push({ kind: "dead", detail: `${what} within ${timeoutMs} ms` }),
+      this.#push({ kind: "disconnected", detail: `${what} within ${timeoutMs} ms` }),
     );
   }
 }

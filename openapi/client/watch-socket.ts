@@ -1,13 +1,9 @@
-/**
- * This file is the connection of a watch to one node: what the package needs of a Socket.IO socket, and the real implementation.
- * watch.ts continues after it was closed, so it never reconnects by itself.
- */
 import type { Socket } from "socket.io-client";
 import type * as wire from "../generated/types.ts";
 import { type ClientTls, proxyAgentFor } from "./host-fetch.ts";
 import type { JsonForm } from "./value.ts";
 
-/** What a node sends on the socket of a watch. */
+/** The events that a node sends. */
 export type NodeEvents = {
   readonly hello: wire.Hello;
   readonly "watch:snapshot": wire.WatchSnapshot;
@@ -17,67 +13,71 @@ export type NodeEvents = {
   readonly "watch:error": wire.WatchError;
 };
 
-/** What the client sends on it. */
+/** The events that the client sends. */
 export type ClientEvents = { readonly "watch:open": wire.WatchOpen; readonly "watch:ack": wire.WatchAck };
 
-/** One connection, from its first attempt on. Handlers are set in the turn in which it was opened, before anything can arrive. */
+/**
+ * One connection to a node. It never reconnects. Handlers are set synchronously after it is opened, before anything can arrive.
+ */
 export type WatchSocket = {
-  /** Sends an event, or keeps it until the socket is connected. `answered` is called with the answer, if one comes. */
+  /** Sends an event, or buffers it until the socket connects. `onAck` receives the acknowledgement, if one comes. */
   readonly emit: <Name extends keyof ClientEvents>(
     name: Name,
     payload: ClientEvents[Name],
-    answered?: (answer: wire.WatchOpenAck) => void,
+    onAck?: (ack: wire.WatchOpenAck) => void,
   ) => void;
   /** Calls `handler` for each event of this name, in the order in which the node sent them. */
   readonly on: <Name extends keyof NodeEvents>(name: Name, handler: (payload: NodeEvents[Name]) => void) => void;
-  /** Calls `handler` once, when the connection could not be made or was lost, with the reason; `refused` when the node wants another token. */
-  readonly onClose: (handler: (detail: string, refused?: "unauthenticated") => void) => void;
-  /** Ends the connection; no handler is called any more, `onClose` included. */
+  /**
+   * Calls `handler` once, with the reason, when the connection fails or is lost. `code` is set if the node rejected the token.
+   */
+  readonly onClose: (handler: (detail: string, code?: "unauthenticated") => void) => void;
+  /** Closes the connection. No handler is called afterwards, including `onClose`. */
   readonly close: () => void;
 };
 
 /** Where to connect, and with which headers. */
 export type WatchSocketOptions = {
-  /** Base URL of the node; a path in it is kept. */
+  /** The node's base URL, which may include a path prefix. */
   readonly endpoint: string;
-  /** Sent with the request that opens the connection. Browsers cannot send any; a token goes along in the first message as well. */
+  /** Headers for the handshake. Browsers cannot send any, so the token is also sent in the first message. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Whom to trust, and what to show, where it is not what the host does. */
+  /** TLS options, if they differ from the host's defaults. */
   readonly tls?: ClientTls | undefined;
-  /** Reads what the node sends, where `JSON` would lose something of it. */
+  /** A replacement for `JSON`, to parse messages without loss. */
   readonly json?: JsonForm;
 };
 
 /**
- * Begins to connect over a WebSocket. The first event, or `onClose`, shows whether that succeeded. The library is loaded with the first
- * watch: programs that only read and write start in half the time without it.
+ * Starts a WebSocket connection. The first event, or `onClose`, shows whether it succeeded. Socket.IO is loaded with the first
+ * watch, which halves the startup time of programs that only read and write.
  */
 export function openWatchSocket(options: WatchSocketOptions): WatchSocket {
-  /** What was asked of the socket before there was one, in that order. */
-  let asked: ((socket: Socket) => void)[] = [];
+  /** Calls made before the library was loaded, in order. */
+  let pending: ((socket: Socket) => void)[] = [];
   let socket: Socket | undefined;
   let connection: Connection | undefined;
   let isClosed = false;
-  let failed: (detail: string, refused?: "unauthenticated") => void = () => {};
-  const withSocket = (ask: (socket: Socket) => void) => {
-    if (socket === undefined) asked.push(ask);
-    else ask(socket);
+  let failed: (detail: string, code?: "unauthenticated") => void = () => {};
+  const withSocket = (action: (socket: Socket) => void) => {
+    if (socket === undefined) pending.push(action);
+    else action(socket);
   };
   import("socket.io-client").then(
     ({ io }) => {
       if (isClosed) return;
       socket = connect(io, options);
       connection = connectionOf(socket);
-      for (const ask of asked) ask(socket);
-      asked = [];
+      for (const action of pending) action(socket);
+      pending = [];
     },
     (error: unknown) => {
       if (!isClosed) failed(`cannot load socket.io-client: ${String(error)}`);
     },
   );
   return {
-    emit: (name, payload, answered) =>
-      withSocket((it) => (answered === undefined ? it.emit<string>(name, payload) : it.emit<string>(name, payload, answered))),
+    emit: (name, payload, onAck) =>
+      withSocket((it) => (onAck === undefined ? it.emit<string>(name, payload) : it.emit<string>(name, payload, onAck))),
     on: (name, handler) => withSocket((it) => it.on<string>(name, handler)),
     onClose: (handler) => {
       failed = handler;
@@ -125,7 +125,7 @@ function connect(io: typeof import("socket.io-client").io, options: WatchSocketO
   const socket = io(`${origin}/watch`, {
     path: `${pathname.replace(/\/+$/, "")}/v1/socket.io`,
     transports: ["websocket"],
-    // Resume is by revision and may go to another node, so the library must not reconnect by itself.
+    // A watch resumes by revision, possibly on another node, so the library must not reconnect.
     reconnection: false,
     forceNew: true,
     extraHeaders: { ...headers },
@@ -134,12 +134,12 @@ function connect(io: typeof import("socket.io-client").io, options: WatchSocketO
     // The library's types allow only a string or a boolean, but it passes the agent on to `ws`.
     agent: (proxyAgentFor(endpoint, tls) ?? false) as boolean,
   });
-  if (json !== JSON) readBy(json, socket);
+  if (json !== JSON) setJsonParser(json, socket);
   return socket;
 }
 
-/** The library takes a reviver, which sees numbers when they are rounded already; so its one call of `JSON.parse` is replaced. */
-function readBy(json: JsonForm, { io: manager }: Socket): void {
+/** The library accepts only a reviver, which sees numbers after they are rounded. So its call of `JSON.parse` is replaced. */
+function setJsonParser(json: JsonForm, { io: manager }: Socket): void {
   const { decoder } = manager as unknown as { readonly decoder: { tryParse: (text: string) => unknown } };
   decoder.tryParse = (text) => {
     try {

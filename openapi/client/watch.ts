@@ -1,7 +1,3 @@
-/**
- * This file is the watch of the client: an async iterator over the changes of the store. It continues on another node when
- * its node fails, with no gap and no repeat.
- */
 import type * as wire from "../generated/types.ts";
 import { linkedController, pause } from "./environment.ts";
 import { reportRetry } from "./hooks.ts";
@@ -78,12 +74,13 @@ export type Watch = AsyncIterable<WatchItem> & {
 };
 
 /**
- * Makes a watch, which connects when its iteration begins. Throws TypeError unless there are targets or a prefix, but not both. `linked` is
- * called with true when everything up to the present was taken from a node, and with false when the connection to a node has ended.
+ * Creates a watch, which connects when iteration starts and fails over without gaps or duplicates. Throws TypeError unless
+ * exactly one of `targets` and `prefix` is given. `onSyncChange` receives true when the watch has caught up, and false on a
+ * disconnect.
  */
-export function openWatch(transport: Transport, options: WatchOptions, linked = (_isSynced: boolean) => {}): Watch {
+export function openWatch(transport: Transport, options: WatchOptions, onSyncChange = (_isSynced: boolean) => {}): Watch {
   const closing = new AbortController();
-  const run = new WatchRun(transport, options, { closing: closing.signal, linked });
+  const run = new WatchRunner(transport, options, { closing: closing.signal, onSyncChange });
   const items = run.items();
   const close = () => closing.abort();
   return {
@@ -97,45 +94,44 @@ export function openWatch(transport: Transport, options: WatchOptions, linked = 
   };
 }
 
-/** How a session ended: `next` says whether the watch can go on, and how soon. */
+/** How a session ended, and whether the watch can continue. */
 type SessionEnd =
-  | { readonly next: "retry"; readonly workedForAWhile: boolean; readonly detail: string; readonly isSilent?: true }
+  | { readonly next: "retry"; readonly madeProgress: boolean; readonly detail: string; readonly isSilent?: true }
   | { readonly next: "restart" }
   | { readonly next: "fail"; readonly error: WatchFailure };
 
-/** Of a session that the caller ended: nobody looks at it. */
-const over: SessionEnd = { next: "retry", workedForAWhile: false, detail: "closed" };
+const closedByCaller: SessionEnd = { next: "retry", madeProgress: false, detail: "closed" };
 
-/** Snapshots in a row that compaction may overtake: after so many the store changes faster than they can be read. */
+/** If compaction overtakes this many consecutive snapshots, the store changes faster than it can be read. */
 const snapshotAttemptsMax = 8;
 
-class WatchRun {
+class WatchRunner {
   storeId: string | undefined;
   readonly #transport: Transport;
   readonly #options: WatchOptions;
   readonly #targets: readonly wire.WatchTarget[];
   readonly #cursor: WatchCursor;
   readonly #closing: AbortSignal;
-  readonly #linked: (isSynced: boolean) => void;
-  /** When nodes began to answer that the wanted revision is in their future; they may only lag. */
+  readonly #onSyncChange: (isSynced: boolean) => void;
+  /** When nodes started to report `future_revision`. They may only be lagging. */
   #futureSinceMs: number | undefined;
-  /** Snapshots in a row that compaction overtook. */
+  /** Consecutive snapshots that compaction overtook. */
   #snapshotsOvertaken = 0;
-  /** With which the present session began. */
+  /** The header with which the current session was opened. */
   #authorization: string | undefined;
-  /** In a row, before their session had begun to work. */
-  #tokensRefused = 0;
+  /** Consecutive sessions whose token was rejected before they made progress. */
+  #tokensRejected = 0;
   #endpoint = "";
 
   constructor(
     transport: Transport,
     options: WatchOptions,
-    { closing, linked }: { readonly closing: AbortSignal; readonly linked: (isSynced: boolean) => void },
+    { closing, onSyncChange }: { readonly closing: AbortSignal; readonly onSyncChange: (isSynced: boolean) => void },
   ) {
     this.#transport = transport;
     this.#options = options;
     this.#closing = closing;
-    this.#linked = linked;
+    this.#onSyncChange = onSyncChange;
     this.#targets = toTargets(options);
     this.#cursor = new WatchCursor(options.from ?? "snapshot");
     this.storeId = options.storeId;
@@ -159,8 +155,8 @@ class WatchRun {
           this.storeId = undefined;
         }
         if (end.next === "retry") reportRetry(settings, { operation: "watch", endpoint, detail: end.detail });
-        failures = end.next === "retry" && end.workedForAWhile ? 0 : failures + 1;
-        endpoints.leave(endpoint, end.next === "retry" && end.isSilent ? "silent" : "refused");
+        failures = end.next === "retry" && end.madeProgress ? 0 : failures + 1;
+        endpoints.markFailed(endpoint, end.next === "retry" && end.isSilent ? "silent" : "rejected");
         await pause(settings.environment.clock, backoffMs(failures), signal);
       }
     } finally {
@@ -181,43 +177,43 @@ class WatchRun {
       environment: settings.environment,
       signal,
     });
-    let workedForAWhile = false;
+    let madeProgress = false;
     try {
       for (;;) {
         const message = await session.next();
-        if (signal.aborted) return over;
-        if (message.kind === "dead") return { next: "retry", workedForAWhile, detail: message.detail, isSilent: true };
-        if (message.kind === "refused") return this.#afterRefusal(message.error, workedForAWhile);
+        if (signal.aborted) return closedByCaller;
+        if (message.kind === "disconnected") return { next: "retry", madeProgress, detail: message.detail, isSilent: true };
+        if (message.kind === "rejected") return this.#afterError(message.error, madeProgress);
         if (message.kind === "hello") {
-          const end = this.#greet(session, message.hello);
+          const end = this.#onHello(session, message.hello);
           if (end !== undefined) return end;
           continue;
         }
-        workedForAWhile = true;
-        this.#tokensRefused = 0;
-        endpoints.answered(endpoint);
+        madeProgress = true;
+        this.#tokensRejected = 0;
+        endpoints.markHealthy(endpoint);
         this.#futureSinceMs = undefined;
-        // Looked at before each item: what was closed while the consumer had one ends with that.
+        // Checked before each item, because the consumer may close the watch while it handles one.
         for (const item of this.#take(message)) {
-          if (signal.aborted) return over;
+          if (signal.aborted) return closedByCaller;
           yield item;
         }
-        if (signal.aborted) return over;
-        // The consumer asked for more, so it has taken these.
-        if (message.kind === "synced") this.#linked(true);
+        if (signal.aborted) return closedByCaller;
+        // The consumer has requested the next item, so it has processed these.
+        if (message.kind === "synced") this.#onSyncChange(true);
         if (message.kind === "snapshot" && message.part.ack) session.acknowledge();
         if (message.kind === "events" && message.message.ack) session.acknowledge();
       }
     } finally {
       session.close();
-      this.#linked(false);
+      this.#onSyncChange(false);
     }
   }
 
-  #greet(session: WatchSession, hello: wire.Hello): SessionEnd | undefined {
+  #onHello(session: WatchSession, hello: wire.Hello): SessionEnd | undefined {
     if (this.storeId !== undefined && this.storeId !== hello.storeId) {
       const detail = `the watch started on store ${this.storeId}, but the node has store ${hello.storeId}`;
-      return this.#afterRefusal({ watchId: "", code: "store_changed", detail, storeId: hello.storeId }, false);
+      return this.#afterError({ watchId: "", code: "store_changed", detail, storeId: hello.storeId }, false);
     }
     this.storeId = hello.storeId;
     const fragments = this.#options.fragments === true ? { fragments: true } : {};
@@ -225,7 +221,7 @@ class WatchRun {
     return undefined;
   }
 
-  #take(message: Exclude<SessionMessage, { readonly kind: "hello" | "refused" | "dead" }>): readonly CursorItem[] {
+  #take(message: Exclude<SessionMessage, { readonly kind: "hello" | "rejected" | "disconnected" }>): readonly CursorItem[] {
     switch (message.kind) {
       case "opened":
         this.#cursor.takeOpened(message.startRevision);
@@ -245,8 +241,8 @@ class WatchRun {
     }
   }
 
-  #afterRefusal(refusal: wire.WatchError, workedForAWhile: boolean): SessionEnd {
-    const { watchId: _, ...error } = refusal;
+  #afterError(watchError: wire.WatchError, madeProgress: boolean): SessionEnd {
+    const { watchId: _, ...error } = watchError;
     switch (error.code) {
       case "slow_consumer":
       case "shutting_down":
@@ -254,11 +250,11 @@ class WatchRun {
       case "rate_limited":
       // Another node, or the same one later, may succeed.
       case "internal":
-        return { next: "retry", workedForAWhile, detail: error.detail };
+        return { next: "retry", madeProgress, detail: error.detail };
       case "compacted":
-        // Nothing of it was yielded yet, so it can begin again without a gap.
+        // No part of the snapshot was yielded, so it can restart without a gap.
         if (this.#cursor.awaitsSnapshot && ++this.#snapshotsOvertaken < snapshotAttemptsMax) {
-          return { next: "retry", workedForAWhile: false, detail: error.detail };
+          return { next: "retry", madeProgress: false, detail: error.detail };
         }
         return this.#options.resync === true ? { next: "restart" } : { next: "fail", error };
       case "store_changed":
@@ -267,15 +263,15 @@ class WatchRun {
         const { environment, requestTimeoutMs } = this.#transport.settings;
         const nowMs = environment.clock.monotonicMs();
         this.#futureSinceMs ??= nowMs;
-        if (nowMs - this.#futureSinceMs < requestTimeoutMs) return { next: "retry", workedForAWhile, detail: error.detail };
+        if (nowMs - this.#futureSinceMs < requestTimeoutMs) return { next: "retry", madeProgress, detail: error.detail };
         return { next: "fail", error };
       }
       case "unauthenticated": {
         const isReplaced = this.#transport.settings.authorization?.(this.#endpoint) !== this.#authorization;
-        // A function that signs a new token each time must not be asked for ever.
-        this.#tokensRefused = workedForAWhile ? 0 : this.#tokensRefused + 1;
-        return isReplaced && this.#tokensRefused < 2
-          ? { next: "retry", workedForAWhile, detail: error.detail }
+        // A function that signs a new token on every call must not cause endless retries.
+        this.#tokensRejected = madeProgress ? 0 : this.#tokensRejected + 1;
+        return isReplaced && this.#tokensRejected < 2
+          ? { next: "retry", madeProgress, detail: error.detail }
           : { next: "fail", error };
       }
       case "invalid_request":
@@ -284,7 +280,7 @@ class WatchRun {
         return { next: "fail", error };
       default:
         error.code satisfies never;
-        // A newer node may send unknown codes; waiting helps with none of them.
+        // A newer node may send unknown codes. They are not retried.
         return { next: "fail", error };
     }
   }

@@ -18,8 +18,8 @@ const settings = client.config.live("pool/", {
   defaults: { size: 5 },
   cache: cacheFile(cache),
 });
-settings.onStatus(({ refused }) => {
-  for (const { name, detail } of refused) say(`rejected ${name}, keeping ${settings.value.size}: ${detail}`);
+settings.onStatus(({ rejected }) => {
+  for (const { name, detail } of rejected) say(`rejected ${name}, keeping ${settings.value.size}: ${detail}`);
 });
 
 await settings.ready({ timeoutMs: 1_000 });

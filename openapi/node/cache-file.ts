@@ -1,6 +1,3 @@
-/**
- * This file keeps what a live copy knows in a file, for programs in Node.js. It is apart from the client, which browsers load as well.
- */
 import { mkdir, open, readFile, rename } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { LiveCache } from "../client/live-cache.ts";
@@ -33,7 +30,7 @@ export function cacheFile(path: string): LiveCache {
       const file = await open(beside, "w", 0o600);
       try {
         await file.writeFile(text);
-        // Else a power cut could leave the new name with nothing in it.
+        // Otherwise a power failure could leave an empty file under the final name.
         await file.sync();
       } finally {
         await file.close();

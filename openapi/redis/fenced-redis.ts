@@ -1,8 +1,3 @@
-/**
- * This file lets Redis check fences. Each write carries the fence of the hold under which it is made, and one script compares it with
- * the newest one that Redis has seen for that lock, and writes: a holder that was paused for an hour, and wakes up after the lock has
- * moved on, can do no harm.
- */
 import { err, ok, type Result } from "../client/result.ts";
 import { write } from "../client/unknown-options.ts";
 
@@ -146,8 +141,8 @@ export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {
     const proof = [hold.storeId, hold.fence, step.adoptStore === true ? 1 : 0];
     const keys = [fenceKey(hold.name), ...step.keys];
     try {
-      const answer = await redis.eval(guarded(step.script), keys.length, ...keys, ...proof, ...step.arguments.map(sendable));
-      return read<Value>(answer, hold);
+      const reply = await redis.eval(guarded(step.script), keys.length, ...keys, ...proof, ...step.arguments.map(sendable));
+      return read<Value>(reply, hold);
     } catch (cause) {
       const detail = `Redis did not confirm the write, which may have taken effect: ${String(cause)}`;
       return err({ code: "redis_failed", detail, cause });
@@ -175,7 +170,7 @@ function sendable(argument: RedisArgument): RedisArgument {
 
 const setScript = `
 if ARGV[2] then redis.call("SET", KEYS[1], ARGV[1], "PX", ARGV[2]) else redis.call("SET", KEYS[1], ARGV[1]) end`;
-// One by one: Lua unpacks a bounded number of values.
+// One key at a time, because Lua's `unpack` has a size limit.
 const deleteScript = `
 local deleted = 0
 for _, key in ipairs(KEYS) do deleted = deleted + redis.call("DEL", key) end
@@ -186,8 +181,8 @@ for i = 1, #ARGV, 2 do added = added + redis.call("HSET", KEYS[1], ARGV[i], ARGV
 return added`;
 
 /**
- * `script` behind the comparison. The first key and the first three arguments are the guard's. Fences are compared as numbers, which
- * Lua holds exactly up to 2^53, as JavaScript does.
+ * Wraps `script` in the fencing check, so that both run atomically. The first key and the first three arguments belong to the
+ * check. Fencing tokens are compared as numbers, which are exact up to 2^53 in both Lua and JavaScript.
  */
 function guarded(script: string): string {
   return `
@@ -208,8 +203,8 @@ if type(result) == "table" and type(result.err) == "string" then return {"script
 return {"written", result}`;
 }
 
-function read<Value>(answer: unknown, hold: FenceProof): Result<Value, FencedError> {
-  const [kind, value] = Array.isArray(answer) ? (answer as readonly unknown[]) : [];
+function read<Value>(reply: unknown, hold: FenceProof): Result<Value, FencedError> {
+  const [kind, value] = Array.isArray(reply) ? (reply as readonly unknown[]) : [];
   if (kind === "written") return ok((value ?? undefined) as Value);
   if (kind === "script_failed") {
     const detail = `The script returned an error, and keeps any writes that it made before: ${String(value)}`;
@@ -224,5 +219,5 @@ function read<Value>(answer: unknown, hold: FenceProof): Result<Value, FencedErr
     const detail = `Redis has fences for ${hold.name} from store ${String(value)}. To switch to store ${hold.storeId}, call claim with adoptStore`;
     return err({ code: "store_changed", detail, seen: String(value) });
   }
-  return err({ code: "redis_failed", detail: "Redis returned an unexpected reply", cause: answer });
+  return err({ code: "redis_failed", detail: "Redis returned an unexpected reply", cause: reply });
 }

@@ -23,6 +23,25 @@ test("who waits for several locks holds none of them, and then gets all", async 
   expect(await held()).toEqual([]);
 });
 
+test.each(["free", "contended"])("closing the client while acquireAll is granted %s locks releases them all", async (state) => {
+  const observer = connect();
+  const names = [`closed/${state}/a`, `closed/${state}/b`];
+  const taken = state === "contended" ? await must(observer.locks.acquire(names[1], { ttlMs })) : undefined;
+  const closeOnGrant = async (request: Request) => {
+    const response = await fetch(request);
+    if (response.ok && request.url.endsWith("/v1/acquire")) client.close();
+    request.signal.throwIfAborted();
+    return response;
+  };
+  const client = connect({ environment: { fetch: closeOnGrant } });
+  const acquiring = client.locks.acquireAll(names, { ttlMs, waitMs: 20_000 });
+  await expect.poll(() => waitersOf(observer, names[1])).toBe(taken === undefined ? 0 : 1);
+  await taken?.release();
+  expect(await acquiring).toMatchObject({ error: { code: "aborted" } });
+  expect((await must(observer.locks.list({ prefix: `closed/${state}/` }))).items).toEqual([]);
+  expect(await client.locks.acquireAll(names, { ttlMs })).toEqual({ ok: false, error: { code: "aborted", detail: "aborted" } });
+});
+
 test("five philosophers all eat, and never share a fork", { timeout: 60_000 }, async () => {
   const inUse = new Set<string>();
   const dine = async (seat: number) => {

@@ -11,32 +11,32 @@ import { ManualClock } from "./manual-clock.ts";
 function threeEndpoints(random = () => 0) {
   const clock = new ManualClock();
   const endpoints = createEndpoints(["a", "b", "c"], { clock, random });
-  const leave = (endpoint: string, how: EndpointFailure) => {
-    endpoints.leave(endpoint, how);
+  const markFailed = (endpoint: string, how: EndpointFailure) => {
+    endpoints.markFailed(endpoint, how);
     return endpoints.current();
   };
-  return { clock, endpoints, leave };
+  return { clock, endpoints, markFailed };
 }
 
 test("an endpoint that failed is tried last, until it answers", () => {
-  const { clock, endpoints, leave } = threeEndpoints();
-  expect(leave("a", "silent")).toBe("b");
+  const { clock, endpoints, markFailed } = threeEndpoints();
+  expect(markFailed("a", "silent")).toBe("b");
   clock.advance(10_000);
-  expect(leave("b", "refused")).toBe("c");
-  endpoints.answered("b");
+  expect(markFailed("b", "rejected")).toBe("c");
+  endpoints.markHealthy("b");
   clock.advance(10_000);
-  expect(leave("c", "silent")).toBe("b");
+  expect(markFailed("c", "silent")).toBe("b");
 });
 
 test("while all refuse, as in an election, those that are alive take turns, and the silent one is asked every few seconds", () => {
-  const { clock, endpoints, leave } = threeEndpoints();
-  leave("a", "silent");
+  const { clock, endpoints, markFailed } = threeEndpoints();
+  markFailed("a", "silent");
   const asked: string[] = [];
   for (let round = 0; round < 14; round++) {
     clock.advance(500);
     const endpoint = endpoints.current();
     asked.push(endpoint);
-    leave(endpoint, endpoint === "a" ? "silent" : "refused");
+    markFailed(endpoint, endpoint === "a" ? "silent" : "rejected");
   }
   expect(asked.join("")).toBe("bcbcbcbcbcbcab");
 });
@@ -44,49 +44,49 @@ test("while all refuse, as in an election, those that are alive take turns, and 
 test("a single one of two that is alive is asked again, and not the silent one", () => {
   const clock = new ManualClock();
   const endpoints = createEndpoints(["a", "b"], { clock, random: () => 0 });
-  endpoints.leave("a", "silent");
+  endpoints.markFailed("a", "silent");
   clock.advance(100);
-  endpoints.leave("b", "refused");
+  endpoints.markFailed("b", "rejected");
   expect(endpoints.current()).toBe("b");
 });
 
 test("after a minute a failure is forgotten", () => {
-  const { clock, leave } = threeEndpoints();
-  leave("a", "silent");
-  leave("b", "silent");
+  const { clock, markFailed } = threeEndpoints();
+  markFailed("a", "silent");
+  markFailed("b", "silent");
   clock.advance(60_001);
-  expect(leave("c", "silent")).toBe("a");
+  expect(markFailed("c", "silent")).toBe("a");
 });
 
 test("a call that comes late with its failure changes nothing but what is remembered", () => {
-  const { leave } = threeEndpoints();
-  expect(leave("a", "silent")).toBe("b");
-  expect(leave("a", "silent")).toBe("b");
-  expect(leave("c", "refused")).toBe("b");
-  expect(leave("b", "silent")).toBe("c");
+  const { markFailed } = threeEndpoints();
+  expect(markFailed("a", "silent")).toBe("b");
+  expect(markFailed("a", "silent")).toBe("b");
+  expect(markFailed("c", "rejected")).toBe("b");
+  expect(markFailed("b", "silent")).toBe("c");
 });
 
 test("clients spread over those that are left, and a single endpoint stays", () => {
   expect([0, 0.4, 0.6, 0.99].map((number) => threeEndpoints(() => number).endpoints.current())).toEqual(["a", "b", "b", "c"]);
   let number = 0;
-  const { leave } = threeEndpoints(() => number);
+  const { markFailed } = threeEndpoints(() => number);
   number = 0.9;
-  expect(leave("a", "silent")).toBe("c");
+  expect(markFailed("a", "silent")).toBe("c");
   const alone = createEndpoints(["a"], { clock: new ManualClock(), random: () => 0.5 });
-  alone.leave("a", "silent");
+  alone.markFailed("a", "silent");
   expect(alone.current()).toBe("a");
 });
 
 test("writes go to the leader that a node named, and elsewhere for a while after it failed", () => {
   const { clock, endpoints } = threeEndpoints();
   expect(endpoints.forWrites()).toBe("a");
-  endpoints.leads("c/");
+  endpoints.setLeader("c/");
   expect([endpoints.forWrites(), endpoints.current()]).toEqual(["c", "a"]);
-  endpoints.leave("c", "refused");
+  endpoints.markFailed("c", "rejected");
   expect(endpoints.forWrites()).toBe("a");
-  endpoints.leads("b");
+  endpoints.setLeader("b");
   expect(endpoints.forWrites()).toBe("b");
-  endpoints.leads("c");
+  endpoints.setLeader("c");
   clock.advance(5_000);
   expect(endpoints.forWrites()).toBe("c");
 });
@@ -95,10 +95,10 @@ test("a leader that only this client cannot reach costs a write its time once a 
   const { clock, endpoints } = threeEndpoints();
   const asked: string[] = [];
   for (let second = 0; second < 60; second++) {
-    endpoints.leads("c");
+    endpoints.setLeader("c");
     const endpoint = endpoints.forWrites();
     asked.push(endpoint);
-    if (endpoint === "c") endpoints.leave("c", "silent");
+    if (endpoint === "c") endpoints.markFailed("c", "silent");
     clock.advance(1_000);
   }
   expect(asked.join("")).toBe(`c${"a".repeat(59)}`);
@@ -107,8 +107,8 @@ test("a leader that only this client cannot reach costs a write its time once a 
 
 test("a leader that is not among the endpoints is not asked", () => {
   const { endpoints } = threeEndpoints();
-  endpoints.leads("b");
-  endpoints.leads("http://10.0.0.1:7001");
+  endpoints.setLeader("b");
+  endpoints.setLeader("http://10.0.0.1:7001");
   expect(endpoints.forWrites()).toBe("a");
 });
 

@@ -2,7 +2,7 @@
  * This file tests a held lock on a clock that the test moves: when it renews, when its signal fires, and what release says.
  */
 import { afterEach, describe, expect, test } from "vitest";
-import { type Hold, marginMs } from "../../openapi/client/hold.ts";
+import { type Hold, safetyMarginMs } from "../../openapi/client/hold.ts";
 import { createClient, LockLostError } from "../../openapi/client/index.ts";
 import { type Answer, type Asked, type FakeNode, json, problem, startFakeNode, until } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
@@ -47,7 +47,7 @@ describe("the margin", () => {
     [15_000, 1_500],
     [60_000, 6_000],
   ] as const) {
-    test(`of a TTL of ${ttl} ms is ${margin} ms`, () => expect(marginMs(ttl)).toBe(margin));
+    test(`of a TTL of ${ttl} ms is ${margin} ms`, () => expect(safetyMarginMs(ttl)).toBe(margin));
   }
 });
 
@@ -59,7 +59,10 @@ test("an ask for the lock is told once, with the renewal that names it, and not 
   hold.onReleaseAsked((asked) => told.push(asked));
   const renewedTimes = async (times: number) => {
     clock.advance(ttlMs / 3);
-    await until("it is renewed", () => countOf(node, "keepalive") === times && hold.remainingMs() > ttlMs - 2 * marginMs(ttlMs));
+    await until(
+      "it is renewed",
+      () => countOf(node, "keepalive") === times && hold.remainingMs() > ttlMs - 2 * safetyMarginMs(ttlMs),
+    );
   };
   await renewedTimes(1);
   answer = json(200, { leaseId: "l44", ttlMs, releaseAsked });

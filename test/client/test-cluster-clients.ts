@@ -2,11 +2,11 @@
  * This file gives the tests of one file a real node, and clients of it that are closed at the end.
  */
 import { afterAll, beforeAll } from "vitest";
-import { createClient, type KeyholdClient, type Result } from "../../openapi/client/index.ts";
+import { type ClientOptions, createClient, type KeyholdClient, type Result } from "../../openapi/client/index.ts";
 import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 
 /** Starts a node before the tests of the file that calls this, and returns what makes a client of it. */
-export function withTestCluster(): () => KeyholdClient {
+export function withTestCluster(): (options?: Partial<ClientOptions>) => KeyholdClient {
   let cluster: TestCluster;
   const clients: KeyholdClient[] = [];
   beforeAll(async () => {
@@ -16,8 +16,8 @@ export function withTestCluster(): () => KeyholdClient {
     for (const client of clients) client.close();
     await cluster.stop();
   });
-  return () => {
-    const client = createClient({ endpoints: cluster.endpoints });
+  return (options) => {
+    const client = createClient({ endpoints: cluster.endpoints, ...options });
     clients.push(client);
     return client;
   };

@@ -4,7 +4,7 @@
  */
 
 import type { RetryOptions } from "../../../openapi/client/options.ts";
-import { afterSetback, newRetries } from "../../../openapi/client/retries.ts";
+import { newRetryState, planRetry } from "../../../openapi/client/retries.ts";
 import { unreachable } from "../../../src/base/assert.ts";
 import { err, ok } from "../../../src/base/result.ts";
 import type { Answers, CommandBody, Refusal } from "../../../src/machine/command.ts";
@@ -133,7 +133,7 @@ export class Client {
   ): void {
     const { port } = this.#workload;
     const { random, requestId, timeoutMs, repeatable = requestId !== null } = options;
-    const retries = newRetries();
+    const retries = newRetryState();
     const callMs = timeoutMs * random.integer(1, retryOptions.attemptsMax);
     const context = {
       options: retryOptions,
@@ -146,11 +146,11 @@ export class Client {
       attempt({ node: this.#node, requestId, timeoutMs }, (answer) => {
         if (answer.kind === "ok" || answer.kind === "refused") return done(answer);
         if (!repeatable) return done(answer);
-        const setback = { kind: "unanswered", detail: answer.kind, wasSent: answer.kind === "unknown" } as const;
-        const step = afterSetback(retries, setback, { ...context, nowMs: port.nowMs });
+        const failure = { kind: "noResponse", detail: answer.kind, wasSent: answer.kind === "unknown" } as const;
+        const step = planRetry(retries, failure, { ...context, nowMs: port.nowMs });
         // A list of endpoints may name one node twice, or a proxy.
         if (random.chance(0.7)) this.#node = random.integer(0, port.nodeCount - 1);
-        if (step.kind === "repeat") port.after(step.pauseMs, next);
+        if (step.kind === "retry") port.after(step.pauseMs, next);
         else done({ kind: step.error.code === "outcome_unknown" ? "unknown" : "notDone" });
       });
     };

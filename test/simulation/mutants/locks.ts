@@ -229,7 +229,7 @@ export const lockMutants: readonly Mutant[] = [
     caughtBy: "test/client/hand-over.test.ts",
     edits: [
       {
-        file: "openapi/client/hold-token.ts",
+        file: "openapi/client/resume.ts",
         find: "ttlMs: data.ttlMs, aliveAt: sentAt }",
         replace:
           "ttlMs: data.ttlMs, aliveAt: { ...sentAt, monotonicMs: sentAt.monotonicMs + ttlMs / 2, wallTimeMs: sentAt.wallTimeMs + ttlMs / 2 } }",
@@ -243,8 +243,8 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "openapi/client/transport.ts",
-        find: 'const headers = { ...nameHeaders(name), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }) };',
-        replace: "const headers = nameHeaders(name);",
+        find: 'const headers = { ...idempotencyHeaders(idempotencyKey), ...(storeId === undefined ? {} : { "Keyhold-Store": storeId }) };',
+        replace: "const headers = idempotencyHeaders(idempotencyKey);",
       },
     ],
   },

@@ -1,12 +1,8 @@
-/**
- * This file lets another process go on with a hold. What travels is a token; the process that gets it asks the cluster before it believes
- * anything, so a token that comes too late is only late.
- */
 import type { ClientError, LockLost, ProblemOf } from "./errors.ts";
 import { Hold, type HoldToken, renewalAttemptMs } from "./hold.ts";
 import { renewLease } from "./leases.ts";
 import { verifyFence } from "./lock-request.ts";
-import { type CallOptions, callMsOf, present } from "./options.ts";
+import { type CallOptions, callTimeoutMs, defined } from "./options.ts";
 import { err, ok, type Result } from "./result.ts";
 import type { Transport } from "./transport.ts";
 
@@ -16,7 +12,10 @@ import type { Transport } from "./transport.ts";
  */
 export type ResumeError = LockLost | ProblemOf<"verifyLock"> | ProblemOf<"keepAliveLease"> | ClientError;
 
-/** Makes a hold of a token: the fence must hold the lock, under this lease of this store, and the lease must have been renewed. */
+/**
+ * Resumes a handed-over hold. The token is not trusted: its fence must hold the lock under the same lease and store, and the
+ * lease must be renewed first.
+ */
 export async function resumeHold(
   transport: Transport,
   token: HoldToken,
@@ -25,7 +24,7 @@ export async function resumeHold(
   const { name, fence, storeId, leaseId, ttlMs } = token;
   const { settings } = transport;
   const { clock } = settings.environment;
-  const deadlineMs = clock.monotonicMs() + callMsOf(settings, options.timeoutMs);
+  const deadlineMs = clock.monotonicMs() + callTimeoutMs(settings, options.timeoutMs);
   const verified = await verifyFence(transport, token, options);
   if (!verified.ok) {
     const { code, detail } = verified.error;
@@ -36,7 +35,7 @@ export async function resumeHold(
   const renewal = await renewLease(transport, leaseId, {
     timeoutMs: Math.max(0, deadlineMs - clock.monotonicMs()),
     attemptTimeoutMs: renewalAttemptMs(ttlMs, settings.attemptTimeoutMs),
-    ...present({ signal: options.signal }),
+    ...defined({ signal: options.signal }),
     storeId,
   });
   if (renewal.ok) {
