@@ -1,10 +1,8 @@
-/**
- * This file is `keyhold certs`: a CA and certificates for a cluster that has no other way to get them.
- */
+/** `keyhold certs`: a private CA for clusters that have no other source of certificates. */
 
 import { type Command, InvalidArgumentError } from "commander";
 import { options } from "../config/options.ts";
-import { certifyClient, certifyNode } from "./made-certificates.ts";
+import { type CertificateSettings, certifyClient, certifyNode } from "./certificate-settings.ts";
 import { exitCodes } from "./terminal/exit-codes.ts";
 import { integer, principalName } from "./terminal/flag-values.ts";
 import { examples, fail, say } from "./terminal/messages.ts";
@@ -12,7 +10,6 @@ import { writeLines } from "./terminal/output.ts";
 
 type Flags = { readonly dir: string; readonly days: number };
 
-/** Describes the verbs. */
 export function define(command: Command): void {
   command
     .command("node")
@@ -23,7 +20,7 @@ export function define(command: Command): void {
     .option("--days <count>", "validity period in days", integer(1, 3650), 365)
     .addHelpText("after", examples("keyhold certs node n1 10.0.0.1 n1.example.org > n1.env"))
     .action((id: string, hosts: readonly string[], { dir, days }: Flags) =>
-      make(id, () => certifyNode(id, { dir, hosts, days })),
+      printSettings(id, certifyNode(id, { dir, hosts, days })),
     );
   command
     .command("client")
@@ -34,20 +31,17 @@ export function define(command: Command): void {
     .option("--dir <dir>", "directory for the CA and the certificates", "certs")
     .option("--days <count>", "validity period in days", integer(1, 3650), 365)
     .addHelpText("after", examples("keyhold certs client invoices --days 30 > invoices.env"))
-    .action((name: string, flags: Flags) => make(name, () => certifyClient(name, flags)));
+    .action((name: string, flags: Flags) => printSettings(name, certifyClient(name, flags)));
 }
 
-type Made = { readonly ca: string; readonly isNewCa: boolean; readonly settings: Readonly<Record<string, string>> };
-
-/** Makes a certificate, and prints the settings that use it. */
-function make(whom: string, certify: () => Made): void {
+async function printSettings(name: string, issued: Promise<CertificateSettings>): Promise<void> {
   try {
-    const { ca, isNewCa, settings } = certify();
+    const { ca, isNewCa, settings } = await issued;
     if (isNewCa) say(`Created a CA: ${ca}. Copy this file to every node and client. Keep ca.key secret.`);
-    writeLines(Object.entries(settings).map(([name, value]) => `${name}=${value}`));
+    writeLines(Object.entries(settings).map(([variable, value]) => `${variable}=${value}`));
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    process.exitCode = exitCodes[fail("noRoom", `cannot create the certificate for ${whom}: ${why}`)];
+    process.exitCode = exitCodes[fail("noRoom", `cannot create the certificate for ${name}: ${why}`)];
   }
 }
 

@@ -1,27 +1,30 @@
-/**
- * This file says by what the nodes of `keyhold dev` know each other: a secret, or certificates with `--tls`. Both are kept in the data folder.
- */
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { devPeerSecret } from "./dev-secret.ts";
-import { certifyNode } from "./made-certificates.ts";
+import { createSecretFile } from "../server/local-secret.ts";
+import { certifyNode } from "./certificate-settings.ts";
 
-/** What one node is given for it. */
 export type DevTrust = {
   readonly environment: Readonly<Record<string, string>>;
-  /** The CA of its certificate; undefined without TLS. */
+  /** Undefined without TLS. */
   readonly caFile: string | undefined;
 };
 
-/** Days for which certificates are valid; each start makes new ones. */
-const days = 365;
-
-/** For node `id`. Throws when the data folder cannot be written. */
-export function devTrust(id: string, { dataDir, isTls }: { readonly dataDir: string; readonly isTls: boolean }): DevTrust {
+/**
+ * The settings with which a node of `keyhold dev` authenticates to its peers: a shared secret, or with `--tls` a newly issued
+ * certificate. Both are kept under `dataDir`. Await each call before the next, because the first one creates the CA.
+ */
+export async function devTrust(
+  id: string,
+  { dataDir, isTls }: { readonly dataDir: string; readonly isTls: boolean },
+): Promise<DevTrust> {
   if (isTls) {
-    const { ca, settings } = certifyNode(id, { dir: join(dataDir, "certs"), hosts: [], days });
+    const { ca, settings } = await certifyNode(id, { dir: join(dataDir, "certs"), hosts: [], days: 365 });
     return { environment: settings, caFile: ca };
   }
-  const isGiven = ["KEYHOLD_PEER_SECRET", "KEYHOLD_PEER_SECRET_FILE"].some((name) => process.env[name] !== undefined);
-  // Not as a flag: `ps` shows flags to everybody. What this process's environment has, the nodes inherit.
-  return { environment: isGiven ? {} : { KEYHOLD_PEER_SECRET: devPeerSecret(dataDir) }, caFile: undefined };
+  const isInherited = ["KEYHOLD_PEER_SECRET", "KEYHOLD_PEER_SECRET_FILE"].some((name) => process.env[name] !== undefined);
+  if (isInherited) return { environment: {}, caFile: undefined };
+  const file = join(dataDir, "peer-secret");
+  if (!existsSync(file)) createSecretFile(file);
+  // A flag would be visible to other users in `ps`.
+  return { environment: { KEYHOLD_PEER_SECRET: readFileSync(file, "utf8").trim() }, caFile: undefined };
 }

@@ -52,10 +52,11 @@ export async function runDev(options: DevOptions): Promise<number> {
   }
   const stop = stopSignal();
   // Only now: secret and certificates are kept in the data folder, which a command that is refused must not leave behind.
-  const nodes = plans.map((plan) => {
-    const { environment, caFile } = devTrust(plan.id, options);
-    return new DevNode({ ...plan, caFile, environment: { ...plan.environment, ...environment } });
-  });
+  const nodes: DevNode[] = [];
+  for (const plan of plans) {
+    const { environment, caFile } = await devTrust(plan.id, options);
+    nodes.push(new DevNode({ ...plan, caFile, environment: { ...plan.environment, ...environment } }));
+  }
   const started = Date.now();
   let resumeHint = " Run the same command to restart the cluster.";
   try {

@@ -24,7 +24,7 @@ export function withLocalSecret(config: Config, logger: Pick<Logger, "info">): C
 }
 
 function readOrCreate(file: string): string {
-  if (!existsSync(file)) create(file);
+  if (!existsSync(file)) createSecretFile(file);
   if (process.platform !== "win32" && (statSync(file).mode & 0o077) !== 0) throw new Error("other users have access to it");
   const secret = readFileSync(file, "utf8").trim();
   if (secret === "" || !options.peerSecret.pattern.test(secret)) throw new Error("it does not contain a valid secret");
@@ -32,7 +32,7 @@ function readOrCreate(file: string): string {
 }
 
 /** Nodes often start together. A link publishes a complete file atomically and, unlike a rename, never replaces the winner's. */
-function create(file: string): void {
+export function createSecretFile(file: string): void {
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   const draft = `${file}.${randomBytes(8).toString("hex")}`;
   try {

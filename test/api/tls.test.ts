@@ -7,7 +7,7 @@ import { connect as connectPlain } from "node:net";
 import { connect, type SecureVersion } from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
-import { createAuthority, issue } from "../../src/security/tls/making/certificate.ts";
+import { createAuthority, issue } from "../../src/security/ca/issuer.ts";
 import { certificateOf, clientHello, credentialsFrom, expired, foreign, lab, replaceable, valid } from "../security/tls/lab.ts";
 import { type GuardedApi, startGuardedApi } from "./guarded-api.ts";
 import { startApi, type TestApi } from "./harness.ts";
@@ -33,8 +33,8 @@ function ask(api: TestApi, options: RequestOptions = {}, scheme = "https"): Prom
 const client = (name: string, { authority = lab, validity = valid } = {}) =>
   issue(authority, { name, uris: [`keyhold:client/${name}`], hosts: [] }, validity);
 
-describe("an API with a certificate", () => {
-  const shown = replaceable(certificateOf("n1"));
+describe("an API with a certificate", async () => {
+  const shown = replaceable(await certificateOf("n1"));
   let api: TestApi;
   beforeAll(async () => {
     api = await startApi({ tls: { credentials: shown, certificates: "unasked" } });
@@ -117,7 +117,7 @@ describe("an API with a certificate", () => {
   test("shows a replaced certificate on new connections, and serves on on the old ones", async () => {
     const old = connect({ host: "127.0.0.1", port: api.api.port, ca: lab.cert });
     await new Promise((resolve) => old.once("secureConnect", resolve));
-    const next = certificateOf("n1");
+    const next = await certificateOf("n1");
     shown.replace(next);
     const socket = connect({ host: "127.0.0.1", port: api.api.port, ca: lab.cert });
     await new Promise((resolve) => socket.once("secureConnect", resolve));
@@ -130,25 +130,29 @@ describe("an API with a certificate", () => {
   });
 });
 
-describe("an API that asks clients for a certificate", () => {
+describe("an API that asks clients for a certificate", async () => {
   let api: TestApi;
   beforeAll(async () => {
-    api = await startApi({ tls: { credentials: credentialsFrom(certificateOf("n1")), certificates: "required" } });
+    api = await startApi({ tls: { credentials: credentialsFrom(await certificateOf("n1")), certificates: "required" } });
   });
   afterAll(() => api.stop());
 
   test("serves those that have one, and knows them by it", async () => {
-    expect(await ask(api, client("ada"))).toMatchObject({ status: 200 });
+    expect(await ask(api, await client("ada"))).toMatchObject({ status: 200 });
     const answered = api.logged.filter(({ message }) => message === "answered").map(({ fields }) => fields);
     expect(answered.at(-1)).toMatchObject({ route: "/livez", client: "keyhold:client/ada" });
   });
 
-  const self = createAuthority("ada", valid);
+  const self = await createAuthority("ada", valid);
   for (const { name, shows, says } of [
     { name: "none", shows: {}, says: "the client presented no certificate" },
     { name: "one that it signed itself", shows: self, says: "the client certificate was rejected" },
-    { name: "one of another CA", shows: client("ada", { authority: foreign }), says: "the client certificate was rejected" },
-    { name: "one that expired", shows: client("ada", { validity: expired }), says: "CERT_HAS_EXPIRED" },
+    {
+      name: "one of another CA",
+      shows: await client("ada", { authority: foreign }),
+      says: "the client certificate was rejected",
+    },
+    { name: "one that expired", shows: await client("ada", { validity: expired }), says: "CERT_HAS_EXPIRED" },
   ]) {
     test(`refuses a client that has ${name}, and says so`, async () => {
       expect(await ask(api, shows)).toMatchObject({ status: 400, text: expect.stringContaining(says) });
@@ -159,7 +163,9 @@ describe("an API that asks clients for a certificate", () => {
 describe("an API that asks who calls, and knows certificates", () => {
   let guarded: GuardedApi;
   beforeAll(async () => {
-    guarded = await startGuardedApi({ tls: { credentials: credentialsFrom(certificateOf("n1")), certificates: "required" } });
+    guarded = await startGuardedApi({
+      tls: { credentials: credentialsFrom(await certificateOf("n1")), certificates: "required" },
+    });
     await guarded.principal([{ kind: "config", verbs: ["read", "write"], prefix: "a" }], "ada");
   });
   afterAll(() => guarded.on.stop());
@@ -170,7 +176,7 @@ describe("an API that asks who calls, and knows certificates", () => {
   };
 
   test("takes whoever has the certificate of a principal for it, in requests and watches", async () => {
-    const sdk = createClient({ endpoints: [guarded.on.url], ca: lab.cert, ...client("ada") });
+    const sdk = createClient({ endpoints: [guarded.on.url], ca: lab.cert, ...(await client("ada")) });
     try {
       expect(await sdk.identity.whoami()).toMatchObject({ value: { principal: "ada", token: null } });
       expect((await sdk.config.put("a", 1)).ok).toBe(true);
@@ -183,25 +189,30 @@ describe("an API that asks who calls, and knows certificates", () => {
   });
 
   test("knows no principal by a certificate for nobody, and by a token before any certificate", async () => {
-    expect(await known(client("eve"))).toBe(401);
-    expect(await known(client("ada"), { authorization: "Bearer khk_none" })).toBe(401);
-    expect(await known(client("ada"), { authorization: `Bearer ${guarded.admin}` })).toBe("admin");
+    expect(await known(await client("eve"))).toBe(401);
+    expect(await known(await client("ada"), { authorization: "Bearer khk_none" })).toBe(401);
+    expect(await known(await client("ada"), { authorization: `Bearer ${guarded.admin}` })).toBe("admin");
   });
 
   test("lets only members speak for others", async () => {
     const forAdmin = { "keyhold-forwarded-principal": "admin" };
-    expect(await known(client("ada"), forAdmin)).toBe("ada");
-    expect(await known(certificateOf("n1"))).toBe(401);
-    expect(await known(certificateOf("n1"), forAdmin)).toBe("admin");
-    expect(await known(certificateOf("n2"), forAdmin), "a node that is no member").toBe(401);
+    expect(await known(await client("ada"), forAdmin)).toBe("ada");
+    expect(await known(await certificateOf("n1"))).toBe(401);
+    expect(await known(await certificateOf("n1"), forAdmin)).toBe("admin");
+    expect(await known(await certificateOf("n2"), forAdmin), "a node that is no member").toBe(401);
   });
 
   test("does not know a principal any more that was deleted", async () => {
     await guarded.principal([], "gone");
-    expect(await known(client("gone"))).toBe("gone");
+    expect(await known(await client("gone"))).toBe("gone");
     const headers = { authorization: `Bearer ${guarded.admin}` };
-    const deleted = await ask(guarded.on, { ...client("ada"), headers, method: "DELETE", path: "/v1/identity/principals/gone" });
+    const deleted = await ask(guarded.on, {
+      ...(await client("ada")),
+      headers,
+      method: "DELETE",
+      path: "/v1/identity/principals/gone",
+    });
     expect(deleted.status).toBe(200);
-    expect(await known(client("gone"))).toBe(401);
+    expect(await known(await client("gone"))).toBe(401);
   });
 });

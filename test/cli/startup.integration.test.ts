@@ -57,3 +57,17 @@ test.each([
   expect(packages).toEqual(["commander", "openapi-fetch"]);
   expect(ofNode.filter((name) => /undici|https|child_process/.test(name))).toEqual([]);
 });
+
+test("only issuing a certificate loads the X.509 library", () => {
+  const directory = mkdtempSync(join(tmpdir(), "keyhold-startup-certs-"));
+  try {
+    expect(loadedBy(["certs", "node", "n1", "--dir", directory]).packages).toContain("@peculiar/x509");
+    expect(loadedBy(["certs", "--help"]).packages).not.toContain("@peculiar/x509");
+    // The missing key file stops the node after its modules have loaded.
+    const { packages } = loadedBy(["server", "--data-dir", directory, "--encryption-key-file", join(directory, "missing")]);
+    expect(packages).toContain("express");
+    expect(packages).not.toContain("@peculiar/x509");
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+});

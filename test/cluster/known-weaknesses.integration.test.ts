@@ -14,7 +14,7 @@ import { text } from "node:stream/consumers";
 import { io } from "socket.io-client";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { at } from "../../src/base/at.ts";
-import { issue } from "../../src/security/tls/making/certificate.ts";
+import { issue } from "../../src/security/ca/issuer.ts";
 import { startApi } from "../api/harness.ts";
 import { privateValue, refuseSecretsIn } from "../logged-secrets.ts";
 import { newProvider, provider, rules } from "../security/jwt/provider.ts";
@@ -119,8 +119,13 @@ test("credentials in the log (etcd, CVE-2021-28235)", async () => {
 });
 
 test("a second listener that does not check certificates (etcd, GHSA-3wh4)", async () => {
-  const ofClient = issue(lab, { name: "n1", uris: ["keyhold:client/admin"], hosts: ["localhost"] }, valid);
-  for (const shown of [{}, ofClient, certificateOf("n1", { authority: foreign }), certificateOf("n1", { validity: expired })])
+  const ofClient = await issue(lab, { name: "n1", uris: ["keyhold:client/admin"], hosts: ["localhost"] }, valid);
+  for (const shown of [
+    {},
+    ofClient,
+    await certificateOf("n1", { authority: foreign }),
+    await certificateOf("n1", { validity: expired }),
+  ])
     for (const line of ["GET /raft/v1/genesis", "POST /raft/v1/stream", "POST /raft/v1/snapshot"])
       expect((await ask(line, { ...shown, url: at(cluster.peerUrls, 0) })).text, line).toContain("certificate_");
 });

@@ -93,7 +93,7 @@ export class TestCluster {
       KEYHOLD_API_PORT: String(apiPort),
       KEYHOLD_PEER_PORT: String(peerPort),
       KEYHOLD_JOIN: this.peerUrls.join(","),
-      ...trustOf({ isTls, id, dataDir }),
+      ...(await trustOf({ isTls, id, dataDir })),
       KEYHOLD_LOG_LEVEL: "info",
     };
     const node = new TestNode({ id, apiUrl, dataDir, environment });
@@ -194,6 +194,7 @@ async function planNodes(
   const isTls = options.tls === true;
   const local = `${isTls ? "https" : "http"}://127.0.0.1`;
   const members = addresses.map((a) => `${a.id}=${local}:${a.peerPort}|${local}:${a.apiPort}`).join(",");
+  const trust = await Promise.all(addresses.map(({ id }) => trustOf({ isTls, id, dataDir: join(folder, id) })));
   const nodes = addresses.map(
     ({ id, apiPort, peerPort }, index) =>
       new TestNode({
@@ -206,7 +207,7 @@ async function planNodes(
           KEYHOLD_API_PORT: String(apiPort),
           KEYHOLD_PEER_PORT: String(peerPort),
           KEYHOLD_INITIAL_CLUSTER: members,
-          ...trustOf({ isTls, id, dataDir: join(folder, id) }),
+          ...trust[index],
           KEYHOLD_LOG_LEVEL: "info",
           ...(options.steady === true && index > 0 ? { KEYHOLD_ELECTION_TICKS: String(steadyElectionTicks) } : {}),
           ...options.environment,

@@ -6,15 +6,15 @@ import { request as httpRequest } from "node:http";
 import { request as httpsRequest, Agent as TlsAgent } from "node:https";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
-import type { Issued } from "../../src/security/tls/making/certificate.ts";
+import type { Issued } from "../../src/security/ca/issuer.ts";
 import { certificateOf, lab } from "../security/tls/lab.ts";
 
 /** Writes the certificate of node `id` into `folder`, and returns the settings that name it. */
-export function tlsSettings(folder: string, id: string): Record<string, string> {
+export async function tlsSettings(folder: string, id: string): Promise<Record<string, string>> {
   mkdirSync(folder, { recursive: true });
   const [ca, cert, key] = [join(folder, "ca.crt"), join(folder, `${id}.crt`), join(folder, `${id}.key`)];
   writeFileSync(ca, lab.cert);
-  writeCertificate(folder, id, certificateOf(id));
+  writeCertificate(folder, id, await certificateOf(id));
   return {
     KEYHOLD_CLUSTER_CA_FILE: ca,
     ...{ KEYHOLD_PEER_CERT_FILE: cert, KEYHOLD_PEER_KEY_FILE: key },

@@ -39,24 +39,24 @@ test("a node with a wrong certificate gets nowhere, the others say why, and the 
     until(`${node.id} says ${what}`, 20_000, () => node.output.includes(what) || undefined);
 
   // It would refuse the certificate of another node as its own.
-  writeCertificate(tls, victim.id, certificateOf("n9"));
+  writeCertificate(tls, victim.id, await certificateOf("n9"));
   victim.start();
   expect(await victim.untilEnded(20_000)).toBe(2);
   expect(victim.lastOutput).toContain("belongs to node n9");
 
   // What it finds right itself, because it has another CA beside that of the cluster.
-  writeCertificate(tls, victim.id, certificateOf(victim.id, { authority: foreign }));
+  writeCertificate(tls, victim.id, await certificateOf(victim.id, { authority: foreign }));
   writeFileSync(join(tls, "other-ca.crt"), foreign.cert + lab.cert);
   const impostor = victim.with({ environment: { KEYHOLD_CLUSTER_CA_FILE: join(tls, "other-ca.crt") } });
   impostor.start();
   await untilSaid(leader, "certificate_refused");
   await impostor.kill();
 
-  writeCertificate(tls, victim.id, certificateOf(victim.id, { validity: expired }));
+  writeCertificate(tls, victim.id, await certificateOf(victim.id, { validity: expired }));
   victim.start();
   await untilSaid(leader, "CERT_HAS_EXPIRED");
   expect((await statusAt(leader)).term).toBe(term);
-  writeCertificate(tls, victim.id, certificateOf(victim.id));
+  writeCertificate(tls, victim.id, await certificateOf(victim.id));
   process.kill(victim.pid, "SIGHUP");
   await victim.untilReady();
 });
@@ -80,7 +80,7 @@ test("certificates are replaced under load: no write fails, and the term stays",
     await until(`${node.id} refuses it`, 10_000, () => node.output.includes("the old ones stay in use") || undefined);
     await node.untilReady();
     const before = node.output.split("certificate in use").length;
-    writeCertificate(tls, node.id, certificateOf(node.id));
+    writeCertificate(tls, node.id, await certificateOf(node.id));
     process.kill(node.pid, "SIGHUP");
     // One for peers, one for clients.
     await until(

@@ -33,7 +33,7 @@ for (const name of ["http", "https"]) {
   networkContract(name, () => ({
     open: async (id, address): Promise<Endpoint> => {
       const port = address === undefined ? 0 : Number(new URL(address.peerUrl).port);
-      const credentials = name === "https" ? credentialsOf(id) : undefined;
+      const credentials = name === "https" ? await credentialsOf(id) : undefined;
       const recorded = await openRecorded(id, { listen: { host: "127.0.0.1", port }, credentials });
       return { ...recorded, network: recorded.transport, close: () => recorded.transport.close() };
     },

@@ -5,7 +5,7 @@ import { connect as connectPlain } from "node:net";
 import { connect as connectTls, createServer, type TLSSocket } from "node:tls";
 import { afterEach, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../src/raft/types.ts";
-import { createAuthority, type Issued, issue } from "../../src/security/tls/making/certificate.ts";
+import { createAuthority, type Issued, issue } from "../../src/security/ca/issuer.ts";
 import { askGenesis } from "../../src/transport/genesis.ts";
 import { PeerAgents } from "../../src/transport/peer-connection.ts";
 import type { HttpTransportOptions } from "../../src/transport/transport.ts";
@@ -18,13 +18,13 @@ const opened: Recorded[] = [];
 
 async function open(id: string, options: Partial<HttpTransportOptions> = {}): Promise<Recorded> {
   // Nothing but certificates decides.
-  const recorded = await openRecorded(id, { access: { kind: "closed" }, credentials: credentialsOf(id), ...options });
+  const recorded = await openRecorded(id, { access: { kind: "closed" }, credentials: await credentialsOf(id), ...options });
   opened.push(recorded);
   return recorded;
 }
 
 /** Idle connections of theirs are closed by the node that was asked. */
-const agentsOf = (id: string) => new PeerAgents(credentialsOf(id));
+const agentsOf = async (id: string) => new PeerAgents(await credentialsOf(id));
 
 afterEach(async () => {
   await Promise.all(opened.map(({ transport }) => transport.close()));
@@ -34,17 +34,25 @@ afterEach(async () => {
 const refusals = ({ events }: Recorded) =>
   events.flatMap((event) => (event.kind === "callerRefused" ? [`${event.code}: ${event.detail}`] : []));
 
-const alone = createAuthority("n1", valid);
+const alone = await createAuthority("n1", valid);
 const wrongCallers: readonly { readonly name: string; readonly shown: Issued; readonly says: string }[] = [
-  { name: "a foreign CA of the same name", shown: certificateOf("n1", { authority: foreign }), says: "certificate_refused" },
+  {
+    name: "a foreign CA of the same name",
+    shown: await certificateOf("n1", { authority: foreign }),
+    says: "certificate_refused",
+  },
   { name: "nobody but itself", shown: alone, says: "certificate_refused" },
-  { name: "the CA, until yesterday", shown: certificateOf("n1", { validity: expired }), says: "CERT_HAS_EXPIRED" },
+  { name: "the CA, until yesterday", shown: await certificateOf("n1", { validity: expired }), says: "CERT_HAS_EXPIRED" },
   {
     name: "the CA, for a client",
-    shown: issue(lab, { name: "n1", uris: ["keyhold:client/n1"], hosts: ["n1"] }, valid),
+    shown: await issue(lab, { name: "n1", uris: ["keyhold:client/n1"], hosts: ["n1"] }, valid),
     says: "names no node",
   },
-  { name: "the CA, for another node", shown: certificateOf("n3"), says: 'claims to be n1, but presents the certificate of "n3"' },
+  {
+    name: "the CA, for another node",
+    shown: await certificateOf("n3"),
+    says: 'claims to be n1, but presents the certificate of "n3"',
+  },
 ];
 for (const { name, shown, says } of wrongCallers) {
   test(`a caller whose certificate was signed by ${name} is told why it is refused, and delivers nothing`, async () => {
@@ -61,7 +69,7 @@ for (const { name, shown, says } of wrongCallers) {
 test("a node sends nothing to a server that has the certificate of another node", async () => {
   const sent: Buffer[] = [];
   const connections: TLSSocket[] = [];
-  const server = createServer({ ...certificateOf("n3"), ca: lab.cert, requestCert: true }, (socket) => {
+  const server = createServer({ ...(await certificateOf("n3")), ca: lab.cert, requestCert: true }, (socket) => {
     connections.push(socket);
     socket.on("data", (data) => sent.push(data));
     socket.on("error", () => undefined);
@@ -76,7 +84,7 @@ test("a node sends nothing to a server that has the certificate of another node"
     expect(caller.transport.stats().get(n2)?.lastError).toContain("the peer's certificate names n3 instead of n2");
     const chunk = caller.transport.sendChunk(n2, { transferId: "t", term: toTerm(1), sequence: 0 }, Buffer.from("state"), 20_000);
     await expect(chunk).rejects.toThrow("instead of n2");
-    const asker = { nodeId: n1, access: { kind: "closed" }, agents: agentsOf("n1"), timeoutMs: 20_000 } as const;
+    const asker = { nodeId: n1, access: { kind: "closed" }, agents: await agentsOf("n1"), timeoutMs: 20_000 } as const;
     const asked = await askGenesis(peerUrl, { ...asker, expected: n2 });
     expect(asked.ok ? "" : asked.error.detail).toContain("instead of n2");
     expect(Buffer.concat(sent).toString()).toBe("");
@@ -98,11 +106,11 @@ test("chunks and questions about the cluster go by TLS as well", async () => {
   const header = { transferId: "t", term: toTerm(1), sequence: 4 };
   expect(await caller.transport.sendChunk(n2, header, Buffer.alloc(1e6), 20_000)).toMatchObject({ sequence: 5 });
   const asker = { nodeId: toNodeId("n9"), access: { kind: "closed" }, timeoutMs: 20_000, expected: null } as const;
-  const asked = await askGenesis(receiver.address.peerUrl, { ...asker, agents: agentsOf("n9") });
+  const asked = await askGenesis(receiver.address.peerUrl, { ...asker, agents: await agentsOf("n9") });
   expect(asked).toEqual({ ok: true, value: genesis });
   const without = await askGenesis(receiver.address.peerUrl, asker);
   expect(without.ok ? "" : without.error.detail).toContain("has no peer certificate");
-  const other = await askGenesis(receiver.address.peerUrl, { ...asker, agents: agentsOf("n8") });
+  const other = await askGenesis(receiver.address.peerUrl, { ...asker, agents: await agentsOf("n8") });
   expect(other.ok ? "" : other.error.detail).toContain("certificate_mismatch");
 });
 
@@ -118,15 +126,16 @@ test("calls without TLS are let in with the secret, and refused where there is n
 });
 
 test("a replaced certificate counts for new connections, and open ones stay", async () => {
-  const shown = replaceable(certificateOf("n2"));
+  const shown = replaceable(await certificateOf("n2"));
   const receiver = await open("n2", { credentials: shown });
   const caller = await open("n1");
   await connect(caller, "n2", receiver.address.peerUrl);
-  const next = certificateOf("n2");
+  const next = await certificateOf("n2");
   shown.replace(next);
+  const n3 = await certificateOf("n3");
   const serial = await new Promise((resolve, reject) => {
     const { port } = receiver.transport.address;
-    const socket = connectTls({ host: "127.0.0.1", port, ca: lab.cert, ...certificateOf("n3") }, () => {
+    const socket = connectTls({ host: "127.0.0.1", port, ca: lab.cert, ...n3 }, () => {
       resolve(socket.getPeerX509Certificate()?.toString());
       socket.destroy();
     });

@@ -1,30 +1,28 @@
-/**
- * This file tries the certificates that `keyhold certs` makes against OpenSSL, as Node.js has it, and what is read of their names.
- */
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
+import { createAuthority, type Issued, issue } from "../../../src/security/ca/issuer.ts";
 import { nodeIn, urisIn } from "../../../src/security/tls/certificate-names.ts";
 import { checkCredentials, timeFault } from "../../../src/security/tls/credentials.ts";
-import { createAuthority, type Issued, issue } from "../../../src/security/tls/making/certificate.ts";
 
 const dayMs = 86_400_000;
 const nowMs = Date.now();
 const valid = { fromMs: nowMs - dayMs, untilMs: nowMs + 10 * dayMs };
-const lab = createAuthority("lab", valid);
-const ofNode = (id: string, validity = valid, authority = lab): Issued =>
+const lab = await createAuthority("lab", valid);
+const ofNode = (id: string, validity = valid, authority = lab): Promise<Issued> =>
   issue(
     authority,
-    { name: id, uris: [`keyhold:node/${id}`], hosts: ["localhost", "127.0.0.1", "::1", "2001:db8::7:0:1"] },
+    { name: id, uris: [`keyhold:node/${id}`], hosts: ["localhost", "127.0.0.1", "::1", "2001:db8::7:0:1", "::ffff:10.0.0.1"] },
     validity,
   );
 
-test("OpenSSL reads a certificate as it was meant, and finds its CA", () => {
-  const [authority, own] = [new X509Certificate(lab.cert), new X509Certificate(ofNode("n1").cert)];
+test("OpenSSL reads the names, usages and validity of an issued certificate, and verifies it against its CA", async () => {
+  const [authority, own] = [new X509Certificate(lab.cert), new X509Certificate((await ofNode("n1")).cert)];
   expect(own.subjectAltName).toBe(
-    "URI:keyhold:node/n1, DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1, IP Address:2001:DB8:0:0:0:7:0:1",
+    "URI:keyhold:node/n1, DNS:localhost, IP Address:127.0.0.1, IP Address:0:0:0:0:0:0:0:1, IP Address:2001:DB8:0:0:0:7:0:1, IP Address:0:0:0:0:0:FFFF:A00:1",
   );
   expect(authority.ca).toBe(true);
   expect(own.ca).toBe(false);
+  expect(own.keyUsage).toEqual(["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"]);
   expect(own.checkIssued(authority)).toBe(true);
   expect(own.verify(authority.publicKey)).toBe(true);
   expect(Date.parse(own.validTo)).toBe(Math.floor(valid.untilMs / 1000) * 1000);
@@ -32,8 +30,8 @@ test("OpenSSL reads a certificate as it was meant, and finds its CA", () => {
   expect(own.checkIP("127.0.0.1")).toBe("127.0.0.1");
 });
 
-test("a certificate may end after 2049", () => {
-  const late = createAuthority("late", { fromMs: nowMs, untilMs: Date.UTC(2051, 0, 2, 3, 4, 5) });
+test("a certificate may expire after 2049", async () => {
+  const late = await createAuthority("late", { fromMs: nowMs, untilMs: Date.UTC(2051, 0, 2, 3, 4, 5, 678) });
   expect(Date.parse(new X509Certificate(late.cert).validTo)).toBe(Date.UTC(2051, 0, 2, 3, 4, 5));
 });
 
@@ -54,36 +52,48 @@ for (const { text, uris, node } of names) {
   });
 }
 
-test("a name cannot be made to look like another one", () => {
-  const sly = issue(lab, { name: "sly", uris: [], hosts: ["a, URI:keyhold:node/n1", 'b", URI:keyhold:node/n1, DNS:"c'] }, valid);
+test("a DNS name cannot be crafted to read as a node URI", async () => {
+  const sly = await issue(
+    lab,
+    { name: "sly", uris: [], hosts: ["a, URI:keyhold:node/n1", 'b", URI:keyhold:node/n1, DNS:"c'] },
+    valid,
+  );
   expect(urisIn(new X509Certificate(sly.cert).subjectAltName)).toEqual([]);
 });
 
-const n1 = ofNode("n1");
-const foreign = createAuthority("lab", valid);
+const n1 = await ofNode("n1");
+const foreign = await createAuthority("lab", valid);
 const wrong = [
   {
     name: "the key of another certificate",
-    texts: { ...n1, key: ofNode("n1").key },
+    texts: { ...n1, key: (await ofNode("n1")).key },
     says: "the private key does not match the certificate",
   },
-  { name: "the certificate of another node", texts: ofNode("n2"), says: "belongs to node n2" },
-  { name: "a certificate of no node", texts: issue(lab, { name: "x", uris: [], hosts: ["n1"] }, valid), says: "names no node" },
-  { name: "one of another CA with the same name", texts: ofNode("n1", valid, foreign), says: "not signed by the cluster's CA" },
+  { name: "the certificate of another node", texts: await ofNode("n2"), says: "belongs to node n2" },
+  {
+    name: "a certificate of no node",
+    texts: await issue(lab, { name: "x", uris: [], hosts: ["n1"] }, valid),
+    says: "names no node",
+  },
+  {
+    name: "one of another CA with the same name",
+    texts: await ofNode("n1", valid, foreign),
+    says: "not signed by the cluster's CA",
+  },
   { name: "half a file", texts: { ...n1, cert: n1.cert.slice(0, 200) }, says: "no PEM certificate" },
   { name: "damaged bytes", texts: { ...n1, cert: n1.cert.replace(/\n.{20}/, "\nAAAAAAAAAAAAAAAAAAAA") }, says: "cannot be read" },
   { name: "no key", texts: { ...n1, key: "" }, says: "cannot be used" },
 ];
 for (const { name, texts, says } of wrong) {
-  test(`${name} is refused before it is used`, async () => {
+  test(`${name} is rejected before use`, async () => {
     const checked = await checkCredentials({ ...texts, ca: lab.cert }, "n1");
     expect(checked.ok ? "taken" : checked.error).toContain(says);
   });
 }
 
-test("credentials end when the first certificate ends that they rest on", async () => {
-  const brief = createAuthority("brief", { fromMs: nowMs - dayMs, untilMs: nowMs + dayMs });
-  const checked = await checkCredentials({ ...ofNode("n1", valid, brief), ca: `${lab.cert}\n${brief.cert}` }, "n1");
+test("credentials expire with the first certificate of their chain", async () => {
+  const brief = await createAuthority("brief", { fromMs: nowMs - dayMs, untilMs: nowMs + dayMs });
+  const checked = await checkCredentials({ ...(await ofNode("n1", valid, brief)), ca: `${lab.cert}\n${brief.cert}` }, "n1");
   expect(checked.ok && Math.round((checked.value.endsAtMs - nowMs) / dayMs)).toBe(1);
 });
 
@@ -92,8 +102,8 @@ for (const { name, fromDays, untilDays, says } of [
   { name: "of today", fromDays: -1, untilDays: 1, says: undefined },
   { name: "of tomorrow", fromDays: 1, untilDays: 2, says: "is not valid before" },
 ]) {
-  test(`others refuse a certificate ${name}: ${says ?? "they do not"}`, async () => {
-    const issued = ofNode("n1", { fromMs: nowMs + fromDays * dayMs, untilMs: nowMs + untilDays * dayMs });
+  test(`a certificate ${name} ${says ?? "is valid"}`, async () => {
+    const issued = await ofNode("n1", { fromMs: nowMs + fromDays * dayMs, untilMs: nowMs + untilDays * dayMs });
     const checked = await checkCredentials({ ...issued, ca: lab.cert }, "n1");
     if (!checked.ok) throw new Error(checked.error);
     expect(/expired on|is not valid before/.exec(timeFault(checked.value, nowMs) ?? "")?.[0]).toBe(says);

@@ -1,37 +1,32 @@
-/**
- * This file makes the certificates of tests: a CA that all of them share, and what it signs, right and wrong.
- */
+/** Certificates for tests: one shared CA, and valid and invalid certificates. */
 import { connect as connectPlain, createServer as createPlain } from "node:net";
 import { connect } from "node:tls";
+import { createAuthority, type Issued, issue } from "../../../src/security/ca/issuer.ts";
 import { nodeUri } from "../../../src/security/tls/certificate-names.ts";
 import type { Credentials } from "../../../src/security/tls/credentials.ts";
-import { createAuthority, type Issued, issue } from "../../../src/security/tls/making/certificate.ts";
 import type { PeerCredentials } from "../../../src/transport/peer-connection.ts";
 
 const dayMs = 86_400_000;
-/** A certificate that is valid now. */
 export const valid = { fromMs: Date.now() - dayMs, untilMs: Date.now() + 30 * dayMs };
-/** One that was valid until yesterday. */
 export const expired = { fromMs: Date.now() - 3 * dayMs, untilMs: Date.now() - dayMs };
 
 /** The CA of the cluster. */
-export const lab = createAuthority("lab", valid);
-/** Another one, which calls itself the same. */
-export const foreign = createAuthority("lab", valid);
+export const lab = await createAuthority("lab", valid);
+/** A different CA with the same name. */
+export const foreign = await createAuthority("lab", valid);
 
 /** The certificate of a node, for loopback. */
-export function certificateOf(id: string, { authority = lab, validity = valid } = {}): Issued {
+export function certificateOf(id: string, { authority = lab, validity = valid } = {}): Promise<Issued> {
   return issue(authority, { name: id, uris: [nodeUri(id)], hosts: ["localhost", `${id}.example.org`, "127.0.0.1"] }, validity);
 }
 
-/** What a node shows and trusts, unchecked, so that it may be wrong. */
+/** Skips validation, so that a test can present invalid credentials. */
 export function credentialsFrom(issued: Issued, ca = lab.cert): PeerCredentials {
   return { current: { ...issued, ca, startsAtMs: valid.fromMs, endsAtMs: valid.untilMs }, onChange: () => undefined };
 }
 
-/** What node `id` shows and trusts. */
-export function credentialsOf(id: string): PeerCredentials {
-  return credentialsFrom(certificateOf(id));
+export async function credentialsOf(id: string): Promise<PeerCredentials> {
+  return credentialsFrom(await certificateOf(id));
 }
 
 /** Credentials that a test can replace. */
@@ -50,7 +45,7 @@ export function replaceable(first: Issued): PeerCredentials & { replace(next: Is
   };
 }
 
-/** What a client of TLS sends first. */
+/** A real TLS ClientHello. */
 export function clientHello(): Promise<Buffer> {
   return new Promise((resolve) => {
     const server = createPlain((socket) => {

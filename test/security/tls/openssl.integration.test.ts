@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import * as keyhold from "../../../src/security/ca/issuer.ts";
 import { checkCredentials, timeFault } from "../../../src/security/tls/credentials.ts";
 
 const hasOpenssl = process.env["CI"] === "true" || spawnSync("openssl", ["version"]).status === 0;
@@ -53,6 +54,19 @@ describe.skipIf(!hasOpenssl)("with openssl", () => {
     expect(await verdict({ ...leaf, ca: middle }, "n1")).toContain("intermediate CA without its root");
     expect(await verdict({ ...leaf, ca: root }, "n1")).toContain("an intermediate certificate is missing");
   });
+
+  test.each(["ec -pkeyopt ec_paramgen_curve:P-384", "rsa:2048"])(
+    "a certificate issued from an existing CA (%s) passes strict verification",
+    async (key) => {
+      const usage = "-addext keyUsage=critical,keyCertSign";
+      openssl(`req -x509 -newkey ${key} -nodes -keyout own.key -out own.crt -subj /O=Acme/CN=own ${usage}`);
+      const subject = { name: "n1", uris: ["keyhold:node/n1"], hosts: ["localhost"] };
+      const validity = { fromMs: Date.now() - 60_000, untilMs: Date.now() + 3_600_000 };
+      const { cert } = await keyhold.issue({ cert: read("own.crt"), key: read("own.key") }, subject, validity);
+      for (const purpose of ["sslserver", "sslclient"])
+        expect(openssl(`verify -x509_strict -purpose ${purpose} -CAfile own.crt`, cert)).toBe("stdin: OK\n");
+    },
+  );
 
   test("an intermediate CA that is marked as trusted needs no root", async () => {
     const trusted = openssl("x509 -addtrust serverAuth -addtrust clientAuth", middle);

@@ -1,21 +1,18 @@
-/**
- * This file makes the certificates of nodes and clients, and the settings with which they are used.
- */
 import { resolve } from "node:path";
 import { options } from "../config/options.ts";
+import { type CertificateFiles, certify } from "../security/ca/directory.ts";
 import { clientUri, nodeUri } from "../security/tls/certificate-names.ts";
-import { type CertificateFiles, certify } from "../security/tls/making/folder.ts";
 
-/** A certificate, and what to set. */
-export type MadeCertificate = CertificateFiles & { readonly settings: Readonly<Record<string, string>> };
+/** A certificate's files, and the environment variables that configure their use. */
+export type CertificateSettings = CertificateFiles & { readonly settings: Readonly<Record<string, string>> };
 
-/** Makes that of a node in `dir`, one for nodes and clients alike, for loopback and `hosts`. Throws when the folder cannot be used. */
-export function certifyNode(
+/** Issues one certificate for both the peer port and the API, valid for loopback and `hosts`. */
+export async function certifyNode(
   id: string,
   { dir, hosts, days }: { readonly dir: string; readonly hosts: readonly string[]; readonly days: number },
-): MadeCertificate {
+): Promise<CertificateSettings> {
   const subject = { name: `node-${id}`, uris: [nodeUri(id)], hosts: [...new Set(["localhost", "127.0.0.1", ...hosts])] };
-  const files = certify(resolve(dir), subject, days);
+  const files = await certify(resolve(dir), subject, days);
   const { ca, cert, key } = files;
   const settings = {
     [options.clusterCaFile.env]: ca,
@@ -27,12 +24,11 @@ export function certifyNode(
   return { ...files, settings };
 }
 
-/** Makes that of a principal in `dir`. Throws when the folder cannot be used. */
-export function certifyClient(
+export async function certifyClient(
   principal: string,
   { dir, days }: { readonly dir: string; readonly days: number },
-): MadeCertificate {
-  const files = certify(resolve(dir), { name: `client-${principal}`, uris: [clientUri(principal)], hosts: [] }, days);
+): Promise<CertificateSettings> {
+  const files = await certify(resolve(dir), { name: `client-${principal}`, uris: [clientUri(principal)], hosts: [] }, days);
   const { ca, cert, key } = files;
   return { ...files, settings: { KEYHOLD_CA_FILE: ca, KEYHOLD_CERT_FILE: cert, KEYHOLD_KEY_FILE: key } };
 }
