@@ -1,6 +1,7 @@
 /** `keyhold certs`: a private CA for clusters that have no other source of certificates. */
 
 import { type Command, InvalidArgumentError } from "commander";
+import { messageOf } from "../base/error-message.ts";
 import { options } from "../config/options.ts";
 import { type CertificateSettings, certifyClient, certifyNode } from "./certificate-settings.ts";
 import { exitCodes } from "./terminal/exit-codes.ts";
@@ -40,8 +41,7 @@ async function printSettings(name: string, issued: Promise<CertificateSettings>)
     if (isNewCa) say(`Created a CA: ${ca}. Copy this file to every node and client. Keep ca.key secret.`);
     writeLines(Object.entries(settings).map(([variable, value]) => `${variable}=${value}`));
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    process.exitCode = exitCodes[fail("noRoom", `cannot create the certificate for ${name}: ${why}`)];
+    process.exitCode = exitCodes[fail("noRoom", `cannot create the certificate for ${name}: ${messageOf(error)}`)];
   }
 }
 

@@ -1,6 +1,7 @@
 /** Merges flags, environment, config file and defaults, in that order of precedence, and rejects invalid or unsafe settings. */
 
 import { unreachable } from "../base/assert.ts";
+import { messageOf } from "../base/error-message.ts";
 import { ExactNumber } from "../base/exact-json.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import { parseFile } from "../formats/parse.ts";
@@ -104,8 +105,7 @@ function readPeerSecret(
   try {
     text = readText(peerSecretFile);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    return reject("peerSecretFile", `${peerSecretFile} cannot be read: ${why}`);
+    return reject("peerSecretFile", `${peerSecretFile} cannot be read: ${messageOf(error)}`);
   }
   const parsed = parseValue("peerSecret", options.peerSecret, text, "the file");
   if (parsed.ok && parsed.value !== "") return ok(String(parsed.value));
@@ -456,7 +456,7 @@ function readFileValues(
   try {
     bytes = read(path);
   } catch (error) {
-    return reject(error instanceof Error ? error.message : String(error));
+    return reject(messageOf(error));
   }
   // Any other name means YAML or JSON, whatever its extension suggests.
   const name = /\.(?:toml|jsonc?)$/i.test(path) ? path : "settings.yaml";

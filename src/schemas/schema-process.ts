@@ -2,8 +2,10 @@
  * This file checks values against schemas in a process of their own, the checker, which ends when that takes too much time or memory. A
  * thread would not do: one that asks for much memory at once takes its whole process with it.
  */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { createRequire } from "node:module";
+import { messageOf } from "../base/error-message.ts";
 import { err, type Result } from "../base/result.ts";
 import type { SchemaFault } from "./check.ts";
 import { checkerProgram, checkMsMax } from "./checker-program.ts";
@@ -84,7 +86,7 @@ export class SchemaProcess {
       this.#resting.set(schema, nowMs + restMs);
       if (ownSignals.has(asked?.signalCode ?? null)) return tooMuch;
       // It did not even start, or somebody else ended it: that is not the fault of these values.
-      if (!this.#isClosed) this.#onFailed(error instanceof Error ? error.message : String(error));
+      if (!this.#isClosed) this.#onFailed(messageOf(error));
       return putOff(restMs);
     }
   }

@@ -1,8 +1,10 @@
 /** The generated peer secret that one user's nodes share when they run on loopback and none is configured. */
+
 import { randomBytes } from "node:crypto";
 import { existsSync, linkSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Logger } from "../../api/ports.ts";
+import { messageOf } from "../base/error-message.ts";
 import type { Config } from "../config/config.ts";
 import { options } from "../config/options.ts";
 import { UnusableKeys } from "./unusable-keys.ts";
@@ -18,8 +20,9 @@ export function withLocalSecret(config: Config, logger: Pick<Logger, "info">): C
   } catch (error) {
     // A cluster of one needs no secret. Without it, its peer port rejects every caller.
     if (members.length === 1) return config;
-    const why = error instanceof Error ? error.message : String(error);
-    throw new UnusableKeys(`cannot use the generated peer secret in ${file}: ${why}. Fix the file, or set KEYHOLD_PEER_SECRET`);
+    throw new UnusableKeys(
+      `cannot use the generated peer secret in ${file}: ${messageOf(error)}. Fix the file, or set KEYHOLD_PEER_SECRET`,
+    );
   }
 }
 

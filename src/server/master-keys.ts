@@ -3,6 +3,7 @@
  */
 
 import { statSync } from "node:fs";
+import { messageOf } from "../base/error-message.ts";
 import { err } from "../base/result.ts";
 import { type Cipher, type Keyring, parseKeyFile } from "../security/encryption/keyring.ts";
 import { WatchedFiles } from "../security/tls/watched-files.ts";
@@ -29,7 +30,7 @@ export async function openMasterKeys(path: string, logger: EventLogger): Promise
       dataKeys?.rotate(keys);
       return undefined;
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
   };
   const opened =

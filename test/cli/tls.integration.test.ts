@@ -22,7 +22,7 @@ beforeAll(async () => {
   const node = new Running([...dev, "--tls"]);
   await until("the node is ready", 60_000, () => {
     if (node.hasEnded) throw new Error(node.stdout + node.stderr);
-    return node.stdout.includes("Keyhold is ready") || undefined;
+    return /export KEYHOLD_ENDPOINTS=.*\n/.test(node.stdout) || undefined;
   });
   expect(node.stdout).toContain(`export KEYHOLD_ENDPOINTS=${env["KEYHOLD_ENDPOINTS"]} KEYHOLD_CA_FILE=${ca}`);
 }, 90_000);

@@ -2,7 +2,9 @@
  * This file checks a certificate, its key and a CA before a node uses them, so that a wrong file is reported by the one who has it, and not by all
  * who are called or call.
  */
+
 import { createPrivateKey, X509Certificate } from "node:crypto";
+import { messageOf } from "../../base/error-message.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { nodeIn, urisIn } from "./certificate-names.ts";
 import { trialHandshake } from "./trial-handshake.ts";
@@ -69,7 +71,7 @@ export async function checkCredentials(given: CredentialTexts, nodeId?: string):
     if (!own.checkPrivateKey(createPrivateKey(texts.key))) return err("the private key does not match the certificate");
     code = await (nodeId === undefined ? serverHandshake(texts) : peerHandshake(texts));
   } catch (error) {
-    return err(`certificate and key cannot be used: ${error instanceof Error ? error.message : String(error)}`);
+    return err(`certificate and key cannot be used: ${messageOf(error)}`);
   }
   const credentials = { ...texts, ...validityOf(own, [...found.value, ...authorities.value]) };
   if (code === undefined || (timeErrors.has(code) && timeFault(credentials, Date.now()) !== undefined)) return ok(credentials);
@@ -118,6 +120,6 @@ export function certificatesIn(text: string): Result<readonly X509Certificate[],
     const parts = text.match(/-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]+-----END \1-----/g) ?? [];
     return ok(parts.map((part) => new X509Certificate(part)));
   } catch (error) {
-    return err(error instanceof Error ? error.message : String(error));
+    return err(messageOf(error));
   }
 }

@@ -2,7 +2,9 @@
  * This file uses files while they may be replaced: it looks at them every few seconds, and when asked to, and takes what they hold now if
  * that is right. It compares contents: orchestrators replace folders by links, of which nobody is notified.
  */
+
 import { readFile } from "node:fs/promises";
+import { messageOf } from "../../base/error-message.ts";
 import { err, type Result } from "../../base/result.ts";
 
 /** Which files, and what they mean. */
@@ -107,7 +109,7 @@ async function read(paths: readonly string[]): Promise<Result<readonly string[],
   try {
     return { ok: true, value: await Promise.all(paths.map((path) => readFile(path, "utf8"))) };
   } catch (error) {
-    return err(error instanceof Error ? error.message : String(error));
+    return err(messageOf(error));
   }
 }
 
