@@ -4,7 +4,7 @@
 import type { ChangeBatch } from "../machine/change.ts";
 import type { RaftOptions } from "../raft/index.ts";
 import type { Effect, Membership, NodeId, RefusalReason, Role, Term } from "../raft/types.ts";
-import type { PendingLimits } from "../service/gate.ts";
+import type { PendingLimits } from "../service/pending-limits.ts";
 import type { SoftwareVersion } from "../service/version-check.ts";
 import type { StateWriteLimits } from "./checkpointer.ts";
 import type { Clock, Disk, Network, Snapshots, Turns } from "./ports.ts";

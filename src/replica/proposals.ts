@@ -17,7 +17,7 @@ import type { Checked, CommandBody, CommandName, Outcome } from "../machine/comm
 import type { RaftOptions, RaftStatus } from "../raft/index.ts";
 import type { Effect, LogIndex, NodeId, Proposal, RefusalReason, Term } from "../raft/types.ts";
 import type { OverloadLimit } from "../service/overload-limit.ts";
-import type { Urgency } from "../service/write-gates.ts";
+import type { Urgency } from "../service/pending-limits.ts";
 
 /** How a proposal ended; all but `applied` and `outcomeUnknown` mean that it was definitely not carried out. */
 export type CommandResult =
@@ -125,7 +125,7 @@ export class Proposals {
     return this.waiting && leaderId !== null;
   }
 
-  /** Takes a command; `settle` is called exactly once, by `deadlineMs` (monotonic) at the latest. `Gate` has bounded how many may wait. */
+  /** Takes a command; `settle` is called exactly once, by `deadlineMs` (monotonic) at the latest. The caller limits how many are pending. */
   add({ command, deadlineMs, settle }: Pick<Pending, "command" | "deadlineMs" | "settle">, urgency: Urgency = "usual"): void {
     this.#waiting.push({ urgency, command, deadlineMs, settle, placedIn: null, epoch: 0, placedTick: 0 });
   }

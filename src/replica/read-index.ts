@@ -33,7 +33,7 @@ export class ReadIndexQueue {
     return this.#next.length + this.#refused.length + (this.#asked?.reads.length ?? 0) + indexed;
   }
 
-  /** Calls `settle` once; with `ready`, a read within that call is linearizable. `Gate` has bounded how many may wait. */
+  /** Calls `settle` once; with `ready`, a read within that call is linearizable. The caller limits how many are pending. */
   add(read: Pending): void {
     this.#next.push(read);
   }

@@ -4,6 +4,7 @@
 import { Buffer } from "node:buffer";
 import { hash, timingSafeEqual } from "node:crypto";
 import { err, ok, type Result } from "../base/result.ts";
+import { Semaphore } from "../flow/semaphore.ts";
 import {
   type AccessRefusal,
   type Caller,
@@ -22,7 +23,7 @@ import type { Driver } from "../replica/driver.ts";
 import type { Clock } from "../replica/ports.ts";
 import type { ReadIndexResult } from "../replica/read-index.ts";
 import { contained } from "./contained.ts";
-import { Gate, leaving } from "./gate.ts";
+import { type Overloaded, overloaded, releasing } from "./pending-limits.ts";
 import type { CallOptions, Proof, ServiceError, Unavailable } from "./service.ts";
 
 /** `khk_`, the id of the token, and 256 random bits as base64url. */
@@ -53,7 +54,7 @@ export type Checked = { readonly identityIndex: number; readonly untilMs: number
 const knownMax = 20_000;
 
 /** Refusals that wait at a time until they are certain. */
-const doubtsMax = { limit: "refusalsAtOnceMax", max: 256 } as const;
+const doubtsMax = overloaded("refusalsAtOnceMax", 256);
 
 /** Why it could not be found out whether a refusal counts. */
 type Doubt = Extract<Unavailable, { readonly kind: "noLeader" | "shuttingDown" | "overloaded" }>;
@@ -70,9 +71,9 @@ export class Authorizer {
   readonly #driver: Pick<Driver, "readIndex">;
   readonly #clock: Clock;
   /** Its own: whoever sends tokens that nobody knows takes no room from the reads of others. */
-  readonly #doubts = new Gate({ count: doubtsMax, bytes: doubtsMax });
+  readonly #doubts = new Semaphore({ count: doubtsMax });
   /** And whoever is beyond its budget takes none from those. */
-  readonly #catchingUp = new Gate({ count: doubtsMax, bytes: doubtsMax });
+  readonly #catchingUp = new Semaphore({ count: doubtsMax });
 
   constructor(driver: Pick<Driver, "tables" | "readIndex">, clock: Clock) {
     this.#tables = driver.tables;
@@ -150,14 +151,14 @@ export class Authorizer {
   }
 
   #afterReadIndex<Value>(
-    gate: Gate,
+    semaphore: Semaphore<Overloaded>,
     { timeoutMs }: { readonly timeoutMs: number },
     look: () => Result<Value, AccessRefusal>,
   ): Promise<Result<Value, AccessRefusal | Doubt>> {
-    const entered = gate.enter(0);
-    if (!entered.ok) return Promise.resolve(entered);
+    const permit = semaphore.tryAcquire();
+    if (!permit.ok) return Promise.resolve(permit);
     return new Promise((settled, failed) => {
-      const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];
+      const [resolve, reject] = [releasing(permit.value, settled), releasing(permit.value, failed)];
       const settle = contained((end: ReadIndexResult) => resolve(end.kind === "ready" ? look() : err(end)), reject);
       this.#driver.readIndex({ deadlineMs: this.#clock.monotonicMs() + timeoutMs, settle });
     });

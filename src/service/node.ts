@@ -5,6 +5,8 @@
 import { extended } from "../base/extended.ts";
 import { own } from "../base/own.ts";
 import { err, ok, type Result } from "../base/result.ts";
+import type { Scheduler } from "../flow/scheduler.ts";
+import { Semaphore } from "../flow/semaphore.ts";
 import type { AccessRefusal, Caller } from "../machine/caller.ts";
 import type { WatchTarget } from "../machine/change.ts";
 import type { Answers, CommandBody, OutcomeOf } from "../machine/command.ts";
@@ -24,16 +26,16 @@ import type { SchemaChecks, Snapshots, Timers } from "../replica/ports.ts";
 import { type CommandResult, resultOf } from "../replica/proposals.ts";
 import type { ReadIndexResult } from "../replica/read-index.ts";
 import type { SnapshotTransfer } from "../replica/snapshots/snapshot-transfer.ts";
-import { AnswerQueue, answerWeightOf, type NotMade, readKindOf, refusalOf } from "./answer-queue.ts";
 import { Authorizer } from "./authorization.ts";
 import { ClusterChanges } from "./cluster/cluster-changes.ts";
 import { type GenesisView, genesisOf, instanceOf, isRemoved } from "./cluster/instances.ts";
 import type { SelfPublication } from "./cluster/self-publication.ts";
 import { otherLeaderUrl, stalenessMs, statusOf } from "./cluster/status.ts";
 import { contained } from "./contained.ts";
-import { type Gate, leaving, readGateOf } from "./gate.ts";
 import { LockWaits, renewalsBy } from "./lock-waits.ts";
 import { awaitTicket } from "./locks/long-poll-acquire.ts";
+import { type Overloaded, overloaded, PendingWrites, releasing } from "./pending-limits.ts";
+import { ReadQueue, readPriorities } from "./reads/read-queue.ts";
 import { StateReader } from "./reads/state-reader.ts";
 import type {
   CallOptions,
@@ -54,7 +56,6 @@ import { changeLogOf } from "./watches/change-log.ts";
 import { historyPins } from "./watches/history-pins.ts";
 import { WatchHub } from "./watches/watch-hub.ts";
 import { openSnapshot } from "./watches/watch-snapshot.ts";
-import { WriteGates } from "./write-gates.ts";
 import { ValidatingProposer } from "./writes/validating-proposer.ts";
 
 /** Often enough that an upgrade goes on at once, rarely enough to cost nothing. */
@@ -75,6 +76,7 @@ export type NodeOptions = {
 /** A node's world. `realTime` is the clock, turns and timers of a process; the simulator has its own. */
 export type NodePorts = Pick<DriverPorts, "disk" | "network" | "clock" | "turns"> & {
   readonly timers: Timers;
+  readonly scheduler: Scheduler;
   readonly schemas: SchemaChecks;
   readonly snapshots: Snapshots & Pick<SnapshotTransfer, "progress">;
 };
@@ -104,15 +106,15 @@ export class KeyholdNode implements KeyholdService {
   readonly #hub: WatchHub;
   readonly #ports: NodePorts;
   readonly #tickets = new LockWaits();
-  readonly #answers: AnswerQueue;
+  readonly #readQueue: ReadQueue;
   readonly #present: StateReader;
   readonly #access: Authorizer;
   readonly #proposals: ValidatingProposer;
   readonly #guarded: AuthorizedWatches;
   readonly #changes: ClusterChanges;
   /** Writes without an end, and reads without an answer, whatever each waits for. */
-  readonly #writes: WriteGates;
-  readonly #reads: Gate;
+  readonly #writes: PendingWrites;
+  readonly #reads: Semaphore<Overloaded>;
   readonly #publication: SelfPublication | undefined;
   readonly #pinHistory: (nowMs: number) => void;
   #stopTicking: () => void = () => undefined;
@@ -122,9 +124,9 @@ export class KeyholdNode implements KeyholdService {
     this.#options = options;
     this.#events = events;
     this.#ports = ports;
-    this.#answers = new AnswerQueue(ports);
-    this.#writes = new WriteGates(options.driver);
-    this.#reads = readGateOf(options.driver);
+    this.#readQueue = new ReadQueue(ports);
+    this.#writes = new PendingWrites(options.driver);
+    this.#reads = new Semaphore({ count: overloaded("pendingReadsMax", options.driver.pendingReadsMax) });
     const driverEvents: DriverEvents = {
       ...events,
       onBatches: (batches) => {
@@ -141,8 +143,8 @@ export class KeyholdNode implements KeyholdService {
     this.#driver = new Driver(options.driver, ports, driverEvents);
     const [{ tables }, { clock }] = [this.#driver, ports];
     this.#access = new Authorizer(this.#driver, clock);
-    this.#proposals = new ValidatingProposer(this.#driver, { ...ports, gate: this.#writes.usual });
-    this.#present = new StateReader(this.#driver, { clock, answers: this.#answers, access: this.#access });
+    this.#proposals = new ValidatingProposer(this.#driver, { ...ports, pendingWrites: this.#writes.usual });
+    this.#present = new StateReader(this.#driver, { clock, scheduler: ports.scheduler, access: this.#access });
     this.#guarded = new AuthorizedWatches(this.#access);
     const execute: KeyholdService["execute"] = (command, asked) => this.execute(command, asked);
     this.#changes = new ClusterChanges({ access: this.#access, driver: this.#driver, clock, execute });
@@ -164,7 +166,7 @@ export class KeyholdNode implements KeyholdService {
    */
   stop(): void {
     this.#stopTicking();
-    this.#answers.close();
+    this.#readQueue.close();
     this.#tickets.close();
     this.#driver.stop();
   }
@@ -198,16 +200,12 @@ export class KeyholdNode implements KeyholdService {
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
   ): Promise<Result<Answers[Kind], ServiceError>> {
-    const entered = this.#writes.enter(command, options.caller);
-    if (!entered.ok) return Promise.resolve(entered);
+    const permit = this.#writes.tryAcquire(command, options.caller);
+    if (!permit.ok) return Promise.resolve(permit);
     return new Promise((settled, failed) => {
-      const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];
+      const [resolve, reject] = [releasing(permit.value, settled), releasing(permit.value, failed)];
       // Apply answers each command with the outcome of its own kind.
-      const settle = (end: CommandResult) =>
-        this.#answers.give(
-          contained(() => resolve(resultOf(end) as Result<Answers[Kind], ServiceError>), reject),
-          answerWeightOf(command),
-        );
+      const settle = contained((end: CommandResult) => resolve(resultOf(end) as Result<Answers[Kind], ServiceError>), reject);
       contained(() => this.#proposals.propose(command, options, settle, reject), reject)();
     });
   }
@@ -222,19 +220,18 @@ export class KeyholdNode implements KeyholdService {
 
   #acquire(command: Acquire, options: AcquireOptions): Promise<Result<Answers["lockAcquire"], ServiceError>> {
     const endsByMs = this.#nowMs() + options.timeoutMs + options.holdMs;
-    const entered = this.#writes.enter(command, options.caller);
-    if (!entered.ok) return Promise.resolve(entered);
+    const permit = this.#writes.tryAcquire(command, options.caller);
+    if (!permit.ok) return Promise.resolve(permit);
     return new Promise((settled, failed) => {
-      const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];
+      const [resolve, reject] = [releasing(permit.value, settled), releasing(permit.value, failed)];
       const settle = (end: CommandResult) => {
         const result = resultOf(end) as OutcomeOf<"lockAcquire"> | Result<never, ServiceError>;
-        const give = (given: Result<Answers["lockAcquire"], ServiceError>) => this.#answers.give(() => resolve(given));
-        if (!result.ok || result.value.kind === "granted" || options.holdMs === 0) return give(result);
+        if (!result.ok || result.value.kind === "granted" || options.holdMs === 0) return resolve(result);
         // Waits in a queue are bounded by the length of the queue.
-        entered.value();
+        permit.value();
         // In the same call, before anything that follows the enqueueing is published: the grant cannot be missed.
         const held = { tickets: this.#tickets, access: this.#access, ...this.#ports };
-        awaitTicket(held, extended(options, { command, endsByMs, queued: result.value }), give);
+        awaitTicket(held, extended(options, { command, endsByMs, queued: result.value }), resolve);
       };
       contained(() => this.#proposals.propose(command, options, contained(settle, reject), reject), reject)();
     });
@@ -245,34 +242,34 @@ export class KeyholdNode implements KeyholdService {
     options: ReadOptions,
   ): Promise<Result<QueryAnswers[Kind], ServiceError>> {
     // Most stale reads wait for nothing.
-    if (options.consistency === "stale" && options.minRevision === null && this.#answers.hasRoomNow)
-      return this.#answers.make(
-        async (): Promise<Result<QueryAnswers[Kind], ServiceError>> =>
-          this.#isRecovering ? err({ kind: "recovering" }) : this.#present.answer<Kind>(query, options),
+    const priority = readPriorities[query.kind];
+    if (options.consistency === "stale" && options.minRevision === null && this.#readQueue.admit(priority))
+      return new Promise((resolve) =>
+        resolve(this.#isRecovering ? err({ kind: "recovering" }) : this.#present.answer<Kind>(query, options)),
       );
     const deadlineMs = this.#nowMs() + options.timeoutMs;
-    const entered = this.#reads.enter(0);
-    if (!entered.ok) return Promise.resolve(entered);
+    const permit = this.#reads.tryAcquire();
+    if (!permit.ok) return Promise.resolve(permit);
     return new Promise((settled, failed) => {
-      const [resolve, reject] = [leaving(entered.value, settled), leaving(entered.value, failed)];
+      const [resolve, reject] = [releasing(permit.value, settled), releasing(permit.value, failed)];
       // An error in one request ends that request, not the node.
-      const give = (call: () => void) => this.#answers.give(contained(call, reject));
-      const drop = (why: NotMade) => resolve(err(refusalOf(why, options)));
-      const wait = { kind: readKindOf(query), deadlineMs, isWanted: options.isWanted, drop };
-      const serve = (call: () => void) => this.#answers.serve(extended(wait, { make: contained(call, reject) }));
+      const { timeoutMs, isWanted } = options;
+      const fail = (error: ServiceError) => resolve(err(error));
+      const serve = (call: () => void) =>
+        this.#readQueue.add({ priority, deadlineMs, timeoutMs, isWanted, reject: fail, run: contained(call, reject) });
       const answer = () => resolve(this.#present.answer<Kind>(query, options));
       const serveConsistently = contained(() => {
         const answerStale = () => (this.#isRecovering ? resolve(err({ kind: "recovering" })) : answer());
         if (options.consistency === "stale") return serve(answerStale);
         // The read may be served from any later state, too.
-        const settle = (end: ReadIndexResult) => (end.kind === "ready" ? serve(answer) : give(() => resolve(err(end))));
+        const settle = (end: ReadIndexResult) => (end.kind === "ready" ? serve(answer) : fail(end));
         this.#driver.readIndex({ deadlineMs, settle });
       }, reject);
       const { minRevision } = options;
       if (minRevision === null) return serveConsistently();
       const notReached = () =>
         resolve(err({ kind: "revisionNotReached", wanted: minRevision, actual: this.position().revision }));
-      const settle = (reached: boolean) => (reached ? serveConsistently() : give(notReached));
+      const settle = (reached: boolean) => (reached ? serveConsistently() : contained(notReached, reject)());
       this.#driver.whenRevision({ revision: minRevision, deadlineMs, settle });
     });
   }
@@ -322,10 +319,12 @@ export class KeyholdNode implements KeyholdService {
   }
 
   whenReached(revision: Revision, options: { readonly timeoutMs: number }): Promise<boolean> {
-    const counted = this.#reads.enter(0);
-    if (!counted.ok) return Promise.resolve(false);
+    const permit = this.#reads.tryAcquire();
+    if (!permit.ok) return Promise.resolve(false);
     const deadlineMs = this.#nowMs() + options.timeoutMs;
-    return new Promise((settled) => this.#driver.whenRevision({ revision, deadlineMs, settle: leaving(counted.value, settled) }));
+    return new Promise((settled) =>
+      this.#driver.whenRevision({ revision, deadlineMs, settle: releasing(permit.value, settled) }),
+    );
   }
 
   readonly remainingMs: KeyholdService["remainingMs"] = (leaseId, holds = []) => this.#present.remainingMs(leaseId, holds);
@@ -389,7 +388,7 @@ export class KeyholdNode implements KeyholdService {
 
   #tick(ticks: number): void {
     this.#driver.tick(ticks);
-    this.#answers.expire(this.#nowMs());
+    this.#readQueue.expire(this.#nowMs());
     this.#tickets.renewDue(this.#nowMs(), renewalsBy(this.#driver));
     this.#guarded.tick();
     this.#ticks = (this.#ticks % ticksPerPublication) + ticks;

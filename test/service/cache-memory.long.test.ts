@@ -25,8 +25,8 @@ test("an entry that is remembered does not keep the request that its key was cut
   for (const key of keys) machine.do(make.put(key, "1"));
   const clock = { monotonicMs: () => 0, wallTimeMs: () => 0 };
   const access = new Authorizer({ tables, readIndex: () => undefined }, clock);
-  const answers = { charge: () => undefined };
-  const present = new StateReader({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, answers, access });
+  const scheduler = { charge: () => undefined };
+  const present = new StateReader({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, scheduler, access });
   const read = (key: string) => present.answer<"config">({ kind: "config", key, revision: null }, { caller: anyone });
   const bytes = heapKeptBy(() => {
     for (const key of keys) read(cutFromHead(key));

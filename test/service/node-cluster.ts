@@ -3,6 +3,7 @@
  * travel at once.
  */
 import { at } from "../../src/base/at.ts";
+import { Scheduler } from "../../src/flow/scheduler.ts";
 import { type Membership, toNodeId } from "../../src/raft/types.ts";
 import { KeyholdNode } from "../../src/service/node.ts";
 import { MemoryHub } from "../contracts/memory-network.ts";
@@ -111,6 +112,7 @@ export class NodeCluster {
         schemas: memorySchemaChecks(),
         clock: { monotonicMs: () => nowMs, wallTimeMs: () => 0 },
         turns: { soon: (turn) => void due.push(turn) },
+        scheduler: new Scheduler({ nowMs: () => nowMs, soon: (task) => void due.push(task) }),
         timers: {
           every: (_ms, act) => {
             ticks.push(act);

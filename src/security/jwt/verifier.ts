@@ -4,7 +4,7 @@
 
 import { errors, type JWTPayload, jwtVerify } from "jose";
 import { err, ok, type Result } from "../../base/result.ts";
-import { FairQueue } from "./fair-queue.ts";
+import { type Release, Semaphore } from "../../flow/semaphore.ts";
 import type { KeySet, KeySource } from "./key-set.ts";
 
 /** What a token must say, and how it names a principal: `principalPrefix` and then the value of `principalClaim`. */
@@ -47,7 +47,7 @@ export class JwtVerifier {
   #knownKeys: KeySet | undefined;
   #knownCharacters = 0;
   /** One check at a time: signatures are checked by the threads that also write the log. */
-  readonly #turns = new FairQueue();
+  readonly #mutex = new Semaphore({ count: { max: 1 } });
   readonly #checks = new Map<string, Promise<Verdict>>();
   readonly #checksBySource = new Map<string, number>();
 
@@ -80,12 +80,17 @@ export class JwtVerifier {
 
   async #checkInTurn(token: string, source: string): Promise<Verdict> {
     const { keys } = this.#ports;
-    const first = await this.#turns.run(source, () => this.#check(token));
+    const first = await this.#checkExclusively(token, source);
     if (first !== "unknownKey") return first;
     await keys.refresh?.();
     if (keys.current === undefined) return err({ kind: "overloaded", limit: "jwtKeys", max: 0 });
-    const second = await this.#turns.run(source, () => this.#check(token));
+    const second = await this.#checkExclusively(token, source);
     return second === "unknownKey" ? this.#refuse("its key is not among KEYHOLD_JWT_KEYS, or cannot be used") : second;
+  }
+
+  async #checkExclusively(token: string, source: string): Promise<Verdict | "unknownKey"> {
+    const release = await new Promise<Release>((grant) => this.#mutex.enqueue({ key: source }, grant));
+    return this.#check(token).finally(release);
   }
 
   async #check(token: string): Promise<Verdict | "unknownKey"> {

@@ -1,8 +1,9 @@
 /**
- * This file answers queries from the newest state of a node, and tells the answer queue what each cost.
+ * This file answers queries from the newest state of a node, and tells the scheduler what each cost.
  */
 
 import { ok, type Result } from "../../base/result.ts";
+import type { Scheduler } from "../../flow/scheduler.ts";
 import { isTrusted } from "../../machine/caller.ts";
 import type { ChangeBatch } from "../../machine/change.ts";
 import type { Guard } from "../../machine/command.ts";
@@ -16,17 +17,20 @@ import type { TableReader } from "../../machine/state/tables.ts";
 import type { LeaseId } from "../../machine/types.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { Clock } from "../../replica/ports.ts";
-import type { AnswerQueue } from "../answer-queue.ts";
 import type { Authorizer } from "../authorization.ts";
 import type { ReadOptions } from "../service.ts";
 import { EntryCache } from "./entry-cache.ts";
+
+/** A high estimate of the time to serialize and send a row, and a byte in it. */
+const msPerRow = 0.008;
+const msPerByte = 8e-6;
 
 /** The newest state, its last entry, and when that was applied, on the monotonic clock. */
 type Newest = { readonly tables: TableReader; readonly appliedIndex: LogIndex; readonly appliedAtMs: number };
 
 type PresentPorts = {
   readonly clock: Clock;
-  readonly answers: Pick<AnswerQueue, "charge">;
+  readonly scheduler: Pick<Scheduler, "charge">;
   readonly access: Pick<Authorizer, "rights">;
 };
 
@@ -50,7 +54,7 @@ export class StateReader {
     return this.#counters.meta;
   }
 
-  /** Answers, and charges the answer queue for the work that will follow. */
+  /** Answers, and charges the scheduler for the work that will follow. */
   answer<Kind extends Query["kind"]>(
     query: Extract<Query, { readonly kind: Kind }>,
     { caller, onMade }: Pick<ReadOptions, "caller" | "onMade">,
@@ -59,7 +63,7 @@ export class StateReader {
     const asked: Query = query;
     const key = asked.kind === "config" && asked.revision === null ? asked.key : null;
     const hot = key === null ? undefined : this.#hot.get(key);
-    const { clock, answers, access } = this.#ports;
+    const { clock, scheduler, access } = this.#ports;
     // What is remembered may have been read for others. A query with a key asks for an entry; tsc cannot carry that through.
     if (hot !== undefined && (isTrusted(caller) || access.rights(caller, queryPermissions(asked)).ok))
       return ok(hot as QueryAnswers[Kind]);
@@ -69,7 +73,7 @@ export class StateReader {
       elapsedMs,
       wallTimeMs: clock.wallTimeMs(),
     });
-    answers.charge(cost);
+    scheduler.charge(cost.rows * msPerRow + cost.bytes * msPerByte);
     if (key !== null && result.ok && result.value !== null) this.#hot.keep(result.value as ConfigEntry);
     return result;
   }

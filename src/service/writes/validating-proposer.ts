@@ -4,16 +4,16 @@
  */
 import { extended } from "../../base/extended.ts";
 import { err, ok, type Result } from "../../base/result.ts";
+import { Semaphore } from "../../flow/semaphore.ts";
 import type { CommandBody } from "../../machine/command.ts";
 import { keysPut, policyRoot, policyScope, schemaRoot, schemaScope, writesOf } from "../../machine/rule-keys.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { Clock, SchemaChecks, Timers } from "../../replica/ports.ts";
 import type { CommandResult, ProposalRequest } from "../../replica/proposals.ts";
 import type { ReadIndexResult } from "../../replica/read-index.ts";
-import { type Gate, weightOf } from "../gate.ts";
+import { type Overloaded, weightOf } from "../pending-limits.ts";
 import type { CallOptions, ServiceError, WriteOptions } from "../service.ts";
 import { type Examined, type Late, SchemaValidator } from "./schema-validator.ts";
-import { Turns } from "./turns.ts";
 
 /** How often a command is examined and proposed. */
 const roundsMax = 16;
@@ -24,8 +24,7 @@ type Ports = {
   readonly clock: Clock;
   readonly timers: Pick<Timers, "after">;
   readonly schemas: SchemaChecks;
-  /** Of the writes that wait on this node. */
-  readonly gate: Gate;
+  readonly pendingWrites: Semaphore<Overloaded>;
 };
 type Asked = Omit<ProposalRequest, "checked" | "settle">;
 
@@ -34,12 +33,11 @@ export class ValidatingProposer {
   readonly #driver: Pick<Driver, "propose" | "readIndex">;
   readonly #ports: Ports;
   readonly #examination: SchemaValidator;
-  readonly #turns: Turns;
+  readonly #mutexes = new Semaphore({ countPerKey: { max: 1 } });
 
   constructor(driver: Pick<Driver, "propose" | "readIndex" | "tables">, ports: Ports) {
     this.#driver = driver;
     this.#ports = ports;
-    this.#turns = new Turns(ports.timers);
     this.#examination = new SchemaValidator(driver.tables, ports.schemas);
   }
 
@@ -63,8 +61,8 @@ export class ValidatingProposer {
 
   /** Only examines, by a state that holds all that was answered before. */
   async check(body: CommandBody, options: CallOptions): Promise<Result<null, ServiceError>> {
-    const entered = this.#ports.gate.enter(weightOf(body));
-    return entered.ok ? this.#check(body, options).finally(entered.value) : entered;
+    const permit = this.#ports.pendingWrites.tryAcquire({ weight: weightOf(body) });
+    return permit.ok ? this.#check(body, options).finally(permit.value) : permit;
   }
 
   async #check(body: CommandBody, { timeoutMs }: CallOptions): Promise<Result<null, ServiceError>> {
@@ -81,8 +79,8 @@ export class ValidatingProposer {
     const contested = this.#contestedBy(asked.body);
     if (contested === undefined) return this.#examineAndPropose(asked, force);
     const leftMs = this.#leftMs(asked);
-    const leave = await this.#turns.take(contested, leftMs);
-    return leave === undefined ? lateAfter(leftMs) : this.#examineAndPropose(asked, force).finally(leave);
+    const release = await this.#mutexes.acquire({ key: contested }, leftMs, this.#ports.timers);
+    return release === undefined ? lateAfter(leftMs) : this.#examineAndPropose(asked, force).finally(release);
   }
 
   /** What a command must have to itself on this node from its examination to its end; undefined for most. */

@@ -4,6 +4,7 @@
  */
 
 import type { Established } from "../../../src/bootstrap/establish.ts";
+import { Scheduler as WorkScheduler } from "../../../src/flow/scheduler.ts";
 import type { RaftStatus, RaftView } from "../../../src/raft/node.ts";
 import { type Membership, type Message, toLogIndex, toNodeId } from "../../../src/raft/types.ts";
 import type { Disk } from "../../../src/replica/ports.ts";
@@ -61,6 +62,16 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
     tick: (act, lastAtMs) => host.tick(process, act, lastAtMs),
   });
   const transfer = openTransfer(node, world, { runId: run.runId, timers, process: () => process });
+  const workScheduler = new WorkScheduler({
+    nowMs: () => node.clock.monotonicMs(),
+    soon: (task) => {
+      if (!process.alive) return;
+      node.later(0, () => {
+        if (process.api.isBusy) scheduler.touched();
+        task();
+      });
+    },
+  });
   const service = new KeyholdNode(
     settings,
     {
@@ -70,6 +81,7 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
       clock: node.clock,
       turns: { soon: (task) => void node.later(0, task) },
       timers,
+      scheduler: workScheduler,
       schemas: memorySchemaChecks(),
     },
     host.events,
@@ -81,7 +93,7 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
     stateBytesMax: settings.stateBytesMax,
     links: openLinks(node, world, { run, established, process: () => process }),
     calls: new ServiceCalls(node.id, world),
-    api: openApi(node, world, { service, number: host.number, process: () => process, tick: host.tick, onGone }),
+    api: openApi(node, world, { service, workScheduler, number: host.number, process: () => process, tick: host.tick, onGone }),
     alive: true,
     onFatal: host.events.onFatal,
     transfer,
@@ -101,12 +113,14 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
 
 type ApiHost = Pick<ProcessHost, "number" | "tick"> & {
   readonly service: KeyholdNode;
+  readonly workScheduler: WorkScheduler;
   readonly process: () => Process;
   readonly onGone: Set<() => void>;
 };
 
 /** The API of a process; it does nothing before somebody calls it. */
-function openApi(node: SimNode, world: NodeWorld<SimNode>, { service, number, process, tick, onGone }: ApiHost): SimApi {
+function openApi(node: SimNode, world: NodeWorld<SimNode>, host: ApiHost): SimApi {
+  const { service, workScheduler, number, process, tick, onGone } = host;
   const { scheduler, options } = world;
   const hex = (value: number, digits: number) => (value >>> 0).toString(16).padStart(digits, "0").slice(-digits);
   let ids = 0;
@@ -124,6 +138,7 @@ function openApi(node: SimNode, world: NodeWorld<SimNode>, { service, number, pr
     ports: {
       clock: { monotonicMs: () => node.clock.monotonicMs(), wallTimeMs: () => node.clock.wallTimeMs() },
       turns: { soon: (run) => later(touching(run)) },
+      scheduler: workScheduler,
       timers: processTimers({
         scheduler,
         clock: node.clock,

@@ -1,13 +1,7 @@
-/**
- * This file tests that whatever waits on a node without a majority is counted, each kind of request: one too many is refused at once,
- * and room is there again when the others have ended.
- */
-
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
-import { Gate } from "../../src/service/gate.ts";
+import { PendingWrites } from "../../src/service/pending-limits.ts";
 import { type CommandBody, parseLeaseId, type ReadOptions, toRevision } from "../../src/service/service.ts";
-import { WriteGates } from "../../src/service/write-gates.ts";
 import { startRealNode } from "../api/real-node.ts";
 
 const max = 10;
@@ -108,7 +102,7 @@ describe("a node without a majority", () => {
   });
 });
 
-test("a write is counted until it is answered, however long its answer waits for its turn", async () => {
+test("a write is counted until it is answered", async () => {
   const single = await startRealNode();
   try {
     while (single.node.status().role !== "leader") await new Promise((resolve) => setImmediate(resolve));
@@ -130,22 +124,10 @@ test("a write is counted until it is answered, however long its answer waits for
   }
 });
 
-describe("a gate", () => {
-  test("bounds bytes as well, lets a first one in whatever its size, and counts a way out once", () => {
-    const gate = new Gate({ count: { limit: "pendingReadsMax", max: 3 }, bytes: { limit: "pendingBytesMax", max: 100 } });
-    const first = gate.enter(1_000);
-    expect(gate.enter(1)).toEqual({ ok: false, error: { kind: "overloaded", limit: "pendingBytesMax", max: 100 } });
-    if (first.ok) for (let i = 0; i < 2; i++) first.value();
-    expect(gate.count).toBe(0);
-    for (let i = 0; i < 3; i++) expect(gate.enter(30).ok).toBe(true);
-    expect(gate.enter(1)).toEqual({ ok: false, error: { kind: "overloaded", limit: "pendingReadsMax", max: 3 } });
-  });
-});
-
 test("a principal that floods a node with urgent writes leaves room for the puts and renewals of others, and for its own end", () => {
-  const gates = new WriteGates({ pendingProposalsMax: 8, pendingBytesMax: 1_000_000, pendingReadsMax: 1 });
+  const writes = new PendingWrites({ pendingProposalsMax: 8, pendingBytesMax: 1_000_000, pendingReadsMax: 1 });
   const enter = (name: string, body: CommandBody) =>
-    Array.from({ length: 20 }, () => gates.enter(body, { kind: "principal", name, credential: { kind: "jwt" } })).filter(
+    Array.from({ length: 20 }, () => writes.tryAcquire(body, { kind: "principal", name, credential: { kind: "jwt" } })).filter(
       (end) => end.ok,
     );
   for (let lap = 0; lap < 2; lap++) {
@@ -157,6 +139,6 @@ test("a principal that floods a node with urgent writes leaves room for the puts
     ];
     expect(entered.map(({ length }) => length)).toEqual([2, 8, 2, 2]);
     for (const { value: leave } of entered.flat()) leave();
-    expect(gates.count).toBe(0);
+    expect(writes.count).toBe(0);
   }
 });

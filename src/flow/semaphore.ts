@@ -1,0 +1,136 @@
+import { err, ok, type Result } from "../base/result.ts";
+
+/** Gives a permit back. A second call does nothing. */
+export type Release = () => void;
+
+/** A limit that is left out does not apply. `tryAcquire` returns the exceeded one as its error, so it may carry more than `max`. */
+export type SemaphoreLimits<Limit> = {
+  readonly count?: Limit;
+  /** The sum of the weights. A single permit may exceed it, so that no request is too heavy to ever run. */
+  readonly weight?: Limit;
+  readonly countPerKey?: Limit | undefined;
+  readonly weightPerKey?: Limit;
+};
+
+/** The limits per key do not apply to a request without a key. */
+export type PermitRequest = { readonly key?: string | undefined; readonly weight?: number };
+
+/** Runs `run` once after `delayMs`. The returned function cancels it. */
+export type Timers = { after(delayMs: number, run: () => void): () => void };
+
+type Usage = { count: number; weight: number };
+type Waiter = { readonly request: PermitRequest; readonly grant: (release: Release) => void };
+
+/**
+ * A weighted semaphore with optional limits per key. Waiters with the same key are served in order, and keys round-robin. With only
+ * `countPerKey: { max: 1 }` it is a mutex per key. The caller limits how many wait.
+ */
+export class Semaphore<Limit extends { readonly max: number } = { readonly max: number }> {
+  readonly #limits: SemaphoreLimits<Limit>;
+  readonly #total: Usage = { count: 0, weight: 0 };
+  /** Neither map keeps an empty entry. */
+  readonly #usageByKey = new Map<string, Usage>();
+  readonly #waiters = new Map<string | undefined, Set<Waiter>>();
+
+  constructor(limits: SemaphoreLimits<Limit>) {
+    this.#limits = limits;
+  }
+
+  /** The number of permits that are held. */
+  get count(): number {
+    return this.#total.count;
+  }
+
+  get isContended(): boolean {
+    return this.#waiters.size > 0;
+  }
+
+  /** Takes a permit without waiting, or returns the limit that it would exceed. */
+  tryAcquire({ key, weight = 0 }: PermitRequest = {}): Result<Release, Limit> {
+    const limits = this.#limits;
+    const own = key === undefined ? undefined : (this.#usageByKey.get(key) ?? { count: 0, weight: 0 });
+    const limit =
+      exceeded(this.#total, weight, limits.count, limits.weight) ??
+      (own && exceeded(own, weight, limits.countPerKey, limits.weightPerKey));
+    if (limit !== undefined) return err(limit);
+    this.#add(key, own, 1, weight);
+    let isHeld = true;
+    return ok(() => {
+      if (!isHeld) return;
+      isHeld = false;
+      this.#add(key, own, -1, -weight);
+      if (this.isContended) this.#grantWaiters(key);
+    });
+  }
+
+  /** Calls `grant` with a permit, at once if one is free. The returned function gives up waiting. */
+  enqueue(request: PermitRequest, grant: (release: Release) => void): () => void {
+    const waiter = { request, grant };
+    const { key } = request;
+    this.#waiters.set(key, (this.#waiters.get(key) ?? new Set<Waiter>()).add(waiter));
+    this.#grantNext(key);
+    return () => {
+      const waiters = this.#waiters.get(key);
+      if (waiters?.delete(waiter) && waiters.size === 0) this.#waiters.delete(key);
+    };
+  }
+
+  /** Resolves with a permit, or with `undefined` if `timeoutMs` passes first. */
+  acquire(request: PermitRequest, timeoutMs: number, timers: Timers): Promise<Release | undefined> {
+    return new Promise((resolve) => {
+      let isGranted = false;
+      let cancelTimer: (() => void) | undefined;
+      const giveUp = this.enqueue(request, (release) => {
+        isGranted = true;
+        cancelTimer?.();
+        resolve(release);
+      });
+      if (isGranted) return;
+      cancelTimer = timers.after(timeoutMs, () => {
+        giveUp();
+        resolve(undefined);
+      });
+    });
+  }
+
+  #add(key: string | undefined, own: Usage | undefined, count: number, weight: number): void {
+    this.#total.count += count;
+    this.#total.weight += weight;
+    if (key === undefined || own === undefined) return;
+    own.count += count;
+    own.weight += weight;
+    if (own.count === 0) this.#usageByKey.delete(key);
+    else this.#usageByKey.set(key, own);
+  }
+
+  #grantWaiters(releasedKey: string | undefined): void {
+    const { count, weight } = this.#limits;
+    // Without a total limit, a release can only help its own key.
+    if (count === undefined && weight === undefined) while (this.#grantNext(releasedKey));
+    else for (const key of this.#waiters.keys()) if (!this.#grantNext(key) && this.count === count?.max) return;
+  }
+
+  /** Grants a permit to the first waiter of `key` if it fits, and moves the key behind all others. */
+  #grantNext(key: string | undefined): boolean {
+    const waiters = this.#waiters.get(key);
+    const waiter = waiters?.values().next().value;
+    if (waiters === undefined || waiter === undefined) return false;
+    const permit = this.tryAcquire(waiter.request);
+    if (!permit.ok) return false;
+    waiters.delete(waiter);
+    this.#waiters.delete(key);
+    if (waiters.size > 0) this.#waiters.set(key, waiters);
+    waiter.grant(permit.value);
+    return true;
+  }
+}
+
+function exceeded<Limit extends { readonly max: number }>(
+  usage: Usage,
+  added: number,
+  count: Limit | undefined,
+  weight: Limit | undefined,
+): Limit | undefined {
+  if (count !== undefined && usage.count >= count.max) return count;
+  return weight !== undefined && usage.count > 0 && usage.weight + added > weight.max ? weight : undefined;
+}
