@@ -6,7 +6,7 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { Repeats } from "../../src/intake/repeats.ts";
 import { UnprovenConnections } from "../../src/intake/unproven-connections.ts";
-import { putTlsBefore, type TlsPortOptions } from "../../src/security/tls/tls-port.ts";
+import { type TlsPortOptions, terminateTls } from "../../src/security/tls/tls-port.ts";
 import type { Diagnostics, RouteContext } from "../context.ts";
 import { invalidRequest, problemReply } from "../contract/problem.ts";
 
@@ -41,7 +41,7 @@ export function enableTls(server: Server, tls: ApiTls | undefined, context: Cont
   metrics.add({ name: "keyhold_tls_waiting", value: () => waiting.size });
   metrics.add({ name: "keyhold_tls_refused", value: () => refused + waiting.closed });
   if (tls === undefined) return () => undefined;
-  putTlsBefore(server, {
+  terminateTls(server, {
     ...tls,
     versionMin: "TLSv1.2",
     refuse: () => undefined,

@@ -4,7 +4,7 @@
  */
 import { createServer, type IncomingMessage } from "node:http";
 import { UnprovenConnections } from "../../src/intake/unproven-connections.ts";
-import { putTlsBefore } from "../../src/security/tls/tls-port.ts";
+import { terminateTls } from "../../src/security/tls/tls-port.ts";
 import { noLeaderProblem, notReady, problemReply } from "../contract/problem.ts";
 import { defaultApiLimits } from "../limits/defaults.ts";
 import { type ListenOptions, listen } from "./listen.ts";
@@ -41,7 +41,7 @@ export function createWaitingServer(options: {
       cause = next;
       if (listening !== undefined) return;
       if (options.tls !== undefined) {
-        putTlsBefore(server, {
+        terminateTls(server, {
           ...options.tls,
           versionMin: "TLSv1.2",
           handshakeMsMax: headersTimeoutMs,

@@ -190,7 +190,7 @@ function stringify(value: unknown, replace?: Replace, indent = 0): string {
   if (replace === undefined) {
     // First: it throws for a value that contains itself.
     const text = JSON.stringify(value, undefined, indent);
-    if (!holdsExactNumber(value)) return text;
+    if (!containsExactNumber(value)) return text;
   }
   const place = "exact number";
   const numbers: string[] = [];
@@ -223,9 +223,9 @@ function unmarked(value: unknown): unknown {
 }
 
 /** Whether `value` contains an ExactNumber at any depth. */
-export function holdsExactNumber(value: unknown): boolean {
+export function containsExactNumber(value: unknown): boolean {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return false;
-  return value instanceof ExactNumber || (Array.isArray(value) ? value : Object.values(value)).some(holdsExactNumber);
+  return value instanceof ExactNumber || (Array.isArray(value) ? value : Object.values(value)).some(containsExactNumber);
 }
 
 /** Whether JavaScript writes the same number again. It is the nearest that it has, so the same digits mean the same power as well. */

@@ -8,8 +8,8 @@ import { type Membership, type NodeId, toNodeId } from "../raft/types.ts";
 import { StorageError } from "../storage/errors.ts";
 import { noRuns, presentRun, withLastMet, withRun } from "../storage/folder-runs.ts";
 import type { IdentityRecord, IdentityStanding } from "../storage/identity-file.ts";
-import { formCluster, NotAdmitted, SettingContradicted } from "./form.ts";
-import { clusterIdOf, notAdmittedTo } from "./formation.ts";
+import { formCluster, NotAdmitted, SettingContradicted } from "./form-cluster.ts";
+import { admissionError, clusterIdOf } from "./formation.ts";
 import { findCluster } from "./join.ts";
 import type { BootstrapConfig, BootstrapOptions } from "./ports.ts";
 
@@ -105,7 +105,7 @@ async function clusterOf(
   }
   if (config.joinUrls.length > 0) {
     const found = await findCluster(config, options);
-    const reason = notAdmittedTo(found, nodeId, instanceId);
+    const reason = admissionError(found, nodeId, instanceId);
     if (reason !== undefined) throw new NotAdmitted(reason);
     return { clusterId: found.clusterId, genesis: found.membership, first: found.first };
   }

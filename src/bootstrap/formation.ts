@@ -39,14 +39,14 @@ export type FormationPlan = {
 };
 
 /** How far the folder has come, as it is recorded durably. */
-export type Standing = { readonly kind: "new" } | { readonly kind: "locked"; readonly set: InstanceSet };
+export type FormationPhase = { readonly kind: "new" } | { readonly kind: "locked"; readonly set: InstanceSet };
 
 /** The whole state of one node's formation; every function here returns a new one. */
 export type Formation = {
   readonly plan: FormationPlan;
-  readonly standing: Standing;
+  readonly standing: FormationPhase;
   /** The last answer of each other member to a question of this run. */
-  readonly heard: ReadonlyMap<NodeId, GenesisAnswer>;
+  readonly responses: ReadonlyMap<NodeId, GenesisAnswer>;
 };
 
 /** Why a node still waits for member `id`. */
@@ -61,7 +61,7 @@ export type Obstacle = {
 };
 
 /** What the node must do now. */
-export type FormationOrder =
+export type FormationAction =
   | { readonly kind: "wait"; readonly obstacles: readonly Obstacle[] }
   /** Write `set` durably, then continue with `lockedOn`; only then may this node answer that it is locked. */
   | { readonly kind: "lock"; readonly set: InstanceSet }
@@ -70,27 +70,27 @@ export type FormationOrder =
   | { readonly kind: "refuse"; readonly message: string };
 
 /** The formation at the start of a run, without any answers. */
-export function beginFormation(plan: FormationPlan, standing: Standing): Formation {
-  return { plan, standing, heard: new Map() };
+export function beginFormation(plan: FormationPlan, standing: FormationPhase): Formation {
+  return { plan, standing, responses: new Map() };
 }
 
 /** The answer of this node to other members. */
-export function genesisAnswerOf({ plan, standing }: Formation): GenesisAnswer {
+export function genesisResponseOf({ plan, standing }: Formation): GenesisAnswer {
   const { clusterName, members, instanceId } = plan;
   if (standing.kind === "new") return { kind: "new", instanceId, clusterName, members };
   return { kind: "locked", instanceId, clusterName, members, set: standing.set };
 }
 
 /** Notes the answer of another first member to a question of this run. */
-export function heardFrom(formation: Formation, id: NodeId, answer: GenesisAnswer): Formation {
-  return { ...formation, heard: new Map(formation.heard).set(id, answer) };
+export function withResponse(formation: Formation, id: NodeId, answer: GenesisAnswer): Formation {
+  return { ...formation, responses: new Map(formation.responses).set(id, answer) };
 }
 
 /** Another first member did not answer: drops its last answer, which may be outdated. */
-export function missed(formation: Formation, id: NodeId): Formation {
-  const heard = new Map(formation.heard);
-  heard.delete(id);
-  return { ...formation, heard };
+export function withoutResponse(formation: Formation, id: NodeId): Formation {
+  const responses = new Map(formation.responses);
+  responses.delete(id);
+  return { ...formation, responses };
 }
 
 /** The set is durable. */
@@ -99,7 +99,7 @@ export function lockedOn(formation: Formation, set: InstanceSet): Formation {
 }
 
 /** Decides what to do with the answers so far. */
-export function decide(formation: Formation): FormationOrder {
+export function decide(formation: Formation): FormationAction {
   const refusal = refusalIn(formation);
   if (refusal !== undefined) return { kind: "refuse", message: refusal };
   const { standing } = formation;
@@ -132,11 +132,11 @@ export function storeIdOf(clusterId: string): string {
   return createHash("sha256").update(`store of ${clusterId}`).digest("hex").slice(0, 16);
 }
 
-function decideNew({ plan, heard }: Formation): FormationOrder {
+function decideNew({ plan, responses }: Formation): FormationAction {
   const obstacles: Obstacle[] = [];
   const set: Record<string, string> = { [plan.self]: plan.instanceId };
   for (const { id } of othersOf(plan)) {
-    const answer = heard.get(id);
+    const answer = responses.get(id);
     if (answer?.kind === "locked" && own(answer.set, plan.self) === plan.instanceId) return { kind: "lock", set: answer.set };
     if (answer?.kind === "new") set[id] = answer.instanceId;
     else obstacles.push({ id, why: answer?.kind === "locked" ? "otherSet" : "silent" });
@@ -144,12 +144,12 @@ function decideNew({ plan, heard }: Formation): FormationOrder {
   return obstacles.length === 0 ? { kind: "lock", set } : { kind: "wait", obstacles };
 }
 
-function decideLocked({ plan, heard }: Formation, set: InstanceSet): FormationOrder {
+function decideLocked({ plan, responses }: Formation, set: InstanceSet): FormationAction {
   // A member of the running cluster, whether an initial one or not, proves that all were locked.
-  if ([...heard.values()].some(({ kind }) => kind === "established")) return { kind: "open", set };
+  if ([...responses.values()].some(({ kind }) => kind === "established")) return { kind: "open", set };
   const obstacles: Obstacle[] = [];
   for (const { id } of othersOf(plan)) {
-    const answer = heard.get(id);
+    const answer = responses.get(id);
     if (answer === undefined || answer.kind === "established") obstacles.push({ id, why: "silent" });
     else if (answer.instanceId !== own(set, id)) obstacles.push({ id, why: "otherFolder" });
     else if (answer.kind === "new") obstacles.push({ id, why: "notYet" });
@@ -159,8 +159,8 @@ function decideLocked({ plan, heard }: Formation, set: InstanceSet): FormationOr
 }
 
 /** Why this folder must not take part; undefined when no answer speaks against it. */
-function refusalIn({ plan, standing, heard }: Formation): string | undefined {
-  const answers = [...heard].map(([id, answer]) => ({ id, answer })).sort((a, b) => (a.id < b.id ? -1 : 1));
+function refusalIn({ plan, standing, responses }: Formation): string | undefined {
+  const answers = [...responses].map(([id, answer]) => ({ id, answer })).sort((a, b) => (a.id < b.id ? -1 : 1));
   for (const { id, answer } of answers) {
     if (answer.kind === "established") {
       const refusal = refusedBy({ plan, standing }, { id, answer });
@@ -188,7 +188,7 @@ function refusedBy(
   { id, answer }: { readonly id: NodeId; readonly answer: Extract<GenesisAnswer, { readonly kind: "established" }> },
 ): string | undefined {
   const { self, instanceId } = plan;
-  const reason = notAdmittedTo(answer, self, instanceId);
+  const reason = admissionError(answer, self, instanceId);
   if (reason !== undefined) return `${id} rejected this node: ${reason}`;
   const first = own(answer.first, self);
   if (first === undefined) {
@@ -209,7 +209,7 @@ function refusedBy(
 }
 
 /** Why a cluster that has begun cannot accept `self` on this folder, whether it began with it or not; undefined when it can. */
-export function notAdmittedTo(
+export function admissionError(
   { removed, first, instances }: Extract<GenesisAnswer, { readonly kind: "established" }>,
   self: NodeId,
   instanceId: string,
@@ -230,7 +230,7 @@ export function lostDataAdvice(self: string): string {
 }
 
 /** For the log, while a node waits: for which members, and what to do. No timeout ever decides this. */
-export function waitingText({ plan, standing }: Pick<Formation, "plan" | "standing">, obstacles: readonly Obstacle[]): string {
+export function waitingMessage({ plan, standing }: Pick<Formation, "plan" | "standing">, obstacles: readonly Obstacle[]): string {
   const those = (why: Obstacle["why"]) =>
     obstacles
       .filter((obstacle) => obstacle.why === why)

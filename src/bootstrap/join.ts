@@ -2,7 +2,7 @@
  * This file lets a node that is not a first member ask a member which cluster it joins.
  */
 import type { Genesis } from "../transport/genesis.ts";
-import { NotAdmitted } from "./form.ts";
+import { NotAdmitted } from "./form-cluster.ts";
 import type { BootstrapConfig, BootstrapOptions } from "./ports.ts";
 
 const retryMs = 250;
@@ -29,7 +29,7 @@ export async function findCluster(
     let refusals = 0;
     for (const url of joinUrls) {
       signal.throwIfAborted();
-      const answer = await ports.ask(url, null);
+      const answer = await ports.queryPeer(url, null);
       if (answer.ok && answer.value.kind === "established") return answer.value;
       const detail = answer.ok ? `${url}: its cluster has not formed yet` : answer.error.detail;
       if (!answer.ok && answer.error.kind !== "unreachable") refusals += 1;

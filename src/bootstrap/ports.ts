@@ -34,12 +34,12 @@ export type BootstrapPorts = {
   /** Settles after `delayMs`, or as soon as `end` is aborted; never rejects. */
   readonly pause: (delayMs: number, end: AbortSignal) => Promise<void>;
   /** Asks the node at `peerUrl`, which must be `expected`; null takes any node. Settles in bounded time; never rejects. */
-  readonly ask: (peerUrl: string, expected: NodeId | null) => Promise<Result<GenesisAnswer, GenesisFailure>>;
+  readonly queryPeer: (peerUrl: string, expected: NodeId | null) => Promise<Result<GenesisAnswer, GenesisFailure>>;
   /**
    * Opens the peer port for formation only: it responds with `answer()`, and reports each authenticated node that tries to open a stream.
    * The returned function closes the port, and resolves when it is free.
    */
-  readonly answerOthers: (
+  readonly serveFormation: (
     answer: () => GenesisAnswer,
     options: { readonly instanceId: string; readonly onCaller: (caller: ForeignCaller) => void },
   ) => Promise<() => Promise<void>>;

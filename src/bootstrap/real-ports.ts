@@ -29,8 +29,8 @@ export function realPorts(config: Config, credentials: PeerCredentials | undefin
     newRunId: () => randomBytes(16).toString("base64url"),
     monotonicMs: () => performance.now(),
     pause: (delayMs, end) => delay(delayMs, undefined, { signal: end }).catch(() => undefined),
-    ask: (peerUrl, expected) => askGenesis(peerUrl, { ...caller, expected }),
-    answerOthers: async (genesisAnswer, options) => {
+    queryPeer: (peerUrl, expected) => askGenesis(peerUrl, { ...caller, expected }),
+    serveFormation: async (genesisAnswer, options) => {
       const server = await answerOthers(config, { ...options, genesisAnswer, credentials });
       return () => server.close();
     },

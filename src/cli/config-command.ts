@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import type { Result } from "../base/result.ts";
-import { reachAdvice } from "../config/address-advice.ts";
+import { reachabilityWarning } from "../config/address-warnings.ts";
 import type { ConfigError } from "../config/config.ts";
 import { type Config, loadConfig } from "../config/config.ts";
 import { type OptionName, options } from "../config/options.ts";
@@ -44,7 +44,7 @@ export function checkConfig(flags: Record<string, unknown>): number {
         ? `ok: node ${nodeId} in cluster ${JSON.stringify(clusterName)} (initial members: ${members.length})`
         : `ok: node ${nodeId} will join the cluster at ${join}`,
     ]);
-    for (const warning of [...config.value.warnings, reachAdvice(config.value)])
+    for (const warning of [...config.value.warnings, reachabilityWarning(config.value)])
       if (warning !== undefined) say(`keyhold: warning: ${warning}`);
     return 0;
   }

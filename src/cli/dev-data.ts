@@ -4,7 +4,7 @@
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { type FolderSummary, folderSummary } from "../bootstrap/folder-summary.ts";
+import { type DirectorySummary, readDirectorySummary } from "../bootstrap/directory-summary.ts";
 
 /** Why the nodes could not use the data, and what to do; undefined when they can, or when there is none. */
 export function devDataAdvice(
@@ -35,14 +35,14 @@ function tlsOf(isTls: boolean, plannedUrl: string | undefined): string {
 }
 
 /** Folders that are damaged or of another version are left to their nodes, which report it. */
-function summariesIn(dataDir: string): readonly FolderSummary[] {
+function summariesIn(dataDir: string): readonly DirectorySummary[] {
   try {
     const folders = readdirSync(dataDir, { withFileTypes: true }).filter(
       (entry) => entry.isDirectory() && /^n\d$/.test(entry.name),
     );
     return folders.flatMap(({ name }) => {
       try {
-        return folderSummary(join(dataDir, name)) ?? [];
+        return readDirectorySummary(join(dataDir, name)) ?? [];
       } catch {
         return [];
       }

@@ -4,7 +4,8 @@
  */
 
 import type { Logger } from "pino";
-import type { NodeRetired, RunningNode } from "../server/start-node.ts";
+import type { NodeRetired } from "../server/host.ts";
+import type { RunningNode } from "../server/start-node.ts";
 import { configOf } from "./config-command.ts";
 import { createLogger } from "./log.ts";
 import { describeTakenPort } from "./ports.ts";

@@ -3,7 +3,7 @@
  */
 import { createReadStream, readFileSync } from "node:fs";
 import { err, ok, type Result } from "../base/result.ts";
-import { decryptStream, streamMark, UndecryptableStream } from "../security/encryption/encrypted-stream.ts";
+import { decryptStream, streamMagic, UndecryptableStream } from "../security/encryption/encrypted-stream.ts";
 import { type Keyring, parseKeyFile } from "../security/encryption/keyring.ts";
 import { BadSnapshot } from "./documents/snapshot.ts";
 import type { KeyFlags } from "./snapshot-verb.ts";
@@ -32,7 +32,7 @@ export async function* contentOf(file: string, masterKeys: Keyring | undefined, 
     yield* pieces;
   })();
   try {
-    if (!streamMark.equals(first.value.subarray(0, streamMark.byteLength))) {
+    if (!streamMagic.equals(first.value.subarray(0, streamMagic.byteLength))) {
       onPlain?.();
       yield* all;
     } else if (masterKeys === undefined) throw new BadSnapshot("is encrypted: pass its key with --encryption-key-file");

@@ -3,12 +3,12 @@ import { compilePattern, ifPresent, requiredWith } from "./assertions.ts";
 import {
   type Check,
   every,
-  fault,
   isolated,
   type Keyword,
   type KeywordContext,
   only,
-  type SchemaFault,
+  type Violation,
+  violation,
   within,
 } from "./check.ts";
 import { isArray, isObject, type JsonObject } from "./json-values.ts";
@@ -21,12 +21,12 @@ export const applicators = {
 
   not(subschema: unknown, { compile }) {
     const check = compile(subschema);
-    return (value, scope) => (check(value, scope) === undefined ? fault('must NOT match the schema in "not"') : undefined);
+    return (value, scope) => (check(value, scope) === undefined ? violation('must NOT match the schema in "not"') : undefined);
   },
   anyOf(subschemas: readonly unknown[], { compile }) {
     const checks = subschemas.map((subschema) => isolated(compile(subschema)));
     return (value, scope, evaluated) => {
-      const faults: SchemaFault[] = [];
+      const faults: Violation[] = [];
       for (const check of checks) {
         const found = check(value, scope, evaluated);
         if (found !== undefined) faults.push(found);
@@ -42,7 +42,7 @@ export const applicators = {
       const faults = checks.map((check) => check(value, scope, evaluated)).filter((found) => found !== undefined);
       const matches = checks.length - faults.length;
       if (matches === 0) return closest(faults);
-      return matches === 1 ? undefined : fault(`must match exactly one schema in oneOf, but matches ${matches}`);
+      return matches === 1 ? undefined : violation(`must match exactly one schema in oneOf, but matches ${matches}`);
     };
   },
   allOf: (subschemas: readonly unknown[], { compile }) => every(subschemas.map(compile)),
@@ -72,8 +72,8 @@ export const applicators = {
         matches += 1;
         evaluated?.add(index);
       }
-      if (matches < min) return fault(`must contain at least ${min} valid item(s)`);
-      return matches > max ? fault(`must contain at most ${max} valid item(s)`) : undefined;
+      if (matches < min) return violation(`must contain at least ${min} valid item(s)`);
+      return matches > max ? violation(`must contain at most ${max} valid item(s)`) : undefined;
     });
   },
 
@@ -86,7 +86,7 @@ export const applicators = {
     return only(isObject, (value, scope) => {
       for (const name of Object.keys(value)) {
         const found = check(name, scope);
-        if (found !== undefined) return within(name, fault(`has an invalid name: it ${found.message}`));
+        if (found !== undefined) return within(name, violation(`has an invalid name: it ${found.message}`));
       }
       return undefined;
     });
@@ -159,7 +159,7 @@ function itemsFrom(first: number, check: Check): Check {
 }
 
 function otherProperties(subschema: unknown, { compile }: KeywordContext): Check {
-  return subschema === false ? () => fault("is not a known property") : compile(subschema);
+  return subschema === false ? () => violation("is not a known property") : compile(subschema);
 }
 
 function dependencies(given: JsonObject, { compile }: KeywordContext): Check {
@@ -171,9 +171,9 @@ function dependencies(given: JsonObject, { compile }: KeywordContext): Check {
 }
 
 /** Reports the alternative that got deepest into the value, which is usually the one that the author meant. */
-function closest(faults: readonly SchemaFault[]): SchemaFault | undefined {
-  const depthOf = ({ path }: SchemaFault) => (path === "" ? 0 : path.split("/").length);
+function closest(faults: readonly Violation[]): Violation | undefined {
+  const depthOf = ({ path }: Violation) => (path === "" ? 0 : path.split("/").length);
   // A wrong constant is usually the tag of another variant in a discriminated union.
-  const rankOf = (found: SchemaFault) => (found.message.startsWith("must be equal to constant") ? -1 : depthOf(found));
+  const rankOf = (found: Violation) => (found.message.startsWith("must be equal to constant") ? -1 : depthOf(found));
   return faults.reduce((best, found) => (rankOf(found) > rankOf(best) ? found : best));
 }

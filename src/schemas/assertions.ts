@@ -1,7 +1,7 @@
 // The keywords that test a value directly, without a subschema.
 import { fullFormats } from "ajv-formats/dist/formats.js";
 import { exactJson } from "../base/exact-json.ts";
-import { type Check, every, fault, type Keyword, type KeywordContext, only } from "./check.ts";
+import { type Check, every, type Keyword, type KeywordContext, only, violation } from "./check.ts";
 import {
   compareNumbers,
   fingerprint,
@@ -108,13 +108,13 @@ export function requiredWith(present: string, names: readonly string[]): Check {
 function requires(names: readonly string[], describe: (missing: string) => string): Check {
   return only(isObject, (value: JsonObject) => {
     const missing = names.find((name) => !Object.hasOwn(value, name));
-    return missing === undefined ? undefined : fault(describe(missing));
+    return missing === undefined ? undefined : violation(describe(missing));
   });
 }
 
 function rule(message: string, isValid: (value: unknown) => boolean): Check {
-  const violation = fault(message);
-  return (value) => (isValid(value) ? undefined : violation);
+  const found = violation(message);
+  return (value) => (isValid(value) ? undefined : found);
 }
 
 function isAmong(allowed: readonly unknown[]): (value: unknown) => boolean {
@@ -161,7 +161,7 @@ function findDuplicate(items: readonly unknown[]): ReturnType<Check> {
   for (const [index, item] of items.entries()) {
     const key = fingerprint(item);
     const earlier = indexes.get(key);
-    if (earlier !== undefined) return fault(`must NOT have duplicate items (items ${earlier} and ${index} are identical)`);
+    if (earlier !== undefined) return violation(`must NOT have duplicate items (items ${earlier} and ${index} are identical)`);
     indexes.set(key, index);
   }
   return undefined;

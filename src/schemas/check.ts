@@ -1,7 +1,7 @@
 import type { JsonObject } from "./json-values.ts";
 
 /** Why a value is invalid. `path` is a JSON pointer into the value. */
-export type SchemaFault = { readonly path: string; readonly message: string };
+export type Violation = { readonly path: string; readonly message: string };
 
 /** The outermost schema for each `$dynamicAnchor` among the resources that evaluation has entered (2020-12 core §7.1). */
 export type DynamicScope = ReadonlyMap<string, Check>;
@@ -13,7 +13,7 @@ export type Evaluated = Set<string | number>;
  * A compiled schema or keyword. Returns the first violation, or undefined if the value is valid. `evaluated` is passed only if an
  * `unevaluatedProperties` or `unevaluatedItems` will read it.
  */
-export type Check<Value = unknown> = (value: Value, scope: DynamicScope, evaluated?: Evaluated) => SchemaFault | undefined;
+export type Check<Value = unknown> = (value: Value, scope: DynamicScope, evaluated?: Evaluated) => Violation | undefined;
 
 /** The schema in which a keyword is being compiled. It has passed its meta-schema, so keywords can trust their arguments' types. */
 export type KeywordContext = {
@@ -31,12 +31,12 @@ export type Keyword = (argument: never, context: KeywordContext) => Check | unde
 /** The limit on the characters of a path or message, because names in a value can be long. */
 export const textMax = 200;
 
-export function fault(message: string): SchemaFault {
+export function violation(message: string): Violation {
   return { path: "", message: message.slice(0, textMax) };
 }
 
 /** Turns the violation of a property or item into a violation of its parent. */
-export function within(name: string | number, { path, message }: SchemaFault): SchemaFault {
+export function within(name: string | number, { path, message }: Violation): Violation {
   const token = String(name).slice(0, textMax).replaceAll("~", "~0").replaceAll("/", "~1");
   return { path: `/${token}${path}`.slice(0, textMax), message };
 }

@@ -7,7 +7,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { createRequire } from "node:module";
 import { messageOf } from "../base/error-message.ts";
 import { err, type Result } from "../base/result.ts";
-import type { SchemaFault } from "./check.ts";
+import type { Violation } from "./check.ts";
 import { checkerProgram, checkMsMax } from "./checker-program.ts";
 
 /** Why values were not checked: the schema cannot be used for them, or nothing was tried, which may be repeated after `retryMs`. */
@@ -15,7 +15,7 @@ export type Unchecked =
   | { readonly kind: "unusable"; readonly why: string }
   | { readonly kind: "putOff"; readonly retryMs: number };
 /** For each value what is wrong with it, null when nothing is; or why they were not checked. */
-export type SchemaAnswer = Result<readonly (SchemaFault | null)[], Unchecked>;
+export type ValidationResult = Result<readonly (Violation | null)[], Unchecked>;
 
 /** MiB of memory that a check may take: a value of a MiB takes some 50 once it is parsed. */
 const memoryMiBMax = 256;
@@ -52,7 +52,7 @@ export class SchemaProcess {
   }
 
   /** One check after the other, but for those that `isWanted` says no to when their turn comes. Never rejects. */
-  check(schema: string, values: readonly Uint8Array[], isWanted = () => true): Promise<SchemaAnswer> {
+  check(schema: string, values: readonly Uint8Array[], isWanted = () => true): Promise<ValidationResult> {
     const answer = this.#last.then(() => (isWanted() ? this.#check(schema, values) : putOff(0)));
     this.#last = answer;
     return answer;
@@ -70,7 +70,7 @@ export class SchemaProcess {
     this.#checker = undefined;
   }
 
-  async #check(schema: string, values: readonly Uint8Array[]): Promise<SchemaAnswer> {
+  async #check(schema: string, values: readonly Uint8Array[]): Promise<ValidationResult> {
     if (this.#isClosed) return putOff(0);
     const restingMs = (this.#resting.get(schema) ?? 0) - performance.now();
     if (restingMs > 0) return putOff(restingMs);
@@ -78,7 +78,7 @@ export class SchemaProcess {
     try {
       asked = this.#checker ?? (await this.#start());
       asked.send({ schema, values });
-      return await answerOf<SchemaAnswer>(asked);
+      return await answerOf<ValidationResult>(asked);
     } catch (error) {
       this.#end();
       const nowMs = performance.now();

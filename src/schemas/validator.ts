@@ -3,13 +3,13 @@
 // It is our own because it must compare numbers exactly, and validators built on `JSON.parse` see only doubles. Stored schemas may have
 // been written for Ajv, so its extensions keep their meaning.
 import { exactJson } from "../base/exact-json.ts";
-import { type Check, type DynamicScope, every, fault, isolated, type KeywordContext, type SchemaFault } from "./check.ts";
+import { type Check, type DynamicScope, every, isolated, type KeywordContext, type Violation, violation } from "./check.ts";
 import { checkKeywords, type Draft, draft07, draftOf, keywords, metaSchemas } from "./drafts.ts";
 import { isObject, isString, type JsonObject } from "./json-values.ts";
 import { ignoresSiblings, References, type Resource, resolve } from "./references.ts";
 
 /** Returns the first violation of a JSON text, or null. Throws a RangeError if the schema or the value recurses too deeply. */
-export type Validator = (json: Uint8Array) => SchemaFault | null;
+export type Validator = (json: Uint8Array) => Violation | null;
 
 const noScope: DynamicScope = new Map();
 const metaChecks = new Map<Draft, Check>();
@@ -24,7 +24,7 @@ export function compileSchema(text: string): Validator {
     try {
       value = exactJson.parse(Buffer.from(json.buffer, json.byteOffset, json.byteLength).toString());
     } catch (error) {
-      if (error instanceof SyntaxError) return fault("is no JSON");
+      if (error instanceof SyntaxError) return violation("is no JSON");
       throw error;
     }
     return check(value, noScope) ?? null;
@@ -50,7 +50,7 @@ function compileDocument(document: unknown): Check {
 }
 
 function booleanSchema(schema: unknown): Check {
-  const result = schema === false ? fault("is not allowed") : undefined;
+  const result = schema === false ? violation("is not allowed") : undefined;
   return () => result;
 }
 

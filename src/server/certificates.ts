@@ -7,14 +7,14 @@ import { createSecureContext, rootCertificates, type SecureContext } from "node:
 import type { CallTls } from "../../api/http/node-call.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import type { Config } from "../config/config.ts";
-import { type Credentials, certificatesIn, checkCredentials, timeFault } from "../security/tls/credentials.ts";
-import { WatchedFiles, type WatchedOptions } from "../security/tls/watched-files.ts";
-import type { EventLogger } from "./event-log.ts";
+import { type Credentials, certificatesIn, checkCredentials, validityError } from "../security/tls/credentials.ts";
+import { WatchedFiles, type WatchedOptions } from "../security/watched-files.ts";
+import type { NodeLogger } from "./host.ts";
+import { type Reloadable, UnusableKeys } from "./key-source.ts";
 import type { NodeGauge } from "./node-gauges.ts";
-import { UnusableKeys } from "./unusable-keys.ts";
 
 /** The certificates of a node. Those that are not configured are undefined. */
-export type NodeCertificates = {
+export type NodeCertificates = Reloadable & {
   /** For other nodes, on the peer port and towards it. */
   readonly peers: WatchedFiles<Credentials> | undefined;
   /** For clients. */
@@ -23,9 +23,6 @@ export type NodeCertificates = {
   readonly calls: CallTls;
   /** Whole days until the first of them expires, negative when it has; null when there is none. */
   readonly daysLeft: () => number | null;
-  /** Looks at the files now instead of in some seconds. */
-  readonly look: () => Promise<void>;
-  readonly close: () => void;
 };
 
 /** The metric of `daysLeft`. */
@@ -45,7 +42,7 @@ type Settings = Pick<
 >;
 
 /** Opens what the settings name. Rejects with UnusableKeys. */
-export async function openCertificates(config: Settings, logger: EventLogger): Promise<NodeCertificates> {
+export async function openCertificates(config: Settings, logger: NodeLogger): Promise<NodeCertificates> {
   const { nodeId, clusterCaFile, peerCertFile, peerKeyFile, apiCertFile, apiKeyFile, apiClientCaFile } = config;
   const open = async (use: string, paths: readonly string[], ofNode?: string) => {
     const files = await openFiles(paths, {
@@ -53,7 +50,7 @@ export async function openCertificates(config: Settings, logger: EventLogger): P
       logger,
       parse: (texts) => credentialsIn(texts, ofNode),
       // At a start even expired certificates are used: they can be replaced while the node runs.
-      refuse: (next) => timeFault(next, Date.now()),
+      refuse: (next) => validityError(next, Date.now()),
       tell: tellEnd,
     });
     tellEnd({ logger, use }, files.current);
@@ -74,8 +71,8 @@ export async function openCertificates(config: Settings, logger: EventLogger): P
       const ends = [peers, api].flatMap((files) => (files === undefined ? [] : [daysUntil(files.current.endsAtMs)]));
       return ends.length === 0 ? null : Math.min(...ends);
     },
-    look: async () => {
-      await Promise.all(opened.map((files) => files.look()));
+    reload: async () => {
+      await Promise.all(opened.map((files) => files.reload()));
     },
     close: () => {
       for (const files of opened) files.close();
@@ -101,7 +98,7 @@ function callsWith(files: () => CallerFiles): CallTls {
 }
 
 /** Where something is told about the files of one use. */
-type Teller = { readonly use: string; readonly logger: EventLogger };
+type Teller = { readonly use: string; readonly logger: NodeLogger };
 
 async function openFiles<Value>(
   paths: readonly string[],
@@ -120,9 +117,9 @@ async function openFiles<Value>(
   const opened = await WatchedFiles.open({
     paths,
     parse,
-    refuse,
+    validate: refuse,
     onReplaced: (value) => tell(teller, value),
-    onRefused: (why) =>
+    onRejected: (why) =>
       logger.error({ use, files: paths, why }, "the new certificate files are invalid; the old ones stay in use"),
   });
   if (opened.ok) return opened.value;
@@ -148,7 +145,7 @@ function tellEnd({ use, logger }: Teller, credentials: Credentials): void {
   const { endsAtMs } = credentials;
   const daysLeft = daysUntil(endsAtMs);
   const fields = { use, ends: new Date(endsAtMs).toISOString(), daysLeft };
-  const fault = timeFault(credentials, Date.now());
+  const fault = validityError(credentials, Date.now());
   if (fault !== undefined)
     logger.error({ ...fields, why: fault }, `the certificate is expired or not yet valid: ${replaceAdvice}`);
   else if (daysLeft < fewDays) logger.warn(fields, `the certificate expires soon: ${replaceAdvice}`);

@@ -5,17 +5,17 @@
 import { unreachable } from "../base/assert.ts";
 import type { StorageEvent } from "../storage/storage-event.ts";
 import type { TransportEvent } from "../transport/transport.ts";
-import type { StreamEnd } from "./stream-log.ts";
+import type { NodeLogger } from "./host.ts";
 
-/** The logger; pino's is one. */
-export type EventLogger = Readonly<Record<"debug" | "info" | "warn" | "error", (fields: object, message: string) => void>>;
+/** A peer stream closed. Each failed connection attempt also counts as an outgoing one. */
+export type StreamEnd = Extract<TransportEvent, { readonly kind: "outgoingClosed" | "incomingClosed" }>;
 
 const quarantineAdvice =
   "this node is in quarantine and does not vote until a leader has replicated the lost entries to it. The other nodes " +
   "must elect that leader. If they have no quorum, start an undamaged member, or restore a new cluster from a backup";
 
 /** Logs one event of the storage. */
-export function logStorage(logger: EventLogger, event: StorageEvent): void {
+export function logStorage(logger: NodeLogger, event: StorageEvent): void {
   switch (event.kind) {
     case "quarantineBegan": {
       const { lostLog, path, damage } = event;
@@ -37,7 +37,7 @@ export function logStorage(logger: EventLogger, event: StorageEvent): void {
 }
 
 /** Logs one event of the transport, except ends of streams (`transportLog`). */
-export function logTransport(logger: EventLogger, { kind, ...fields }: Exclude<TransportEvent, StreamEnd>): void {
+export function logTransport(logger: NodeLogger, { kind, ...fields }: Exclude<TransportEvent, StreamEnd>): void {
   switch (kind) {
     case "callerRefused":
       logger.warn(fields, "rejected a request on the peer port");
@@ -52,4 +52,15 @@ export function logTransport(logger: EventLogger, { kind, ...fields }: Exclude<T
     default:
       unreachable(kind);
   }
+}
+
+/** Returns a function to call periodically with `NodeStatus.voteWithheld`. It logs each change. */
+export function voteLog(logger: NodeLogger): (cause: string | null) => void {
+  let logged: string | null = null;
+  return (cause) => {
+    if (cause === logged) return;
+    logged = cause;
+    if (cause === null) logger.info({}, "this node votes again");
+    else logger.warn({}, `this node does not vote: ${cause}`);
+  };
 }

@@ -27,7 +27,7 @@ export type FirstAdminOptions = {
 };
 
 /** Settles when an admin can come in, or when the node stops. */
-export async function makeFirstAdmin(options: FirstAdminOptions): Promise<void> {
+export async function createFirstAdmin(options: FirstAdminOptions): Promise<void> {
   while (!options.signal.aborted && !(await tryOnce(options)))
     await delay(retryMs, undefined, { signal: options.signal }).catch(() => undefined);
 }

@@ -6,17 +6,17 @@ import { Repeats } from "../intake/repeats.ts";
 import { FetchedKeys } from "../security/jwt/fetched-keys.ts";
 import { type KeySource, parseKeySet } from "../security/jwt/key-set.ts";
 import { JwtVerifier } from "../security/jwt/verifier.ts";
-import { WatchedFiles } from "../security/tls/watched-files.ts";
-import type { EventLogger } from "./event-log.ts";
-import type { Followed } from "./node-keys.ts";
+import { WatchedFiles } from "../security/watched-files.ts";
+import type { NodeLogger } from "./host.ts";
+import type { Reloadable } from "./key-source.ts";
+import { UnusableKeys } from "./key-source.ts";
 import { realTime } from "./real-time.ts";
-import { UnusableKeys } from "./unusable-keys.ts";
 
 /** The provider whose JWTs count. */
-export type IdentityProvider = Followed & Pick<JwtVerifier, "verify">;
+export type IdentityProvider = Reloadable & Pick<JwtVerifier, "verify">;
 
 /** Rejects with UnusableKeys when the keys are a file that cannot be used; a URL that does not answer is logged and tried again. */
-export async function openIdentityProvider(config: Config, logger: EventLogger): Promise<IdentityProvider> {
+export async function openIdentityProvider(config: Config, logger: NodeLogger): Promise<IdentityProvider> {
   const {
     jwtIssuer: issuer,
     jwtAudience: audience,
@@ -33,17 +33,17 @@ export async function openIdentityProvider(config: Config, logger: EventLogger):
     if (suppressed !== undefined) logger.warn({ why, suppressed }, "rejected a JWT");
   };
   const verifier = new JwtVerifier({ issuer, audience, principalClaim, principalPrefix }, { keys, wallTimeMs, onRefused });
-  return { verify: (token, source) => verifier.verify(token, source), look: () => keys.look(), close: () => keys.close() };
+  return { verify: (token, source) => verifier.verify(token, source), reload: () => keys.reload(), close: () => keys.close() };
 }
 
-async function openKeySource(source: string, logger: EventLogger): Promise<KeySource & Followed> {
+async function openKeySource(source: string, logger: NodeLogger): Promise<KeySource & Reloadable> {
   const onFailed = (why: string) => logger.error({ why }, "KEYHOLD_JWT_KEYS cannot be read; still using the previous keys");
   if (/^https?:\/\//.test(source)) return FetchedKeys.open({ url: source, nowMs: realTime.clock.monotonicMs, onFailed });
   const opened = await WatchedFiles.open({
     paths: [source],
     parse: ([text = ""]) => parseKeySet(text),
     onReplaced: () => logger.info({}, "reloaded the JWT keys"),
-    onRefused: onFailed,
+    onRejected: onFailed,
   });
   if (opened.ok) return opened.value;
   throw new UnusableKeys(`KEYHOLD_JWT_KEYS cannot be used: ${opened.error}`);

@@ -7,7 +7,7 @@ import type { Logger } from "../../api/ports.ts";
 import { messageOf } from "../base/error-message.ts";
 import type { Config } from "../config/config.ts";
 import { options } from "../config/options.ts";
-import { UnusableKeys } from "./unusable-keys.ts";
+import { UnusableKeys } from "./key-source.ts";
 
 /** Returns `config` with the secret from its `localSecretFile`. Throws if the node has peers and the file is unusable. */
 export function withLocalSecret(config: Config, logger: Pick<Logger, "info">): Config {

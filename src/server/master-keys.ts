@@ -6,20 +6,20 @@ import { statSync } from "node:fs";
 import { messageOf } from "../base/error-message.ts";
 import { err } from "../base/result.ts";
 import { type Cipher, type Keyring, parseKeyFile } from "../security/encryption/keyring.ts";
-import { WatchedFiles } from "../security/tls/watched-files.ts";
+import { WatchedFiles } from "../security/watched-files.ts";
 import { type DataKeys, openDataKeys } from "../storage/data-keys.ts";
-import type { EventLogger } from "./event-log.ts";
-import type { Followed } from "./node-keys.ts";
-import { UnusableKeys } from "./unusable-keys.ts";
+import type { NodeLogger } from "./host.ts";
+import type { Reloadable } from "./key-source.ts";
+import { UnusableKeys } from "./key-source.ts";
 
 /** The master keys of a node, of which it may have none. */
-export type MasterKeys = Followed & {
+export type MasterKeys = Reloadable & {
   /** The cipher of a folder that the caller owns until `close`; undefined without keys. Rejects with StorageError `wrongKey`. */
   readonly unlock: (directory: string) => Promise<Cipher | undefined>;
 };
 
 /** Opens the keys in `path`, none when it is empty. Rejects with UnusableKeys. */
-export async function openMasterKeys(path: string, logger: EventLogger): Promise<MasterKeys> {
+export async function openMasterKeys(path: string, logger: NodeLogger): Promise<MasterKeys> {
   let dataKeys: DataKeys | undefined;
   const tell = ({ keyId }: Keyring): void => {
     if (dataKeys !== undefined) logger.info({ keyId }, "encryption key in use; the data directory needs no older key");
@@ -40,9 +40,9 @@ export async function openMasterKeys(path: string, logger: EventLogger): Promise
           paths: [path],
           parse: ([text = ""]) =>
             isPublic(path) ? err(`the file is accessible to all users; run chmod o-rwx ${path}`) : parseKeyFile(text),
-          refuse: rotate,
+          validate: rotate,
           onReplaced: tell,
-          onRefused: (why) =>
+          onRejected: (why) =>
             logger.error({ file: path, why }, "the new encryption key cannot be used; keep the old key, which is still in use"),
         });
   if (opened?.ok === false) throw new UnusableKeys(`KEYHOLD_ENCRYPTION_KEY_FILE cannot be used: ${opened.error}`);
@@ -53,7 +53,7 @@ export async function openMasterKeys(path: string, logger: EventLogger): Promise
       if (file !== undefined) tell(file.current);
       return dataKeys;
     },
-    look: async () => file?.look(),
+    reload: async () => file?.reload(),
     close() {
       dataKeys = undefined;
       file?.close();

@@ -5,7 +5,7 @@ import type { MetricSource } from "../../api/metrics/registry.ts";
 import type { KeyholdNode } from "../service/node.ts";
 import type { LmdbStorage } from "../storage/lmdb-storage.ts";
 import type { HttpTransport, PeerStats } from "../transport/transport.ts";
-import type { ProtocolFaults } from "./protocol-faults.ts";
+import type { ProtocolErrorLog } from "./protocol-errors.ts";
 
 /** A metric that the node adds to those of the API. */
 export type NodeGauge = MetricSource;
@@ -14,7 +14,7 @@ type Gauged = {
   readonly service: KeyholdNode;
   readonly storage: LmdbStorage;
   readonly transport: HttpTransport;
-  readonly faults: ProtocolFaults;
+  readonly faults: ProtocolErrorLog;
 };
 
 /** The gauges of a node; each is read when it is asked for. */
@@ -36,7 +36,7 @@ export function gaugesOf({ service, storage, transport, faults }: Gauged): reado
     { name: "keyhold_entries_skipped", value: () => service.skippedEntries },
     { name: "keyhold_peer_refused", value: () => transport.strangers().refused },
     { name: "keyhold_peer_crowded_out", value: () => transport.strangers().closed },
-    { name: "keyhold_peer_messages_refused", value: faults.refusedCount },
+    { name: "keyhold_peer_messages_refused", value: faults.rejectedCount },
     { name: "keyhold_peer_dropped_frames", value: () => sum(peers(), "droppedFrames") },
   ];
 }

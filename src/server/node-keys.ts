@@ -3,28 +3,26 @@
  */
 import type { Config } from "../config/config.ts";
 import { type NodeCertificates, openCertificates } from "./certificates.ts";
-import type { EventLogger } from "./event-log.ts";
+import type { NodeLogger } from "./host.ts";
 import type { IdentityProvider } from "./identity-provider.ts";
+import type { Reloadable } from "./key-source.ts";
 import { type MasterKeys, openMasterKeys } from "./master-keys.ts";
 
-/** Keys whose source is followed until `close`. `look` reads it now, and settles when that is done. */
-export type Followed = { readonly look: () => Promise<void>; readonly close: () => void };
-
 /** The keys of one node. */
-export type NodeKeys = Followed & {
+export type NodeKeys = Reloadable & {
   readonly certificates: NodeCertificates;
   readonly master: MasterKeys;
   readonly jwt: IdentityProvider | undefined;
 };
 
 /** Opens what the settings name. Rejects with UnusableKeys, and then nothing is left open. */
-export async function openKeys(config: Config, logger: EventLogger): Promise<NodeKeys> {
-  const opened: Followed[] = [];
-  const kept = <Keys extends Followed>(keys: Keys): Keys => {
+export async function openKeys(config: Config, logger: NodeLogger): Promise<NodeKeys> {
+  const opened: Reloadable[] = [];
+  const kept = <Keys extends Reloadable>(keys: Keys): Keys => {
     opened.push(keys);
     return keys;
   };
-  const look = async () => void (await Promise.all(opened.map((keys) => keys.look())));
+  const look = async () => void (await Promise.all(opened.map((keys) => keys.reload())));
   const close = () => {
     for (const keys of opened) keys.close();
   };
@@ -34,7 +32,7 @@ export async function openKeys(config: Config, logger: EventLogger): Promise<Nod
     // Nodes without a provider do not load its library.
     const provider = config.jwtKeys === "" ? undefined : await import("./identity-provider.ts");
     const jwt = provider && kept(await provider.openIdentityProvider(config, logger));
-    return { certificates, master, jwt, look, close };
+    return { certificates, master, jwt, reload: look, close };
   } catch (error) {
     close();
     throw error;

@@ -85,7 +85,7 @@ export type RecoveryOptions = {
 };
 
 /** Settles when what this folder wants is in the log, or when the node stops; at once where nothing is wanted. */
-export async function bringApproval({ service, nodeId, dataDir, logger, signal }: RecoveryOptions): Promise<void> {
+export async function proposeApproval({ service, nodeId, dataDir, logger, signal }: RecoveryOptions): Promise<void> {
   const wanted = readRecovery(dataDir);
   if (wanted === undefined) return;
   if (wanted === "damaged")

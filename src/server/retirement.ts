@@ -5,8 +5,8 @@ import { unreachable } from "../base/assert.ts";
 import { lostDataAdvice } from "../bootstrap/formation.ts";
 import type { StartRefusalCode } from "../bootstrap/starts.ts";
 import { memberRemovedCode } from "../transport/handshake.ts";
-import { foreignHistoryAdvice } from "./protocol-faults.ts";
-import type { NodeHost, NodeRetired } from "./start-node.ts";
+import type { NodeHost, NodeRetired } from "./host.ts";
+import { foreignHistoryAdvice } from "./protocol-errors.ts";
 
 /** Ends the part of this node in the cluster; `advice` takes the place of the usual one. */
 export type Retire = (kind: NodeRetired["kind"], advice?: string) => void;
@@ -37,7 +37,7 @@ function retiredText(nodeId: string, kind: NodeRetired["kind"], advice: string |
 }
 
 /** The meaning of the code with which a member refused this node for good. */
-export function refusalOf(code: string): NodeRetired["kind"] {
+export function retirementKindOf(code: string): NodeRetired["kind"] {
   if (code === memberRemovedCode) return "removed";
   return code === ("instance_mismatch" satisfies StartRefusalCode) ? "dataLost" : "copied";
 }

@@ -13,7 +13,7 @@ import type { Established } from "../bootstrap/establish.ts";
 import { recordsIn } from "../bootstrap/folder-records.ts";
 import { createStartKeeper } from "../bootstrap/start-keeper.ts";
 import { refusedStartAdvice, type StartRefusalCode } from "../bootstrap/starts.ts";
-import { addressWatch, adviceFor, reachAdvice } from "../config/address-advice.ts";
+import { addressChecker, membershipWarning, reachabilityWarning } from "../config/address-warnings.ts";
 import type { Config } from "../config/config.ts";
 import { migrateDataDirectory } from "../migration/migrate.ts";
 import { unrecoverableLogAdvice } from "../replica/members/lost-for-good.ts";
@@ -28,48 +28,23 @@ import { HttpTransport } from "../transport/transport.ts";
 import { apiLimits, apiTlsOf, hostNamesOf } from "./api-options.ts";
 import { realApiPorts } from "./api-ports.ts";
 import { daysLeftGauge } from "./certificates.ts";
-import { logStorage } from "./event-log.ts";
-import { makeFirstAdmin } from "./first-admin.ts";
+import { logStorage, voteLog } from "./event-log.ts";
+import { createFirstAdmin } from "./first-admin.ts";
+import type { NodeHost } from "./host.ts";
 import { withLocalSecret } from "./local-secret.ts";
 import { withLoopDelay } from "./loop-delay.ts";
 import { gaugesOf, type NodeGauge } from "./node-gauges.ts";
 import { type NodeKeys, openKeys } from "./node-keys.ts";
 import { migrationOptions, nodeOptions, storageOptions, transferOptions } from "./node-options.ts";
 import { readPages } from "./page-files.ts";
-import { protocolFaults } from "./protocol-faults.ts";
+import { protocolErrorLog } from "./protocol-errors.ts";
 import { realTime } from "./real-time.ts";
-import { bringApproval } from "./recovery.ts";
-import { type Retire, refusalOf, retirement } from "./retirement.ts";
+import { proposeApproval } from "./recovery.ts";
+import { type Retire, retirement, retirementKindOf } from "./retirement.ts";
 import { transportLog } from "./stream-log.ts";
-import { voteLog } from "./vote-log.ts";
 
 /** Milliseconds for requests under way to end by themselves at a stop, before those that only wait are ended. */
 const drainMs = 500;
-
-/** The logger of a node; pino's is one. */
-export type NodeLogger = {
-  debug(fields: object, message: string): void;
-  info(fields: object, message: string): void;
-  warn(fields: object, message: string): void;
-  error(fields: object, message: string): void;
-};
-
-/** The process around a node: its log, and what it does when the node ends by itself. */
-export type NodeHost = {
-  readonly logger: NodeLogger;
-  /** The node has stopped after a failed disk or a violated invariant. The process should end; a restart recovers. */
-  readonly onFatal: (error: unknown) => void;
-  /** The node may never take part again and must be stopped. Called once. */
-  readonly onRetired: (retirement: NodeRetired) => void;
-  /** Ends a start, wherever it is: `startNode` rejects with its reason once ports and folder are free. Without effect on a started node. */
-  readonly signal?: AbortSignal;
-};
-
-/**
- * `removed`: the cluster goes on without it. `dataLost`: its data folder took the place of another one. `copied`: its data folder is an
- * older copy of itself, or runs elsewhere as well. `foreignHistory`: its log contradicts the cluster's.
- */
-export type NodeRetired = { readonly kind: "removed" | "dataLost" | "copied" | "foreignHistory"; readonly message: string };
 
 /** A started node. */
 export type RunningNode = {
@@ -120,7 +95,7 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
     hostNames: hostNamesOf(config),
     certificateDaysLeft: certificates.daysLeft,
     hasPeerCertificate: certificates.peers !== undefined,
-    noLeaderAdvice: () => adviceFor(config, service.membership()),
+    noLeaderAdvice: () => membershipWarning(config, service.membership()),
   }).catch(async (error: unknown) => {
     await closeAll();
     throw error;
@@ -136,17 +111,17 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
   if (lostForGood !== undefined) logger.error({ dataDir: config.dataDir }, lostForGood);
   const stopping = new AbortController();
   const start = { service, nodeId: established.nodeId, dataDir: config.dataDir, logger, signal: stopping.signal };
-  bringApproval(start).catch((error: unknown) =>
+  proposeApproval(start).catch((error: unknown) =>
     logger.error({ err: error }, "failed to commit the admin recovery approval written by keyhold recover"),
   );
   if (config.auth === "required") {
-    makeFirstAdmin(start).catch((error: unknown) =>
+    createFirstAdmin(start).catch((error: unknown) =>
       logger.error({ err: error }, "failed to create the first administrator; no client can authenticate"),
     );
   }
   return {
     apiUrl: api.url,
-    reloadKeys: keys.look,
+    reloadKeys: keys.reload,
     async stop() {
       stopping.abort();
       const closed = api.close(config.shutdownGraceMs);
@@ -167,7 +142,7 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
 async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   const { logger } = host;
   const signal = host.signal ?? new AbortController().signal;
-  const unreached = reachAdvice(config);
+  const unreached = reachabilityWarning(config);
   if (unreached !== undefined) logger.warn({}, unreached);
   await migrateDataDirectory({ ...migrationOptions(config), unlock: host.keys.master.unlock, log: logger });
   const waiting = createWaitingServer({
@@ -194,8 +169,8 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
       host.onRetired(retirement);
     },
   });
-  const faults = protocolFaults({ logger, retire: () => retire("foreignHistory") });
-  const checkAddress = addressWatch(config, (advice) => logger.warn({}, advice));
+  const faults = protocolErrorLog({ logger, retire: () => retire("foreignHistory") });
+  const checkAddress = addressChecker(config, (advice) => logger.warn({}, advice));
   // Everything is made before the peer port is opened, so whatever comes in finds all of it; nothing is sent before the node starts.
   const network: Network & SnapshotChannel = {
     send: (message) => transport.send(message),
@@ -221,7 +196,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
       },
       onRemoved: () => retire("removed"),
       onForeignInstance: () => retire("dataLost"),
-      onProtocolError: (fault) => faults.note(fault, performance.now()),
+      onProtocolError: (fault) => faults.record(fault, performance.now()),
       onRequestFailed: (error) => logger.error({ err: error }, "a request failed without a response to its client"),
       onFatal: host.onFatal,
     },
@@ -291,7 +266,7 @@ async function openTransport(
   const peerTimeoutMs = config.tickMs * config.electionTicks;
   established.begin();
   const refusedForGood = (by: string, code: string, detail: string) =>
-    retire(refusalOf(code), refusedStartAdvice(nodeId, by, detail));
+    retire(retirementKindOf(code), refusedStartAdvice(nodeId, by, detail));
   return HttpTransport.open({
     clusterId,
     nodeId,

@@ -5,10 +5,8 @@
 import { unreachable } from "../base/assert.ts";
 import { Repeats } from "../intake/repeats.ts";
 import type { TransportEvent } from "../transport/transport.ts";
-import { type EventLogger, logTransport } from "./event-log.ts";
-
-/** The end of a stream to or from a peer; outgoing ones end with each attempt that fails, too. */
-export type StreamEnd = Extract<TransportEvent, { readonly kind: "outgoingClosed" | "incomingClosed" }>;
+import { logTransport, type StreamEnd } from "./event-log.ts";
+import type { NodeLogger } from "./host.ts";
 
 /** Milliseconds after which the same end is logged again: often enough to see that it lasts. */
 const quietMs = 30_000;
@@ -26,10 +24,7 @@ const secretAdvice =
   "(or KEYHOLD_PEER_SECRET_FILE), and restart the nodes whose secret changes";
 
 /** Returns a listener for events of the transport that writes to `logger`; `nowMs` never falls. To be called when the node starts. */
-export function transportLog(
-  logger: EventLogger,
-  nowMs: () => number = () => performance.now(),
-): (event: TransportEvent) => void {
+export function transportLog(logger: NodeLogger, nowMs: () => number = () => performance.now()): (event: TransportEvent) => void {
   const startedMs = nowMs();
   const streams = new Map<string, Repeats>();
   const seen = new Set<string>();

@@ -7,7 +7,7 @@ import type { Socket } from "node:net";
 import type { UnprovenConnections } from "../intake/unproven-connections.ts";
 import { nodeIn } from "../security/tls/certificate-names.ts";
 import type { ReplaceableCredentials } from "../security/tls/credentials.ts";
-import { putTlsBefore } from "../security/tls/tls-port.ts";
+import { terminateTls } from "../security/tls/tls-port.ts";
 import type { PeerAccess } from "./proof.ts";
 
 /** Whom to let in, and where to report the others. */
@@ -32,7 +32,7 @@ export function admitByCertificate(server: Server, options: TlsCallersOptions): 
     onRefused({ remote: socket.remoteAddress ?? "unknown", status: 401, code, detail });
     answerUnread(socket, JSON.stringify({ type: "about:blank", status: 401, code, detail }));
   };
-  putTlsBefore(server, {
+  terminateTls(server, {
     credentials,
     versionMin: "TLSv1.3",
     certificates: "required",

@@ -3,28 +3,28 @@
  * questions whose answers come late, twice or never. It plays any schedule, and says when a rule was broken.
  */
 
-import type { Formation, FormationPlan, Standing } from "../../src/bootstrap/formation.ts";
+import type { Formation, FormationPhase, FormationPlan } from "../../src/bootstrap/formation.ts";
 import {
   beginFormation,
   clusterIdOf,
   decide,
-  type FormationOrder,
-  genesisAnswerOf,
-  heardFrom,
+  type FormationAction,
+  genesisResponseOf,
   lockedOn,
-  missed,
   sameSet,
+  withoutResponse,
+  withResponse,
 } from "../../src/bootstrap/formation.ts";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
 import type { GenesisAnswer, InstanceSet } from "../../src/transport/genesis.ts";
 
 /** The functions under test; a planted bug replaces one. */
 export type Rules = {
-  readonly decide: (formation: Formation) => FormationOrder;
+  readonly decide: (formation: Formation) => FormationAction;
   readonly genesisAnswerOf: (formation: Formation) => GenesisAnswer;
 };
 /** The production rules; tests replace one of them to see that the model notices. */
-export const realRules: Rules = { decide, genesisAnswerOf };
+export const realRules: Rules = { decide, genesisAnswerOf: genesisResponseOf };
 
 /** One step of the world. */
 export type Action =
@@ -35,7 +35,7 @@ export type Action =
 /** One id: its present folder and the process on it. */
 type Node = {
   readonly instanceId: string;
-  readonly standing: Standing;
+  readonly standing: FormationPhase;
   /** The set with which it takes part in Raft, durably. */
   readonly open: InstanceSet | null;
   /** The folder is an older copy of itself. */
@@ -44,7 +44,7 @@ type Node = {
   readonly forgot: InstanceSet | null;
   readonly refused: string | null;
   /** Of this process. */
-  readonly heard: ReadonlyMap<NodeId, GenesisAnswer>;
+  readonly responses: ReadonlyMap<NodeId, GenesisAnswer>;
   readonly underWay: ReadonlyMap<NodeId, GenesisAnswer>;
 };
 
@@ -75,13 +75,13 @@ export function play(world: World, action: Action, rules: Rules): World {
     case "lose": {
       const underWay = new Map(node.underWay);
       underWay.delete(idAt(action.whom));
-      const { heard } = missed(formationOf(world, action.who), idAt(action.whom));
-      return changed(world, action.who, { underWay, heard });
+      const { responses } = withoutResponse(formationOf(world, action.who), idAt(action.whom));
+      return changed(world, action.who, { underWay, responses });
     }
     case "act":
       return node.open !== null || !speaks(node) ? world : act(world, action.who, rules);
     case "crash":
-      return changed(world, action.who, { heard: new Map(), underWay: new Map(), refused: null });
+      return changed(world, action.who, { responses: new Map(), underWay: new Map(), refused: null });
     case "wipe": {
       const fresh = emptyFolder(`f${world.made}`);
       return { ...changed(world, action.who, fresh), made: world.made + 1 };
@@ -127,8 +127,8 @@ const nodeTexts = new WeakMap<Node, string>();
 function nodeText(node: Node): string {
   const known = nodeTexts.get(node);
   if (known !== undefined) return known;
-  const { instanceId, standing, open, copy, forgot, refused, heard, underWay } = node;
-  const answers = (map: Node["heard"]) =>
+  const { instanceId, standing, open, copy, forgot, refused, responses, underWay } = node;
+  const answers = (map: Node["responses"]) =>
     [...map]
       .sort(byId)
       .map(([id, answer]) => id + answerText(answer))
@@ -141,7 +141,7 @@ function nodeText(node: Node): string {
     forgot === null ? "" : setText(forgot),
     refused !== null,
   ];
-  const text = `${own.join()}|${answers(heard)}|${answers(underWay)}`;
+  const text = `${own.join()}|${answers(responses)}|${answers(underWay)}`;
   nodeTexts.set(node, text);
   return text;
 }
@@ -201,11 +201,11 @@ function answerOf(world: World, who: number, rules: Rules): GenesisAnswer {
 function formationOf({ nodes }: World, who: number): Formation {
   const node = nodes[who];
   if (node === undefined) throw new Error(`no node ${who}`);
-  return { ...beginFormation(planOf(nodes.length, who, node.instanceId), node.standing), heard: node.heard };
+  return { ...beginFormation(planOf(nodes.length, who, node.instanceId), node.standing), responses: node.responses };
 }
 
 function heardOf(world: World, who: number, whom: number, answer: GenesisAnswer): Partial<Node> {
-  return { heard: heardFrom(formationOf(world, who), idAt(whom), answer).heard };
+  return { responses: withResponse(formationOf(world, who), idAt(whom), answer).responses };
 }
 
 function planOf(size: number, who: number, instanceId: string): FormationPlan {
@@ -214,7 +214,7 @@ function planOf(size: number, who: number, instanceId: string): FormationPlan {
 }
 
 function emptyFolder(instanceId: string): Node {
-  const nothing = { heard: new Map(), underWay: new Map() };
+  const nothing = { responses: new Map(), underWay: new Map() };
   return { instanceId, standing: { kind: "new" }, open: null, copy: false, forgot: null, refused: null, ...nothing };
 }
 

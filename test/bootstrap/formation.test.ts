@@ -5,16 +5,16 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
+  admissionError,
   beginFormation,
   decide,
   type Formation,
-  type FormationOrder,
+  type FormationAction,
   type FormationPlan,
-  genesisAnswerOf,
-  heardFrom,
+  genesisResponseOf,
   lockedOn,
-  notAdmittedTo,
-  waitingText,
+  waitingMessage,
+  withResponse,
 } from "../../src/bootstrap/formation.ts";
 import { toNodeId } from "../../src/raft/types.ts";
 import {
@@ -78,9 +78,9 @@ function nextVisits({ world, left }: Visit, rules: Rules): readonly Visit[] {
       } else {
         const asked = play(world, { kind: "ask", who, whom }, rules);
         if (asked === world) continue;
-        const heard = play(asked, { kind: "deliver", who, whom }, rules);
+        const delivered = play(asked, { kind: "deliver", who, whom }, rules);
         // Nothing is under way any more; what was heard may be as old as one likes when it is acted on.
-        visits.push({ world: forgetUnderWay(heard), left });
+        visits.push({ world: forgetUnderWay(delivered), left });
       }
     }
   }
@@ -148,14 +148,14 @@ describe("random schedules", () => {
 });
 
 /** Stands in for `decide` where `when` says so. */
-const insteadOf = (when: (formation: Formation) => FormationOrder | undefined): Rules => ({
+const insteadOf = (when: (formation: Formation) => FormationAction | undefined): Rules => ({
   ...realRules,
   decide: (formation) => when(formation) ?? decide(formation),
 });
 
-const heardIn = ({ heard }: Formation) => [...heard.values()];
-const ownSet = ({ plan, heard }: Formation) => {
-  const others = [...heard].flatMap(([id, answer]) => (answer.kind === "new" ? [[id, answer.instanceId] as const] : []));
+const responsesIn = ({ responses }: Formation) => [...responses.values()];
+const ownSet = ({ plan, responses }: Formation) => {
+  const others = [...responses].flatMap(([id, answer]) => (answer.kind === "new" ? [[id, answer.instanceId] as const] : []));
   return Object.fromEntries([[plan.self, plan.instanceId] as const, ...others]);
 };
 
@@ -163,12 +163,12 @@ const plantedBugs: readonly { readonly name: string; readonly rules: Rules; read
   {
     name: "a majority of the first members is enough to begin",
     rules: insteadOf((formation) => {
-      const { plan, standing, heard } = formation;
+      const { plan, standing, responses } = formation;
       if (standing.kind === "new") {
         const set = ownSet(formation);
         return Object.keys(set).length > plan.members.length / 2 ? { kind: "lock", set } : undefined;
       }
-      const agrees = (id: string) => [...heard].some(([from, answer]) => from === id && answer.kind === "locked");
+      const agrees = (id: string) => [...responses].some(([from, answer]) => from === id && answer.kind === "locked");
       const all = Object.keys(standing.set).every((id) => id === plan.self || agrees(id));
       return all ? { kind: "open", set: standing.set } : undefined;
     }),
@@ -177,7 +177,7 @@ const plantedBugs: readonly { readonly name: string; readonly rules: Rules; read
   {
     name: "a lock is taken over that names another folder for this node",
     rules: insteadOf((formation) => {
-      const lock = heardIn(formation).find(({ kind }) => kind === "locked");
+      const lock = responsesIn(formation).find(({ kind }) => kind === "locked");
       return formation.standing.kind === "new" && lock?.kind === "locked" ? { kind: "lock", set: lock.set } : undefined;
     }),
     bounds: { size: 2, wipes: 1, restores: 0, crashes: 0 },
@@ -189,8 +189,10 @@ const plantedBugs: readonly { readonly name: string; readonly rules: Rules; read
   },
   {
     name: "a locked folder changes to the set that it hears of",
-    rules: insteadOf(({ plan, standing, heard }) => {
-      const other = [...heard.values()].find((answer) => answer.kind === "locked" && answer.set[plan.self] === plan.instanceId);
+    rules: insteadOf(({ plan, standing, responses }) => {
+      const other = [...responses.values()].find(
+        (answer) => answer.kind === "locked" && answer.set[plan.self] === plan.instanceId,
+      );
       if (standing.kind === "new" || other?.kind !== "locked") return undefined;
       return JSON.stringify(other.set) === JSON.stringify(standing.set) ? undefined : { kind: "lock", set: other.set };
     }),
@@ -202,15 +204,15 @@ const plantedBugs: readonly { readonly name: string; readonly rules: Rules; read
       ...realRules,
       genesisAnswerOf: (formation) => {
         const order = decide(formation);
-        return genesisAnswerOf(order.kind === "lock" ? lockedOn(formation, order.set) : formation);
+        return genesisResponseOf(order.kind === "lock" ? lockedOn(formation, order.set) : formation);
       },
     },
     bounds: { size: 2, wipes: 0, restores: 0, crashes: 1 },
   },
   {
     name: "a new folder believes an open cluster that it belongs to it",
-    rules: insteadOf(({ plan, standing, heard }) => {
-      const cluster = [...heard.values()].find((answer) => answer.kind === "established");
+    rules: insteadOf(({ plan, standing, responses }) => {
+      const cluster = [...responses.values()].find((answer) => answer.kind === "established");
       const known = cluster?.kind === "established" && cluster.first[plan.self] === plan.instanceId;
       return standing.kind === "new" && known ? { kind: "lock", set: cluster.first } : undefined;
     }),
@@ -218,8 +220,8 @@ const plantedBugs: readonly { readonly name: string; readonly rules: Rules; read
   },
   {
     name: "a locked node opens with a folder that came after the one it is locked on",
-    rules: insteadOf(({ plan, standing, heard }) => {
-      const allAnswer = plan.members.every(({ id }) => id === plan.self || heard.get(id) !== undefined);
+    rules: insteadOf(({ plan, standing, responses }) => {
+      const allAnswer = plan.members.every(({ id }) => id === plan.self || responses.get(id) !== undefined);
       return standing.kind === "locked" && allAnswer ? { kind: "open", set: standing.set } : undefined;
     }),
     bounds: { size: 2, wipes: 1, restores: 0, crashes: 0 },
@@ -243,32 +245,32 @@ describe("what a person reads", () => {
   const textOfOrder = (formation: Formation) => {
     const order = decide(formation);
     if (order.kind === "refuse") return order.message;
-    return order.kind === "wait" ? waitingText(formation, order.obstacles) : order.kind;
+    return order.kind === "wait" ? waitingMessage(formation, order.obstacles) : order.kind;
   };
 
   test("who was given another secret, without the advice to go on without it", () => {
-    const text = waitingText(begin, [{ id: n3, why: "otherSecret" }]);
+    const text = waitingMessage(begin, [{ id: n3, why: "otherSecret" }]);
     expect(text).toMatch(/^waiting for n3: .*n3 and n1 have different peer secrets.*KEYHOLD_PEER_SECRET/);
     expect(text).not.toContain("remove n3");
   });
 
   test("who is missing, and how to say that it will not come", () => {
-    const formation = heardFrom(begin, n2, { kind: "new", instanceId: "b", clusterName: "c", members });
+    const formation = withResponse(begin, n2, { kind: "new", instanceId: "b", clusterName: "c", members });
     expect(textOfOrder(formation)).toContain(
       "waiting for n3, because a new cluster needs all of its initial members to form. Start n3, or remove n3 from " +
         "--initial-cluster on every node and add it later with keyhold member add",
     );
-    expect(textOfOrder(heardFrom(formation, n3, { ...locked, instanceId: "c", set: { n1: "a", n2: "b", n3: "c" } }))).toBe(
+    expect(textOfOrder(withResponse(formation, n3, { ...locked, instanceId: "c", set: { n1: "a", n2: "b", n3: "c" } }))).toBe(
       "lock",
     );
     const lockedFormation = lockedOn(formation, { n1: "a", n2: "b", n3: "c" });
     expect(textOfOrder(lockedFormation)).toContain("Start n3 with its original data directory");
-    const replaced = heardFrom(lockedFormation, n3, { kind: "new", instanceId: "d", clusterName: "c", members });
+    const replaced = withResponse(lockedFormation, n3, { kind: "new", instanceId: "d", clusterName: "c", members });
     expect(textOfOrder(replaced)).toContain("n3 changed its data directory");
   });
 
   test("that two nodes were told to begin different clusters, with both", () => {
-    const other = heardFrom(begin, n2, { kind: "new", instanceId: "b", clusterName: "d", members: members.slice(0, 2) });
+    const other = withResponse(begin, n2, { kind: "new", instanceId: "b", clusterName: "d", members: members.slice(0, 2) });
     const message = textOfOrder(other);
     expect(message).toContain('This node: "c" of n1=http://n1:7101|http://n1:7001,n2=http://n2:7101|http://n2:7001,n3=');
     expect(message).toContain('n2: "d" of n1=http://n1:7101|http://n1:7001,n2=http://n2:7101|http://n2:7001. Give');
@@ -276,9 +278,9 @@ describe("what a person reads", () => {
 
   test("that a folder came too late into a cluster that never served, once nobody can say otherwise", () => {
     const set = { n1: "before", n2: "b", n3: "c" };
-    const one = heardFrom(begin, n2, { ...locked, instanceId: "b", set });
+    const one = withResponse(begin, n2, { ...locked, instanceId: "b", set });
     expect(decide(one).kind).toBe("wait");
-    expect(textOfOrder(heardFrom(one, n3, { ...locked, instanceId: "c", set }))).toContain(
+    expect(textOfOrder(withResponse(one, n3, { ...locked, instanceId: "c", set }))).toContain(
       "delete the data directories of n2, n3",
     );
   });
@@ -287,7 +289,7 @@ describe("what a person reads", () => {
     const membership = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
     const cluster = { kind: "established", clusterId: "x", membership, removed: [] } as const;
     const told = (first: Record<string, string>, instances = first, removed: readonly string[] = []) =>
-      textOfOrder(heardFrom(begin, n2, { ...cluster, first, instances, removed }));
+      textOfOrder(withResponse(begin, n2, { ...cluster, first, instances, removed }));
     expect(told({ n1: "before", n2: "b" })).toContain("n1 is registered with a different data directory");
     expect(told({ n2: "b" }, { n1: "before" })).toContain("n1 is registered with a different data directory");
     expect(told({ n2: "b" })).toContain("the cluster was formed without n1");
@@ -313,8 +315,8 @@ test("a node that is called what every plain object has is judged by what was sa
     instances: { n2: "b" },
     removed: [],
   };
-  expect(notAdmittedTo(begun, self, "a")).toBeUndefined();
-  expect(notAdmittedTo({ ...begun, instances: { constructor: "other" } }, self, "a")).toContain("a different data directory");
-  const told = decide(heardFrom(beginFormation(plan, { kind: "new" }), toNodeId("n2"), begun));
+  expect(admissionError(begun, self, "a")).toBeUndefined();
+  expect(admissionError({ ...begun, instances: { constructor: "other" } }, self, "a")).toContain("a different data directory");
+  const told = decide(withResponse(beginFormation(plan, { kind: "new" }), toNodeId("n2"), begun));
   expect(told).toMatchObject({ kind: "refuse", message: expect.stringContaining("formed without constructor") });
 });

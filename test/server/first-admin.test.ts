@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { callerSinceVersion } from "../../src/machine/versions.ts";
-import { adminTokenFile, makeFirstAdmin } from "../../src/server/first-admin.ts";
+import { adminTokenFile, createFirstAdmin } from "../../src/server/first-admin.ts";
 import type { KeyholdService } from "../../src/service/service.ts";
 import { until } from "../api/harness.ts";
 import { type RealNode, startRealNode } from "../api/real-node.ts";
@@ -29,7 +29,7 @@ const timeoutMs = 10_000;
 function make(dataDir: string, nodeId: string, service: Pick<KeyholdService, "read" | "execute" | "identify"> = real.node) {
   const logged: object[] = [];
   const logger = { info: (fields: object) => void logged.push(fields) };
-  return makeFirstAdmin({ service, nodeId, dataDir, logger, signal: new AbortController().signal }).then(() => logged);
+  return createFirstAdmin({ service, nodeId, dataDir, logger, signal: new AbortController().signal }).then(() => logged);
 }
 
 test("the token is in a file of its owner alone before it is proposed, and the next start finishes what a crash interrupted", async () => {

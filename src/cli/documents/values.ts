@@ -2,7 +2,7 @@
  * Turns an argument or the content of a file into one value with its content type.
  */
 import { extname } from "node:path";
-import { holdsExactNumber, jsonAsWritten } from "../../base/exact-json.ts";
+import { containsExactNumber, jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Typed } from "../../formats/reading.ts";
 import { decodeText, utf8Of } from "../../formats/text.ts";
@@ -93,7 +93,7 @@ function parsed(text: string): unknown {
 
 /** In a batch or a transaction, a 0.1 node rewrites a JSON number such as 1.10 as 1.1. It leaves JSON that is sent as bytes alone. */
 export function forSending({ value, contentType }: Typed): Typed {
-  if (!holdsExactNumber(value)) return contentType === undefined ? { value } : { value, contentType };
+  if (!containsExactNumber(value)) return contentType === undefined ? { value } : { value, contentType };
   return { value: Buffer.from(jsonAsWritten.stringify(value)), contentType: contentType ?? "application/json" };
 }
 

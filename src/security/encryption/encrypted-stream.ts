@@ -6,7 +6,7 @@
 import { encryptionBytes, type Keyring, keyringOf, newKey } from "./keyring.ts";
 
 /** The bytes that an encrypted stream begins with. */
-export const streamMark = Buffer.from("keyhold encrypted 1\n");
+export const streamMagic = Buffer.from("keyhold encrypted 1\n");
 const lengthBytes = 4;
 const contentBytesMax = 1024 * 1024;
 
@@ -25,7 +25,7 @@ export async function* encryptStream(pieces: AsyncIterable<Uint8Array>, masterKe
     length.writeUInt32BE(plain.byteLength + encryptionBytes);
     return Buffer.concat([length, keys.encrypt(plain, placeOf(number++))]);
   };
-  yield Buffer.concat([streamMark, framed(masterKeys, dataKey)]);
+  yield Buffer.concat([streamMagic, framed(masterKeys, dataKey)]);
   for await (const piece of pieces) {
     for (let from = 0; from < piece.byteLength; from += contentBytesMax)
       yield framed(dataKeys, piece.subarray(from, from + contentBytesMax));
@@ -62,9 +62,9 @@ async function* recordsIn(pieces: AsyncIterable<Uint8Array>): AsyncIterable<read
   for await (const piece of pieces) {
     rest = Buffer.concat([rest, piece]);
     if (!isMarked) {
-      if (rest.byteLength < streamMark.byteLength) continue;
-      if (!streamMark.equals(rest.subarray(0, streamMark.byteLength))) throw new UndecryptableStream("is not encrypted");
-      [rest, isMarked] = [rest.subarray(streamMark.byteLength), true];
+      if (rest.byteLength < streamMagic.byteLength) continue;
+      if (!streamMagic.equals(rest.subarray(0, streamMagic.byteLength))) throw new UndecryptableStream("is not encrypted");
+      [rest, isMarked] = [rest.subarray(streamMagic.byteLength), true];
     }
     const records: Buffer[] = [];
     while (rest.byteLength >= lengthBytes) {

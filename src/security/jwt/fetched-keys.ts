@@ -17,7 +17,7 @@ export type FetchOptions = { readonly url: string; readonly nowMs: () => number;
 /** The keys at one URL, from `open` to `close`. */
 export class FetchedKeys implements KeySource {
   readonly #options: FetchOptions;
-  readonly #timer = setInterval(() => void this.look(), periodMs).unref();
+  readonly #timer = setInterval(() => void this.reload(), periodMs).unref();
   #taken: { readonly text: string; readonly keys: KeySet } | undefined;
   #fetching: Promise<void> | undefined;
   #fetchedAtMs = Number.NEGATIVE_INFINITY;
@@ -29,7 +29,7 @@ export class FetchedKeys implements KeySource {
   /** Begins the first fetch and does not wait for it: a node starts while its provider is down. */
   static open(options: FetchOptions): FetchedKeys {
     const keys = new FetchedKeys(options);
-    void keys.look();
+    void keys.reload();
     return keys;
   }
 
@@ -38,11 +38,11 @@ export class FetchedKeys implements KeySource {
   }
 
   async refresh(): Promise<void> {
-    await (this.#options.nowMs() - this.#fetchedAtMs < pauseMsMin ? this.#fetching : this.look());
+    await (this.#options.nowMs() - this.#fetchedAtMs < pauseMsMin ? this.#fetching : this.reload());
   }
 
   /** Fetches now. Settles when that has ended; never rejects. */
-  look(): Promise<void> {
+  reload(): Promise<void> {
     this.#fetching ??= fetchText(this.#options.url).then((text) => {
       this.#fetching = undefined;
       this.#fetchedAtMs = this.#options.nowMs();

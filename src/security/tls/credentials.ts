@@ -6,9 +6,9 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { messageOf } from "../../base/error-message.ts";
 import { err, ok, type Result } from "../../base/result.ts";
+import type { WatchedFiles } from "../watched-files.ts";
 import { nodeIn, urisIn } from "./certificate-names.ts";
 import { trialHandshake } from "./trial-handshake.ts";
-import type { WatchedFiles } from "./watched-files.ts";
 
 /** The contents of the files, in PEM. */
 export type CredentialTexts = {
@@ -74,7 +74,8 @@ export async function checkCredentials(given: CredentialTexts, nodeId?: string):
     return err(`certificate and key cannot be used: ${messageOf(error)}`);
   }
   const credentials = { ...texts, ...validityOf(own, [...found.value, ...authorities.value]) };
-  if (code === undefined || (timeErrors.has(code) && timeFault(credentials, Date.now()) !== undefined)) return ok(credentials);
+  if (code === undefined || (timeErrors.has(code) && validityError(credentials, Date.now()) !== undefined))
+    return ok(credentials);
   const explanation = explanations[code] ?? "run `openssl verify` on it for details";
   return err(`a TLS handshake rejects the certificate (${code}): ${explanation}`);
 }
@@ -91,7 +92,7 @@ async function serverHandshake(texts: CredentialTexts): Promise<string | undefin
 }
 
 /** Why others refuse the credentials at this moment; undefined when they do not. */
-export function timeFault({ startsAtMs, endsAtMs }: Validity, nowMs: number): string | undefined {
+export function validityError({ startsAtMs, endsAtMs }: Validity, nowMs: number): string | undefined {
   if (endsAtMs <= nowMs) return `the certificate or one of its issuers expired on ${new Date(endsAtMs).toISOString()}`;
   return startsAtMs > nowMs
     ? `the certificate or one of its issuers is not valid before ${new Date(startsAtMs).toISOString()}`
@@ -108,7 +109,7 @@ function validityOf(own: X509Certificate, known: readonly X509Certificate[]): Va
   if (isIssuer(own)) return { startsAtMs, endsAtMs };
   const others = known.filter((other) => other.subject !== own.subject || !other.publicKey.equals(own.publicKey));
   const chains = others.filter(isIssuer).map((issuer) => validityOf(issuer, others));
-  const current = chains.filter((chain) => timeFault(chain, Date.now()) === undefined);
+  const current = chains.filter((chain) => validityError(chain, Date.now()) === undefined);
   const [best] = (current.length > 0 ? current : chains).toSorted((a, b) => b.endsAtMs - a.endsAtMs);
   if (best === undefined) return { startsAtMs, endsAtMs };
   return { startsAtMs: Math.max(startsAtMs, best.startsAtMs), endsAtMs: Math.min(endsAtMs, best.endsAtMs) };

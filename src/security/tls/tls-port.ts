@@ -11,8 +11,8 @@ import type { UnprovenConnections } from "../../intake/unproven-connections.ts";
 import { urisIn } from "./certificate-names.ts";
 import type { Credentials, ReplaceableCredentials } from "./credentials.ts";
 import { HandshakeTurns } from "./handshake-turns.ts";
-import { readOpening } from "./opening.ts";
-import { noteCaller } from "./verified-callers.ts";
+import { detectProtocol } from "./protocol-detection.ts";
+import { recordCaller } from "./verified-callers.ts";
 
 /** Whom a port lets in, and how it answers the others. */
 export type TlsPortOptions = {
@@ -38,7 +38,7 @@ export type TlsPortOptions = {
  * To be called when all listeners for connections of `server` are there, and before it listens: they are given the connections that come in, as
  * if these had just arrived. Certificates that are replaced count for new connections.
  */
-export function putTlsBefore(server: Server, options: TlsPortOptions): void {
+export function terminateTls(server: Server, options: TlsPortOptions): void {
   const { waiting } = options;
   const inner = server.listeners("connection");
   server.removeAllListeners("connection");
@@ -60,7 +60,7 @@ export function putTlsBefore(server: Server, options: TlsPortOptions): void {
       options.onWrongCertificate(socket, judged);
       return;
     }
-    noteCaller(socket, judged);
+    recordCaller(socket, judged);
     enter(socket);
   });
   handshakes.on("tlsClientError", (error, socket) => {
@@ -86,7 +86,7 @@ export function putTlsBefore(server: Server, options: TlsPortOptions): void {
     arriving.set(remote, arrived);
     socket.once("close", arrived);
     socket.on("error", ignore);
-    readOpening(socket, (spoken, giveBack) => {
+    detectProtocol(socket, (spoken, giveBack) => {
       if (spoken.kind === "neither") {
         options.onFailed(address, spoken.why);
         socket.destroy();

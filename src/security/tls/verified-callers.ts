@@ -8,7 +8,7 @@ import { clientIn, nodeIn } from "./certificate-names.ts";
 const callers = new WeakMap<object, readonly string[]>();
 
 /** Notes a caller whose certificate was verified. */
-export function noteCaller(connection: object, uris: readonly string[]): void {
+export function recordCaller(connection: object, uris: readonly string[]): void {
   callers.set(connection, uris);
 }
 

@@ -123,7 +123,7 @@ test("keys at a URL are fetched when a token needs them, not too often, and outl
   expect([await verifier.verify(next.tokenOf()), asked]).toEqual([ann, 3]);
   for (const text of ["<html>", " ".repeat(300_000)]) {
     answer = { status: 200, text };
-    await keys.look();
+    await keys.reload();
   }
   expect(await verifier.verify(next.tokenOf())).toEqual(ann);
   expect(failures).toEqual([

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 import { createAuthority, type Issued, issue } from "../../../src/security/ca/issuer.ts";
 import { nodeIn, urisIn } from "../../../src/security/tls/certificate-names.ts";
-import { checkCredentials, timeFault } from "../../../src/security/tls/credentials.ts";
+import { checkCredentials, validityError } from "../../../src/security/tls/credentials.ts";
 
 const dayMs = 86_400_000;
 const nowMs = Date.now();
@@ -106,6 +106,6 @@ for (const { name, fromDays, untilDays, says } of [
     const issued = await ofNode("n1", { fromMs: nowMs + fromDays * dayMs, untilMs: nowMs + untilDays * dayMs });
     const checked = await checkCredentials({ ...issued, ca: lab.cert }, "n1");
     if (!checked.ok) throw new Error(checked.error);
-    expect(/expired on|is not valid before/.exec(timeFault(checked.value, nowMs) ?? "")?.[0]).toBe(says);
+    expect(/expired on|is not valid before/.exec(validityError(checked.value, nowMs) ?? "")?.[0]).toBe(says);
   });
 }

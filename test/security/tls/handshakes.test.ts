@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { at } from "../../../src/base/at.ts";
 import { HandshakeTurns } from "../../../src/security/tls/handshake-turns.ts";
-import { spokenIn } from "../../../src/security/tls/opening.ts";
+import { protocolOf } from "../../../src/security/tls/protocol-detection.ts";
 import { clientHello } from "./lab.ts";
 
 const limits = { turnMsMax: 4, underWayMax: 8, contendedMs: 500 };
@@ -118,8 +118,8 @@ describe("handshakes", () => {
 describe("a connection", () => {
   test("speaks TLS once its first record is whole", async () => {
     const hello = await clientHello();
-    expect(spokenIn(hello)).toEqual({ kind: "tls" });
-    for (const length of [1, 5, 6, hello.length - 1]) expect(spokenIn(hello.subarray(0, length))).toBeUndefined();
+    expect(protocolOf(hello)).toEqual({ kind: "tls" });
+    for (const length of [1, 5, 6, hello.length - 1]) expect(protocolOf(hello.subarray(0, length))).toBeUndefined();
   });
 
   for (const { name, begin } of [
@@ -128,7 +128,7 @@ describe("a connection", () => {
     { name: "a record of data", begin: [0x17, 3, 3, 0, 1, 0] },
   ]) {
     test(`that begins with ${name} is refused`, () => {
-      expect(spokenIn(Buffer.from(begin))).toMatchObject({ kind: "neither" });
+      expect(protocolOf(Buffer.from(begin))).toMatchObject({ kind: "neither" });
     });
   }
 });

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import * as keyhold from "../../../src/security/ca/issuer.ts";
-import { checkCredentials, timeFault } from "../../../src/security/tls/credentials.ts";
+import { checkCredentials, validityError } from "../../../src/security/tls/credentials.ts";
 
 const hasOpenssl = process.env["CI"] === "true" || spawnSync("openssl", ["version"]).status === 0;
 const directory = mkdtempSync(join(tmpdir(), "keyhold-pki-"));
@@ -35,7 +35,7 @@ function sign(name: string, issuer: string, extensions: string, days: number): s
 
 async function verdict(texts: Parameters<typeof checkCredentials>[0], nodeId?: string): Promise<string> {
   const checked = await checkCredentials(texts, nodeId);
-  return checked.ok ? (timeFault(checked.value, Date.now()) ?? "accepted") : checked.error;
+  return checked.ok ? (validityError(checked.value, Date.now()) ?? "accepted") : checked.error;
 }
 
 describe.skipIf(!hasOpenssl)("with openssl", () => {

@@ -5,7 +5,7 @@
 
 import { err, ok } from "../../../src/base/result.ts";
 import { type Established, establish } from "../../../src/bootstrap/establish.ts";
-import { NotAdmitted } from "../../../src/bootstrap/form.ts";
+import { NotAdmitted } from "../../../src/bootstrap/form-cluster.ts";
 import type { BootstrapConfig, BootstrapPorts } from "../../../src/bootstrap/ports.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { FirstMember, GenesisAnswer } from "../../../src/transport/genesis.ts";
@@ -130,7 +130,7 @@ export class Starting {
           end.addEventListener("abort", goOn);
           this.#later(clock.realMs(delayMs), goOn);
         }),
-      ask: (peerUrl) =>
+      queryPeer: (peerUrl) =>
         new Promise((resolve) => {
           const to = addresses.get(peerUrl);
           if (to === undefined) throw new Error(`nobody has the address ${peerUrl}`);
@@ -138,7 +138,7 @@ export class Starting {
             this.#later(0, () => resolve(answer === null ? err({ kind: "unreachable", detail: "no answer" }) : ok(answer))),
           );
         }),
-      answerOthers: (answer, { onCaller }) => {
+      serveFormation: (answer, { onCaller }) => {
         this.#onCaller = onCaller;
         this.#answer = answer;
         return Promise.resolve(() => {

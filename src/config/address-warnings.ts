@@ -13,7 +13,7 @@ type Settings = Pick<Config, "nodeId" | "initialCluster" | "members" | "peerHost
  * Advice for the operator: what differs, and what to do. Undefined when the addresses may fit. `known` is the node's
  * address in the membership. A wildcard or a host name may lead here from anywhere, so only what is certain or likely is reported.
  */
-export function addressAdvice(settings: Settings, known: MemberAddress): string | undefined {
+export function addressMismatch(settings: Settings, known: MemberAddress): string | undefined {
   const { nodeId, initialCluster, members } = settings;
   const named = initialCluster === "" ? undefined : members.find(({ id }) => id === nodeId);
   const differs = named === undefined ? listensElsewhere(settings, known) : namedElsewhere(named, known);
@@ -80,7 +80,7 @@ function originOf(url: string): string {
  * Advice on settings with which other nodes may not reach this one, before it is started; undefined when there is none. Not an error: a
  * proxy beside the node may forward calls.
  */
-export function reachAdvice(settings: Settings & Pick<Config, "joinUrls">): string | undefined {
+export function reachabilityWarning(settings: Settings & Pick<Config, "joinUrls">): string | undefined {
   const { nodeId, members, joinUrls, peerHost, peerPort, apiHost, apiPort } = settings;
   const named = members.length > 1 ? members.find(({ id }) => id === nodeId) : undefined;
   for (const [what, variable, host, port, url] of [
@@ -104,21 +104,21 @@ export function reachAdvice(settings: Settings & Pick<Config, "joinUrls">): stri
 }
 
 /** As `addressAdvice`, with the node's address in a membership; undefined when it is the only member. */
-export function adviceFor(settings: Settings, { addresses }: Pick<Membership, "addresses">): string | undefined {
+export function membershipWarning(settings: Settings, { addresses }: Pick<Membership, "addresses">): string | undefined {
   const known = own(addresses, settings.nodeId);
   // Nobody calls the only member.
-  return known !== undefined && Object.keys(addresses).length > 1 ? addressAdvice(settings, known) : undefined;
+  return known !== undefined && Object.keys(addresses).length > 1 ? addressMismatch(settings, known) : undefined;
 }
 
 /** Returns a check of the membership's addresses that calls `warn` once for each new problem. */
-export function addressWatch(
+export function addressChecker(
   settings: Settings & Pick<Config, "peerCertFile">,
   warn: (message: string) => void,
 ): (membership: Pick<Membership, "addresses">) => void {
   let last: readonly (string | undefined)[] = [];
   return ({ addresses }) => {
     const peerUrls = Object.values(addresses).map(({ peerUrl }) => peerUrl);
-    const current = [adviceFor(settings, { addresses }), plaintextWarning(settings, peerUrls)];
+    const current = [membershipWarning(settings, { addresses }), plaintextWarning(settings, peerUrls)];
     for (const message of current) if (message !== undefined && !last.includes(message)) warn(message);
     last = current;
   };

@@ -5,7 +5,7 @@
 import type { Socket } from "node:net";
 
 /** What a caller speaks; `neither` with the reason. */
-export type Spoken = { readonly kind: "tls" | "http" } | { readonly kind: "neither"; readonly why: string };
+export type Protocol = { readonly kind: "tls" | "http" } | { readonly kind: "neither"; readonly why: string };
 
 /** The type of a record of the handshake, the first byte of TLS; and that of the message in it that a client begins with. */
 const handshakeRecord = 0x16;
@@ -16,7 +16,7 @@ const recordHeadBytes = 5;
 const recordBytesMax = 16 * 1024;
 
 /** What is spoken by a caller that began with `begin`; undefined while more of it is needed. */
-export function spokenIn(begin: Buffer): Spoken | undefined {
+export function protocolOf(begin: Buffer): Protocol | undefined {
   if (begin[0] !== handshakeRecord) {
     return isHttp(begin) ? { kind: "http" } : { kind: "neither", why: "neither TLS nor HTTP" };
   }
@@ -37,7 +37,7 @@ function isHttp(begin: Buffer): boolean {
  * Reads `socket` and calls `onSpoken` once. `giveBack`, to be called when somebody else is to read it, returns what was read. Until then a caller that
  * leaves, or sends more than a client may before it is answered, is disconnected: also while it waits for its turn.
  */
-export function readOpening(socket: Socket, onSpoken: (spoken: Spoken, giveBack: () => Buffer) => void): void {
+export function detectProtocol(socket: Socket, onSpoken: (spoken: Protocol, giveBack: () => Buffer) => void): void {
   let begin: Buffer = Buffer.alloc(0);
   let isTold = false;
   const read = () => {
@@ -47,7 +47,7 @@ export function readOpening(socket: Socket, onSpoken: (spoken: Spoken, giveBack:
       return;
     }
     begin = begin.length === 0 ? more : Buffer.concat([begin, more]);
-    const spoken = isTold ? undefined : spokenIn(begin);
+    const spoken = isTold ? undefined : protocolOf(begin);
     if (spoken === undefined) return;
     isTold = true;
     onSpoken(spoken, () => {

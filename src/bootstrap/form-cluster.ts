@@ -13,12 +13,12 @@ import {
   decide,
   type Formation,
   type FormationPlan,
-  genesisAnswerOf,
-  heardFrom,
+  genesisResponseOf,
   lockedOn,
-  missed,
   type Obstacle,
-  waitingText,
+  waitingMessage,
+  withoutResponse,
+  withResponse,
 } from "./formation.ts";
 import type { BootstrapConfig, BootstrapOptions, BootstrapPorts } from "./ports.ts";
 
@@ -65,7 +65,7 @@ export async function formCluster(
   const closePort =
     others.length === 0
       ? undefined
-      : await ports.answerOthers(() => genesisAnswerOf(formation), { instanceId, onCaller: (caller) => onCaller(caller) });
+      : await ports.serveFormation(() => genesisResponseOf(formation), { instanceId, onCaller: (caller) => onCaller(caller) });
   const ended = new AbortController();
   const end = ended.signal;
   const failures = new Map<NodeId, GenesisFailure>();
@@ -110,11 +110,11 @@ export async function formCluster(
       for (const { id, peerUrl } of others) {
         const peer = toNodeId(id);
         const ask = async () => {
-          const answer = await ports.ask(peerUrl, peer);
+          const answer = await ports.queryPeer(peerUrl, peer);
           if (end.aborted) return;
           if (answer.ok) failures.delete(peer);
           else failures.set(peer, answer.error);
-          formation = answer.ok ? heardFrom(formation, peer, answer.value) : missed(formation, peer);
+          formation = answer.ok ? withResponse(formation, peer, answer.value) : withoutResponse(formation, peer);
           stepOrFail();
         };
         askAgainAndAgain(ask, { ports, end }).catch(reject);
@@ -125,10 +125,10 @@ export async function formCluster(
         const { standing } = formation;
         if (standing.kind !== "locked" || clusterId !== clusterIdOf(config.clusterName, standing.set) || asking.has(id)) return;
         asking.add(id);
-        ports.ask(peerUrl, id).then((answer) => {
+        ports.queryPeer(peerUrl, id).then((answer) => {
           asking.delete(id);
           if (end.aborted || !answer.ok || answer.value.kind !== "established") return;
-          formation = heardFrom(formation, id, answer.value);
+          formation = withResponse(formation, id, answer.value);
           stepOrFail();
         }, reject);
       };
@@ -140,7 +140,7 @@ export async function formCluster(
             return failures.get(obstacle.id)?.kind === "unauthorized" ? { ...obstacle, why: "otherSecret" } : obstacle;
           });
           const lastErrors = [...failures].map(([id, { detail }]) => `${id}: ${detail}`).join("; ");
-          const cause = waitingText(formation, obstacles);
+          const cause = waitingMessage(formation, obstacles);
           log.warn(lastErrors === "" ? {} : { lastErrors }, cause);
           options.onWaiting?.(cause);
         },

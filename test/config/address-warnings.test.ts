@@ -3,7 +3,7 @@
  * nothing.
  */
 import { expect, test } from "vitest";
-import { addressAdvice, addressWatch, isUnreachable, reachAdvice } from "../../src/config/address-advice.ts";
+import { addressChecker, addressMismatch, isUnreachable, reachabilityWarning } from "../../src/config/address-warnings.ts";
 
 const member = (port: number) => ({ id: "n1", peerUrl: `http://10.0.0.1:${port}`, apiUrl: "http://10.0.0.1:7001" });
 const settings = {
@@ -13,23 +13,23 @@ const settings = {
 
 test("other addresses in the settings than in the membership are said with the way out", () => {
   const named = { ...settings, initialCluster: "given", members: [member(7101)] };
-  expect(addressAdvice(named, member(7101))).toBe(undefined);
-  expect(addressAdvice(named, member(8101))).toMatch(
+  expect(addressMismatch(named, member(7101))).toBe(undefined);
+  expect(addressMismatch(named, member(8101))).toMatch(
     /knows n1 at the peer address http:\/\/10.0.0.1:8101, but initialCluster names .*:7101: .*member replace/,
   );
   // A port that is forwarded: what the settings name is what counts.
-  expect(addressAdvice({ ...named, peerPort: 9, peerHost: "0.0.0.0" }, member(7101))).toBe(undefined);
+  expect(addressMismatch({ ...named, peerPort: 9, peerHost: "0.0.0.0" }, member(7101))).toBe(undefined);
 });
 
 test("a node that joined is compared by where it listens", () => {
-  expect(addressAdvice(settings, member(7101))).toBe(undefined);
-  expect(addressAdvice({ ...settings, peerPort: 7102 }, member(7101))).toContain("it listens on 10.0.0.1, port 7102");
+  expect(addressMismatch(settings, member(7101))).toBe(undefined);
+  expect(addressMismatch({ ...settings, peerPort: 7102 }, member(7101))).toContain("it listens on 10.0.0.1, port 7102");
 });
 
 test("each address is said with what does not work without it", () => {
   const noLeader = "may never find a leader";
-  expect(addressAdvice({ ...settings, peerPort: 7102 }, member(7101))).toContain(noLeader);
-  const api = addressAdvice({ ...settings, apiPort: 7009 }, member(7101));
+  expect(addressMismatch({ ...settings, peerPort: 7102 }, member(7101))).toContain(noLeader);
+  const api = addressMismatch({ ...settings, apiPort: 7009 }, member(7101));
   expect(api).toContain("at the API address http://10.0.0.1:7001, but it listens on 10.0.0.1, port 7009: other nodes cannot");
   expect(api).not.toContain(noLeader);
 });
@@ -66,7 +66,7 @@ for (const [name, changed, advice] of [
   ["loopback, to join loopback", { peerHost: "127.0.0.1", apiHost: "::1", joinUrls: ["http://[::1]:7101"] }, undefined],
 ] as const) {
   test(`settings by which a node listens on ${name} ${advice === undefined ? "are well" : "get a warning"}`, () => {
-    const text = reachAdvice({ ...settings, joinUrls: [], ...changed });
+    const text = reachabilityWarning({ ...settings, joinUrls: [], ...changed });
     if (advice === undefined) expect(text).toBe(undefined);
     else expect(text).toMatch(advice);
   });
@@ -74,7 +74,7 @@ for (const [name, changed, advice] of [
 
 test("it is said once, and not by the only member", () => {
   const warnings: string[] = [];
-  const check = addressWatch({ ...settings, peerCertFile: "" }, (advice) => warnings.push(advice));
+  const check = addressChecker({ ...settings, peerCertFile: "" }, (advice) => warnings.push(advice));
   check({ addresses: { n1: member(9) } });
   expect(warnings).toEqual([]);
   const both = { addresses: { n1: member(9), n2: member(7102) } };
@@ -85,7 +85,7 @@ test("it is said once, and not by the only member", () => {
 
 test("a node with a peer certificate warns once about stored http:// members, until they are replaced", () => {
   const warnings: string[] = [];
-  const check = addressWatch({ ...settings, peerCertFile: "n1.crt" }, (warning) => warnings.push(warning));
+  const check = addressChecker({ ...settings, peerCertFile: "n1.crt" }, (warning) => warnings.push(warning));
   const secure = (port: number) => ({ ...member(port), peerUrl: `https://10.0.0.1:${port}` });
   check({ addresses: { n1: secure(7101), n2: member(7102) } });
   check({ addresses: { n1: secure(7101), n2: member(7102) } });

@@ -5,7 +5,7 @@
 import { unreachable } from "../base/assert.ts";
 import { Repeats } from "../intake/repeats.ts";
 import type { ProtocolError } from "../replica/driver-options.ts";
-import type { NodeLogger } from "./start-node.ts";
+import type { NodeLogger } from "./host.ts";
 
 /** Milliseconds in which the same refusal of the same sender is logged once; all are counted. */
 const quietMs = 10_000;
@@ -13,15 +13,15 @@ const quietMs = 10_000;
 const keysMax = 256;
 
 /** Logs and counts what the core refuses. */
-export type ProtocolFaults = {
+export type ProtocolErrorLog = {
   /** Logs and counts `fault`; `nowMs` is of any clock that never falls. */
-  readonly note: (fault: ProtocolError, nowMs: number) => void;
+  readonly record: (fault: ProtocolError, nowMs: number) => void;
   /** Messages refused since the start. */
-  readonly refusedCount: () => number;
+  readonly rejectedCount: () => number;
 };
 
 /** `retire` is called when this node's log is not of the cluster's history. */
-export function protocolFaults(to: { readonly logger: NodeLogger; readonly retire: () => void }): ProtocolFaults {
+export function protocolErrorLog(to: { readonly logger: NodeLogger; readonly retire: () => void }): ProtocolErrorLog {
   const repeats = new Repeats({ quietMs, keysMax });
   let refused = 0;
   const messageRefused = (fields: object, suppressed: number | undefined) => {
@@ -29,8 +29,8 @@ export function protocolFaults(to: { readonly logger: NodeLogger; readonly retir
     if (suppressed !== undefined) to.logger.warn({ ...fields, suppressed }, "rejected an invalid Raft message from a peer");
   };
   return {
-    refusedCount: () => refused,
-    note: ({ kind, ...fields }, nowMs) => {
+    rejectedCount: () => refused,
+    record: ({ kind, ...fields }, nowMs) => {
       switch (kind) {
         case "messageRefused":
           messageRefused(fields, repeats.note(JSON.stringify(fields), nowMs));

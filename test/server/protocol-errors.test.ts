@@ -3,7 +3,7 @@
  */
 import { expect, test } from "vitest";
 import { toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { foreignHistoryAdvice, protocolFaults } from "../../src/server/protocol-faults.ts";
+import { foreignHistoryAdvice, protocolErrorLog } from "../../src/server/protocol-errors.ts";
 
 function faults() {
   const told: string[] = [];
@@ -11,7 +11,7 @@ function faults() {
     void told.push(`${level} ${message} ${JSON.stringify(fields)}`);
   const logger = { debug: say("debug"), info: say("info"), warn: say("warn"), error: say("error") };
   let retired = 0;
-  const made = protocolFaults({
+  const made = protocolErrorLog({
     logger,
     retire: () => {
       retired += 1;
@@ -24,7 +24,7 @@ const refused = (from: string) =>
   ({ kind: "messageRefused", from: toNodeId(from), messageKind: "heartbeat", reason: "secondLeader" }) as const;
 
 test("a sender that repeats itself is logged once in ten seconds, and counted each time", () => {
-  const { note, refusedCount, told } = faults();
+  const { record: note, rejectedCount: refusedCount, told } = faults();
   for (const atMs of [0, 1, 9999, 10_000]) note(refused("n2"), atMs);
   note(refused("n3"), 10_001);
   expect(refusedCount()).toBe(5);
@@ -36,7 +36,7 @@ test("a sender that repeats itself is logged once in ten seconds, and counted ea
 });
 
 test("a log of another history ends the node, and says what to do", () => {
-  const { note, told, retired } = faults();
+  const { record: note, told, retired } = faults();
   note({ kind: "logConflict", index: toLogIndex(7), ownTerm: toTerm(2), leaderTerm: toTerm(3), leaderId: toNodeId("n2") }, 0);
   expect(retired()).toBe(1);
   expect(told).toEqual([
@@ -46,7 +46,7 @@ test("a log of another history ends the node, and says what to do", () => {
 });
 
 test("a ceiling is logged once in a while, and ends nothing", () => {
-  const { note, told, retired } = faults();
+  const { record: note, told, retired } = faults();
   for (const atMs of [0, 500]) note({ kind: "ceilingReached", term: toTerm(2 ** 48), lastIndex: toLogIndex(3) }, atMs);
   expect([told.length, retired()]).toEqual([1, 0]);
 });

@@ -4,8 +4,8 @@
  */
 
 import { readFile } from "node:fs/promises";
-import { messageOf } from "../../base/error-message.ts";
-import { err, type Result } from "../../base/result.ts";
+import { messageOf } from "../base/error-message.ts";
+import { err, type Result } from "../base/result.ts";
 
 /** Which files, and what they mean. */
 export type WatchedOptions<Value> = {
@@ -13,11 +13,11 @@ export type WatchedOptions<Value> = {
   /** The meaning of their contents, in the order of `paths`, or a sentence about what is wrong. */
   readonly parse: (texts: readonly string[]) => Result<Value, string> | Promise<Result<Value, string>>;
   /** Why a value may not take the place of the one that is in use; undefined when it may. */
-  readonly refuse?: (value: Value) => string | undefined;
+  readonly validate?: (value: Value) => string | undefined;
   /** New contents are in use. */
   readonly onReplaced: (value: Value) => void;
   /** New contents are wrong; the old value stays in use. Called once for the same contents. */
-  readonly onRefused: (why: string) => void;
+  readonly onRejected: (why: string) => void;
 };
 
 /** Milliseconds between two looks: certificates are replaced days before they end. */
@@ -63,7 +63,7 @@ export class WatchedFiles<Value> {
   }
 
   /** Looks at the files now. Settles when that is done; wrong ones are reported at once, for somebody waits for it. */
-  look(): Promise<void> {
+  reload(): Promise<void> {
     return this.#look(true);
   }
 
@@ -88,7 +88,7 @@ export class WatchedFiles<Value> {
       this.#doubtful = text;
       if (isToldNow) {
         this.#refused = text;
-        this.#options.onRefused(parsed.error);
+        this.#options.onRejected(parsed.error);
       }
       return;
     }
@@ -100,7 +100,7 @@ export class WatchedFiles<Value> {
 
   async #acceptable(texts: readonly string[]): Promise<Result<Value, string>> {
     const parsed = await this.#options.parse(texts);
-    const why = parsed.ok ? this.#options.refuse?.(parsed.value) : undefined;
+    const why = parsed.ok ? this.#options.validate?.(parsed.value) : undefined;
     return why === undefined ? parsed : err(why);
   }
 }

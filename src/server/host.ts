@@ -1,0 +1,21 @@
+/** A structured logger, such as pino's. */
+export type NodeLogger = Readonly<Record<"debug" | "info" | "warn" | "error", (fields: object, message: string) => void>>;
+
+/** The program that runs a node: its log, and how it reacts when the node stops by itself. */
+export type NodeHost = {
+  readonly logger: NodeLogger;
+  /** The node has stopped after a disk failure or a violated invariant. The process should exit; a restart recovers. */
+  readonly onFatal: (error: unknown) => void;
+  /** The node may never take part in its cluster again, and must be stopped. Called once. */
+  readonly onRetired: (retirement: NodeRetired) => void;
+  /** Aborts the start. `startNode` frees the ports and the data directory, then rejects. It has no effect on a started node. */
+  readonly signal?: AbortSignal;
+};
+
+/**
+ * - `removed`: the node was removed from the cluster.
+ * - `dataLost`: its ID is registered with a different data directory.
+ * - `copied`: its data directory is an old copy, or is also in use elsewhere.
+ * - `foreignHistory`: its committed log conflicts with the cluster's.
+ */
+export type NodeRetired = { readonly kind: "removed" | "dataLost" | "copied" | "foreignHistory"; readonly message: string };
