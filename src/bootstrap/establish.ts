@@ -66,10 +66,12 @@ export async function establish(config: BootstrapConfig, options: BootstrapOptio
     leasePromiseMs: Math.max(ownPromiseMs, earlierPromiseMs),
     standing,
   };
-  const write = (change: Partial<IdentityRecord>) => {
+  const write = (change: Partial<IdentityRecord>, to = records.writeIdentity) => {
     identity = { ...identity, ...change };
-    records.writeIdentity(identity);
+    to(identity);
   };
+  // A crash may lose these writes: the next start then reuses an incarnation number, keeps a longer promise, or is rejected again.
+  const writeInBackground = (change: Partial<IdentityRecord>) => write(change, options.backgroundRecords?.writeIdentity);
   write({});
   const cluster = await clusterOf(config, { ...identity, standing }, { ...options, write });
   const isBegun = identity.standing.kind === "established";
@@ -83,11 +85,11 @@ export async function establish(config: BootstrapConfig, options: BootstrapOptio
     begin: () => {
       if (!isBegun) write({ line, standing: { kind: "established", ...cluster } });
     },
-    reachedPeer: () => write({ line: withLastMet(identity.line) }),
+    reachedPeer: () => writeInBackground({ line: withLastMet(identity.line) }),
     promiseEnded: () => {
-      if (identity.leasePromiseMs !== ownPromiseMs) write({ leasePromiseMs: ownPromiseMs });
+      if (identity.leasePromiseMs !== ownPromiseMs) writeInBackground({ leasePromiseMs: ownPromiseMs });
     },
-    refuse: (why) => write({ standing: { kind: "refused", why } }),
+    refuse: (why) => writeInBackground({ standing: { kind: "refused", why } }),
   };
 }
 

@@ -5,6 +5,7 @@
 import type { NodeId } from "../raft/types.ts";
 import { type IdentityRecord, readIdentity, writeIdentity } from "../storage/identity-file.ts";
 import { type PeerStart, readPeerStarts, writePeerStarts } from "../storage/peer-starts-file.ts";
+import type { BackgroundWriter } from "../storage/sealed-file.ts";
 
 /** The records of one folder, which must be owned. Each write is durable when it returns; a crash leaves the old record or the new one. */
 export interface FolderRecords {
@@ -16,12 +17,12 @@ export interface FolderRecords {
   writePeerStarts(starts: ReadonlyMap<NodeId, PeerStart>): void;
 }
 
-/** Those in the folder at that path. */
-export function recordsIn(directory: string): FolderRecords {
+/** The records in `directory`. With `writer`, writes do not block, and are durable only when its pending write resolves. */
+export function recordsIn(directory: string, writer?: BackgroundWriter): FolderRecords {
   return {
     readIdentity: () => readIdentity(directory),
-    writeIdentity: (identity) => writeIdentity(directory, identity),
+    writeIdentity: (identity) => writeIdentity(directory, identity, writer?.write),
     readPeerStarts: () => readPeerStarts(directory),
-    writePeerStarts: (starts) => writePeerStarts(directory, starts),
+    writePeerStarts: (starts) => writePeerStarts(directory, starts, writer?.write),
   };
 }

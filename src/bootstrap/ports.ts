@@ -50,6 +50,8 @@ export type BootstrapOptions = {
   readonly log: BootstrapLog;
   /** Called with the cause while the node waits to form or join a cluster, and so cannot vote. */
   readonly onWaiting?: (cause: string) => void;
+  /** Takes the writes of `Established` that happen while the node serves. Default: `ports.records`. */
+  readonly backgroundRecords?: Pick<FolderRecords, "writeIdentity">;
   readonly signal: AbortSignal;
   readonly ports: BootstrapPorts;
 };

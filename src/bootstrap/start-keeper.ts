@@ -21,6 +21,8 @@ export type StartKeeperOptions = {
   /** This node's current incarnation. */
   readonly self: SelfClaim;
   readonly records: Pick<FolderRecords, "readPeerStarts" | "writePeerStarts">;
+  /** For `records` that write in the background. The transport delivers no message of a new incarnation before its record is durable. */
+  readonly pendingWrite?: StartNews["pendingWrite"];
   readonly peerTimeoutMs: number;
   /** The instance id that the replicated state has for a node, if any. */
   readonly instanceOf: (id: NodeId) => string | undefined;
@@ -34,7 +36,7 @@ export type StartKeeperOptions = {
 /** What the transport needs to check peers and to exchange incarnations with them. */
 export type StartKeeper = { readonly admit: Admit; readonly starts: StartNews };
 
-/** Reads `PEERS`. The returned `admit` and `starts.receive` write that file, and throw if the write fails. */
+/** Reads `PEERS`. The returned `admit` and `starts.receive` write that file. */
 export function createStartKeeper(options: StartKeeperOptions): StartKeeper {
   const { records, peerTimeoutMs, self, memberIds, warn } = options;
   const { starts: stored, damaged } = records.readPeerStarts();
@@ -89,5 +91,6 @@ export function createStartKeeper(options: StartKeeperOptions): StartKeeper {
     return news;
   };
 
-  return { admit, starts: { known: () => register.known, receive } };
+  const { pendingWrite = () => undefined } = options;
+  return { admit, starts: { known: () => register.known, receive, pendingWrite } };
 }

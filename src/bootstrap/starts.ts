@@ -11,7 +11,7 @@
  * partitioned. E is then restored and reaches only A and B. To them it looks like an ordinary restart, and the three can elect a leader that
  * lacks the write. Operators must therefore never restore a member's data directory.
  *
- * This module is pure. The caller makes a record durable before it accepts the peer.
+ * This module is pure. The caller makes a record durable before it takes a message from the peer.
  */
 import type { NodeId } from "../raft/types.ts";
 import type { Claim, SelfClaim, Situation } from "../transport/claim.ts";
@@ -26,7 +26,7 @@ export type StartSituation = Situation & {
 export type StartRefusalCode = "instance_mismatch" | "start_outdated" | "start_duplicate" | "start_contested";
 
 export type StartVerdict =
-  /** `remember` must be durable before the claim is accepted; null when it is known already. */
+  /** `remember` must be durable before a message of the peer is taken; null when it is known already. */
   | { readonly kind: "admitted"; readonly remember: SelfClaim | null }
   /** `forGood`: this incarnation will never be accepted. */
   | { readonly kind: "refused"; readonly forGood: boolean; readonly code: StartRefusalCode; readonly detail: string };
@@ -80,7 +80,6 @@ export class StartRegister {
     return known === undefined || known.instanceId !== instanceId || supersedes(claim, known);
   }
 
-  /** To be called once the claim is durable. */
   remember(nodeId: NodeId, known: SelfClaim): void {
     this.#known = new Map(this.#known).set(nodeId, known);
   }

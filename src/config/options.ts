@@ -301,9 +301,9 @@ export const options = {
     min: 3,
     max: 1000,
     unit: "ticks",
-    default: 25,
+    default: 50,
     description:
-      "The election timeout (500 ms by default). Keep it above event-loop and disk stalls, and at least three " +
+      "The election timeout (1 s by default). Keep it above process pauses and disk stalls, and at least three " +
       "heartbeats of every node. A crashed leader is detected sooner, when its connections close.",
   },
   readLeases: {

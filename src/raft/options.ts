@@ -44,6 +44,8 @@ export type RaftOptions = RaftTiming & {
   readonly earlierPromiseMs: number;
   /** A learner that lags by this many entries or fewer may be promoted. */
   readonly promoteLagEntriesMax: number;
+  /** Shortens the first election timeout, so that a cluster starts sooner. PreVote protects a live leader from it. Default: 0. */
+  readonly initialElapsedTicks?: number;
 };
 
 /** Which setting does not fit, and why, in words that can stand after its name. */

@@ -53,6 +53,8 @@ export type LeaderState = {
   readonly clockStartMs: ClusterTimeMs;
   readonly clockStartMonotonicMs: number;
   heartbeatElapsed: number;
+  /** When the last heartbeat was sent, on the monotonic clock. */
+  heartbeatSentMs: number;
   uncommittedBytes: number;
   transferTo: NodeId | null;
   /** The newest heartbeat round; all reads of rounds up to a confirmed one are answered. */
@@ -195,6 +197,7 @@ export function createRaft(options: RaftOptions, remembered: Remembered): Raft {
     reported: { role: "follower", term: hardState.currentTerm, leaderId: null },
   };
   resetElectionTimer(raft);
+  raft.electionElapsed = options.initialElapsedTicks ?? 0;
   // Nobody else could be elected, so there is nobody to wait for.
   if (isOnlyVoter(raft)) raft.electionTimeout = 1;
   return raft;

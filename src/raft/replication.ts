@@ -34,6 +34,7 @@ export function replicate(raft: Raft, leader: LeaderState): void {
 /** Sends a heartbeat to all members; their responses confirm the leadership for the reads of the newest round. */
 export function sendHeartbeats(raft: Raft, leader: LeaderState): void {
   leader.heartbeatElapsed = 0;
+  leader.heartbeatSentMs = raft.monotonicMs;
   for (const [id, progress] of leader.progress) {
     if (id === raft.options.id) continue;
     // Never beyond its matchIndex: the rest of its log may differ.

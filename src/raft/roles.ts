@@ -48,6 +48,7 @@ export function becomeLeader(raft: Raft): void {
     firstIndex: toLogIndex(lastIndex(raft) + 1),
     ...startClock(raft),
     heartbeatElapsed: 0,
+    heartbeatSentMs: raft.monotonicMs,
     uncommittedBytes: 0,
     transferTo: null,
     round: 0,

@@ -31,6 +31,7 @@ import {
   settleMembership,
 } from "./replication.ts";
 import { becomeFollower, setLeader } from "./roles.ts";
+import { onPeerStalled } from "./stalls.ts";
 import { onTick } from "./tick.ts";
 import {
   type Effect,
@@ -46,6 +47,9 @@ import {
   type Term,
   toLogIndex,
 } from "./types.ts";
+
+/** A follower whose leader's stream broke starts a PreVote within this many ticks, however long the election timeout is. */
+const crashTicksMax = 4;
 
 /**
  * Carries out one turn: takes the inputs in order, the clock first, then does once what follows from all of them. `log` is
@@ -115,6 +119,9 @@ function take(raft: Raft, input: Input): void {
       return;
     case "peerUnreachable":
       onPeerUnreachable(raft, input.peer);
+      return;
+    case "peerStalled":
+      onPeerStalled(raft, input.peer);
       return;
     case "compacted":
       compact(raft, input.base);
@@ -262,7 +269,7 @@ function onPeerUnreachable(raft: Raft, peer: NodeId): void {
   // the PreVote, and its next heartbeat makes it our leader again. Of those that campaign at the same moment, all but one give way.
   setLeader(raft, null);
   raft.electionElapsed = 0;
-  raft.electionTimeout = 1 + nextBelow(raft.random, Math.ceil(raft.options.electionTicks / 8));
+  raft.electionTimeout = 1 + nextBelow(raft.random, Math.min(crashTicksMax, Math.ceil(raft.options.electionTicks / 8)));
 }
 
 function onSnapshotReceived(raft: Raft, input: { from: NodeId; term: Term; snapshot: SnapshotMeta }): void {

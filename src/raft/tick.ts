@@ -40,7 +40,9 @@ function tickLeader(raft: Raft, leader: LeaderState): void {
     }
   }
   leader.heartbeatElapsed++;
-  if (leader.heartbeatElapsed < heartbeatTicks) return;
+  // A slow event loop delivers one tick an iteration, however long that takes, so the clock decides as well.
+  const isOverdue = raft.monotonicMs - leader.heartbeatSentMs >= 2 * heartbeatTicks * raft.options.tickMs;
+  if (leader.heartbeatElapsed < heartbeatTicks && !isOverdue) return;
   for (const progress of leader.progress.values()) progress.mayRepeat = true;
   // Rounds extend a lease, so each heartbeat begins one; without leases, rounds are only begun for reads.
   if (honorsLease(raft)) beginRound(raft, leader);

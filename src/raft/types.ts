@@ -224,6 +224,8 @@ export type Input =
   | { readonly kind: "campaignWanted" }
   /** A message to `peer` was dropped, or its stream broke. A hint, never proof. */
   | { readonly kind: "peerUnreachable"; readonly peer: NodeId }
+  /** A liveness signal: the process of `peer` is alive, but its main thread is blocked (`stalls.ts`). */
+  | { readonly kind: "peerStalled"; readonly peer: NodeId }
   /** The state up to `base.lastIncludedIndex` is durable; the log up to there is about to be cut and no longer read. */
   | { readonly kind: "compacted"; readonly base: SnapshotMeta }
   /** A whole snapshot from `from`, leader of `term`, lies ready to be installed. */

@@ -137,6 +137,11 @@ export class Driver {
     return fault;
   }
 
+  /** Takes a liveness signal. */
+  stalled(peer: NodeId): void {
+    this.#input({ kind: "peerStalled", peer });
+  }
+
   unreachable(peer: NodeId): void {
     if (peer === this.#raft.status.leaderId) this.#proposals.suspectLoss();
     this.#input({ kind: "peerUnreachable", peer });

@@ -45,6 +45,15 @@ export function logTransport(logger: NodeLogger, { kind, ...fields }: Exclude<Tr
     case "frameTooLarge":
       logger.warn(fields, "dropped a peer message that is too large to send");
       break;
+    case "livenessFailed":
+      logger.warn(fields, "the liveness connection failed; until it is restored, a blocked event loop can cause an election");
+      break;
+    case "livenessWorkerFailed":
+      logger.error(fields, "the liveness worker failed; until it has restarted, a blocked event loop can cause an election");
+      break;
+    case "livenessOpened":
+      logger.info(fields, "liveness connection opened");
+      break;
     case "outgoingOpened":
     case "incomingOpened":
       logger.debug({ ...fields, stream: kind }, "stream opened");

@@ -51,6 +51,7 @@ export function nodeOptions(config: Config, established: Established): NodeOptio
         tickMs: config.tickMs,
         electionTicks: config.electionTicks,
         heartbeatTicks: config.heartbeatTicks,
+        initialElapsedTicks: Math.floor(config.electionTicks / 2),
         messageBytesMax,
         inFlightMessagesMax: 256,
         // Heartbeats follow what is on its way: a line of 100 Mbit/s carries it in a third of a second.

@@ -23,6 +23,7 @@ import { SchemaProcess } from "../schemas/schema-process.ts";
 import { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
 import { LmdbStorage } from "../storage/lmdb-storage.ts";
+import { BackgroundWriter } from "../storage/sealed-file.ts";
 import { accessOf } from "../transport/proof.ts";
 import { HttpTransport } from "../transport/transport.ts";
 import { apiLimits, apiTlsOf, hostNamesOf } from "./api-options.ts";
@@ -150,7 +151,9 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     tls: apiTlsOf(config, host.keys.certificates),
     onListenFailed: (error) => logger.warn({ err: error }, "cannot open the API port while waiting for the cluster"),
   });
+  const writer = new BackgroundWriter(host.onFatal);
   const established = await bootstrap(config, {
+    backgroundRecords: recordsIn(config.dataDir, writer),
     onWaiting: waiting.show,
     log: logger,
     signal,
@@ -164,7 +167,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   const retire = retirement(nodeId, {
     ...host,
     onRetired: (retirement) => {
-      // Durable before the process ends, so that a restart knows it.
+      // `stop` waits for this write, so that a restart knows it.
       if (retirement.kind === "copied" || retirement.kind === "dataLost") established.refuse(retirement.message);
       host.onRetired(retirement);
     },
@@ -201,7 +204,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
       onFatal: host.onFatal,
     },
   );
-  const transport: HttpTransport = await openTransport(config, host, { established, retire, service, snapshots }).catch(
+  const transport: HttpTransport = await openTransport(config, host, { established, retire, service, snapshots, writer }).catch(
     async (error: unknown) => {
       await storage.close();
       throw error;
@@ -211,6 +214,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     await snapshots.close();
     await transport.close();
     await schemas.close();
+    await writer.close();
     await storage.close();
   };
   await endIfAborted(signal, closePorts);
@@ -259,9 +263,10 @@ async function openTransport(
     readonly retire: Retire;
     readonly service: KeyholdNode;
     readonly snapshots: SnapshotTransfer;
+    readonly writer: BackgroundWriter;
   },
 ): Promise<HttpTransport> {
-  const { established, retire, service, snapshots } = node;
+  const { established, retire, service, snapshots, writer } = node;
   const { clusterId, nodeId } = established;
   const peerTimeoutMs = config.tickMs * config.electionTicks;
   established.begin();
@@ -278,6 +283,7 @@ async function openTransport(
     credentials: keys.certificates.peers,
     onMessage: (message) => service.receive(message),
     onUnreachable: (peer) => service.unreachable(peer),
+    onStalled: (peer) => service.stalled(peer),
     onSnapshotChunk: (from, header, chunk) => snapshots.receiveChunk(from, header, chunk),
     onEvent: transportLog(logger),
     ownUrl: () => service.ownAddress()?.peerUrl ?? null,
@@ -285,7 +291,8 @@ async function openTransport(
     ...createStartKeeper({
       nodeId,
       self: established,
-      records: recordsIn(config.dataDir),
+      records: recordsIn(config.dataDir, writer),
+      pendingWrite: writer.pendingWrite,
       peerTimeoutMs,
       instanceOf: (id) => service.instanceOf(id),
       memberIds: service.memberIds,

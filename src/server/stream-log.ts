@@ -54,6 +54,12 @@ export function transportLog(logger: NodeLogger, nowMs: () => number = () => per
         opened(event.peer);
         logTransport(logger, event);
         return;
+      case "livenessFailed":
+      case "livenessWorkerFailed":
+        if (reasonsOf(streams, `${event.kind} ${"peer" in event ? event.peer : ""}`).note(event.reason, nowMs()) !== undefined)
+          logTransport(logger, event);
+        return;
+      case "livenessOpened":
       case "callerRefused":
       case "frameTooLarge":
         logTransport(logger, event);

@@ -185,6 +185,10 @@ export class KeyholdNode implements KeyholdService {
     this.#driver.snapshotReceived(received);
   }
 
+  stalled(peer: NodeId): void {
+    this.#driver.stalled(peer);
+  }
+
   unreachable(peer: NodeId): void {
     this.#driver.unreachable(peer);
   }

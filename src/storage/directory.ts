@@ -26,6 +26,7 @@ import {
   writeFileSync,
   writeSync,
 } from "node:fs";
+import { open, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "../base/assert.ts";
 import { StorageError } from "./errors.ts";
@@ -174,6 +175,24 @@ export function syncFolder(path: string): void {
     fsyncSync(fd);
   } finally {
     closeSync(fd);
+  }
+}
+
+/** Syncs a file or a directory without blocking the event loop. */
+export async function syncPath(path: string): Promise<void> {
+  const handle = await open(path, "r");
+  await handle.sync().finally(() => handle.close());
+}
+
+/** `writePrivate` for a node that is serving. */
+export async function writePrivateAsync(path: string, text: string): Promise<void> {
+  await rm(path, { force: true });
+  const handle = await open(path, "wx", 0o600);
+  try {
+    await handle.writeFile(text);
+    await handle.sync();
+  } finally {
+    await handle.close();
   }
 }
 

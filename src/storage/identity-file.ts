@@ -85,9 +85,9 @@ function refuseUnlessNew(directory: string): void {
   throw new StorageError("beyondRepair", message);
 }
 
-/** Writes `IDENTITY`, durably when it returns. The directory must be owned. */
-export function writeIdentity(directory: string, record: IdentityRecord): void {
-  writeSealed(join(directory, fileName), record);
+/** Writes `IDENTITY`, by default durably when it returns. The directory must be owned. */
+export function writeIdentity(directory: string, record: IdentityRecord, write = writeSealed): void {
+  write(join(directory, fileName), record);
 }
 
 function parseOr(path: string, body: unknown): IdentityRecord {

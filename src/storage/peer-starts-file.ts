@@ -43,9 +43,9 @@ export function readPeerStarts(directory: string): {
   }
 }
 
-/** Replaces the file, durably when it returns. The directory must be owned. */
-export function writePeerStarts(directory: string, starts: ReadonlyMap<NodeId, PeerStart>): void {
-  writeSealed(join(directory, peerStartsName), Object.fromEntries(starts));
+/** Replaces the file, by default durably when it returns. The directory must be owned. */
+export function writePeerStarts(directory: string, starts: ReadonlyMap<NodeId, PeerStart>, write = writeSealed): void {
+  write(join(directory, peerStartsName), Object.fromEntries(starts));
 }
 
 function parse(body: unknown): ReturnType<typeof readPeerStarts> {

@@ -4,8 +4,9 @@
  */
 import { createHash } from "node:crypto";
 import { readFileSync, renameSync } from "node:fs";
+import { rename } from "node:fs/promises";
 import { dirname } from "node:path";
-import { syncFolder, writePrivate } from "./directory.ts";
+import { syncFolder, syncPath, writePrivate, writePrivateAsync } from "./directory.ts";
 import { StorageError } from "./errors.ts";
 import { isNoRoom, NoRoom } from "./reserve.ts";
 
@@ -50,18 +51,58 @@ export function readSealed(path: string): SealedContent {
 }
 
 /**
- * Replaces `path`, durably when it returns; whatever it throws (NoRoom when the disk is full), the old content is still there. Readable
- * by its owner only. Synchronous: messages that are sent next depend on it.
+ * Replaces `path` durably, readable by its owner only. If it throws (NoRoom when the disk is full), the old content is still there. It
+ * blocks the event loop, so a serving node uses `writeSealedAsync` or a `BackgroundWriter`.
  */
 export function writeSealed(path: string, body: object): void {
-  const sha256 = checksum(sealedFormat, body);
   try {
-    writePrivate(`${path}.new`, `${JSON.stringify({ format: sealedFormat, sha256, body }, null, 2)}\n`);
+    writePrivate(`${path}.new`, encode(body));
   } catch (error) {
-    throw isNoRoom(error) ? new NoRoom(path, { now: 0, needed: sealedBytesMax }, error) : error;
+    throw writeError(path, error);
   }
   renameSync(`${path}.new`, path);
   syncFolder(dirname(path));
+}
+
+/** As `writeSealed`. Await one write of a path before the next. */
+export async function writeSealedAsync(path: string, body: object): Promise<void> {
+  await writePrivateAsync(`${path}.new`, encode(body)).catch((error: unknown) => Promise.reject(writeError(path, error)));
+  await rename(`${path}.new`, path);
+  await syncPath(dirname(path));
+}
+
+/** Writes documents in order without blocking. After a failure it writes nothing more, and the node must stop. */
+export class BackgroundWriter {
+  readonly #onFatal: (error: unknown) => void;
+  #last: Promise<void> | undefined;
+
+  constructor(onFatal: (error: unknown) => void) {
+    this.#onFatal = onFatal;
+  }
+
+  readonly write = (path: string, body: object): void => {
+    const written = Promise.resolve(this.#last).then(() => writeSealedAsync(path, body));
+    this.#last = written;
+    written.then(() => {
+      if (this.#last === written) this.#last = undefined;
+    }, this.#onFatal);
+  };
+
+  /** Resolves when all writes so far are durable, and never settles after a failure. Undefined if they are durable already. */
+  readonly pendingWrite = (): Promise<void> | undefined => this.#last?.catch(() => new Promise<void>(() => undefined));
+
+  /** Resolves when no write is in flight. Await it before the data directory is released. */
+  async close(): Promise<void> {
+    await this.#last?.catch(() => undefined);
+  }
+}
+
+function encode(body: object): string {
+  return `${JSON.stringify({ format: sealedFormat, sha256: checksum(sealedFormat, body), body }, null, 2)}\n`;
+}
+
+function writeError(path: string, error: unknown): unknown {
+  return isNoRoom(error) ? new NoRoom(path, { now: 0, needed: sealedBytesMax }, error) : error;
 }
 
 /** Covers the format as well: otherwise a flipped bit in it would look like another version. */

@@ -46,8 +46,10 @@ export const admitAll: Admit = () => ({ kind: "admitted" });
 export type StartNews = {
   /** The latest known incarnation of each peer. The map is replaced whenever it changes. */
   readonly known: () => ReadonlyMap<NodeId, SelfClaim>;
-  /** Takes a report from the accepted stream of `sender`. Returns the reported incarnations that were new and are durable now. */
+  /** Takes a report from the accepted stream of `sender`. Returns the reported incarnations that were new. */
   readonly receive: (sender: Claim, starts: readonly Claim[]) => readonly Claim[];
+  /** Resolves when the known incarnations are durable, and never rejects. Undefined if they are durable already. */
+  readonly pendingWrite: () => Promise<void> | undefined;
 };
 
 const header = {

@@ -7,7 +7,7 @@ import { MalformedBytes } from "../base/byte-cursor.ts";
 import type { Message, NodeId } from "../raft/types.ts";
 import type { Claim } from "./claim.ts";
 import { createFrameReader, readFrames } from "./frame.ts";
-import { silentBeatsMax } from "./pulse.ts";
+import { SilenceTimer } from "./pulse.ts";
 import { startsIn } from "./starts-frame.ts";
 import { decodeMessage } from "./wire.ts";
 
@@ -25,13 +25,12 @@ export type IncomingOptions = {
   readonly peerUrl: string | undefined;
   /** The run of the sender. */
   readonly runId: string;
-  /** Beats of this node in one beat of the sender. */
-  readonly slowness: number;
+  readonly peerTimeoutMs: number;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly onMessage: OnMessage;
-  /** The sender reports which starts of other nodes it has seen. */
-  readonly onStarts: (starts: readonly Claim[]) => void;
+  /** Takes the sender's report of incarnations. Later frames wait for the returned promise, which must not reject. */
+  readonly onStarts: (starts: readonly Claim[]) => Promise<void> | undefined;
   /** The stream is over; called once, never for `destroy`. */
   readonly onClosed: (reason: string) => void;
 };
@@ -46,13 +45,18 @@ export class IncomingStream {
   readonly #frames = createFrameReader();
   #receivedFrames = 0;
   #receivedBytes = 0;
-  #silentBeats = 0;
+  readonly #silence: SilenceTimer;
+  /** The request on which the sender's liveness signals arrive. It is closed with the stream. */
+  #liveness: IncomingMessage | undefined;
+  /** Frames that wait for `holdUntil`. */
+  #held: Buffer[] | undefined;
   #heardBeats = 0;
   #answered = false;
   #closed = false;
 
   private constructor(options: IncomingOptions) {
     this.#options = options;
+    this.#silence = new SilenceTimer(options.peerTimeoutMs, options.request.headers);
   }
 
   /** Accepts the stream: the caller may send from now on. */
@@ -96,24 +100,54 @@ export class IncomingStream {
   /** To be called once a beat; ends a stream whose caller went silent. */
   beat(): void {
     this.#answered = false;
-    if (this.#silentBeats === 0 && this.#frames.byteLength === 0) this.#heardBeats += 1;
-    this.#silentBeats += 1;
-    if (this.#silentBeats > silentBeatsMax * this.#options.slowness) this.#end("peer went silent");
+    if (!this.#silence.isSilent && this.#frames.byteLength === 0) this.#heardBeats += 1;
+    if (this.#silence.tick()) this.#end("peer went silent");
+  }
+
+  /** Takes the sender's liveness connection, in place of an earlier one. Any data on it is a signal. */
+  attachLiveness(request: IncomingMessage, onSignal: () => void): void {
+    this.#liveness?.destroy();
+    this.#liveness = request;
+    request.on("data", () => {
+      this.#silence.excuse();
+      onSignal();
+    });
+  }
+
+  /** Stops reading, and delivers no further frame until `written` resolves. */
+  holdUntil(written: Promise<void> | undefined): void {
+    if (written === undefined) return;
+    const { request } = this.#options;
+    const held: Buffer[] = [];
+    this.#held = held;
+    request.pause();
+    void written.then(() => {
+      this.#held = undefined;
+      request.resume();
+      this.#endIfMalformed(() => {
+        for (const payload of held) this.#deliver(payload);
+      });
+    });
   }
 
   /** Ends the stream without calling `onClosed`. */
   destroy(): void {
     this.#closed = true;
+    this.#liveness?.destroy();
     this.#options.request.destroy();
   }
 
   #read(chunk: Buffer): void {
     if (this.#closed) return;
-    this.#silentBeats = 0;
+    this.#silence.reset();
     this.#receivedBytes += chunk.byteLength;
     this.#answer();
+    this.#endIfMalformed(() => readFrames(this.#frames, chunk, (payload) => this.#deliver(payload)));
+  }
+
+  #endIfMalformed(deliver: () => void): void {
     try {
-      readFrames(this.#frames, chunk, (payload) => this.#deliver(payload));
+      deliver();
     } catch (error) {
       // Any other error was thrown by the receiver of the message, and is not the peer's fault.
       if (!(error instanceof MalformedBytes)) throw error;
@@ -124,9 +158,13 @@ export class IncomingStream {
   #deliver(payload: Buffer): void {
     // A message may have ended the stream, and the rest of the chunk with it.
     if (this.#closed) return;
+    if (this.#held !== undefined) {
+      this.#held.push(payload);
+      return;
+    }
     const starts = startsIn(payload);
     if (starts !== undefined) {
-      this.#options.onStarts(starts);
+      this.holdUntil(this.#options.onStarts(starts));
       return;
     }
     const message = decodeMessage(payload);
@@ -154,6 +192,7 @@ export class IncomingStream {
   #end(reason: string): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#liveness?.destroy();
     const { request, response } = this.#options;
     // An orderly end is answered with one, so that the caller knows that everything arrived.
     if (request.complete) response.end();

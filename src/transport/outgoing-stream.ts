@@ -11,11 +11,12 @@ import type { Admission, Claim } from "./claim.ts";
 import { momentMs, type Patience } from "./companions.ts";
 import { pingFrame } from "./frame.ts";
 import { callerHeaders, checkAnswerer, type Identity, refusedForGoodStatus, streamPath } from "./handshake.ts";
+import { acceptsLiveness } from "./liveness.ts";
 import { openCall, type PeerCall, readText, textLengthMax, unproven } from "./peer-call.ts";
 import { accessTo, agentTo } from "./peer-connection.ts";
 import { problemIn, refusedText } from "./problem-text.ts";
 import type { PeerAccess } from "./proof.ts";
-import { provenBeats, pulseHeaders, silentBeatsMax, slownessIn } from "./pulse.ts";
+import { beatsPerTimeout, pulseHeaders, SilenceTimer } from "./pulse.ts";
 
 /** The peer of a stream, its bounds and its callbacks. */
 export type OutgoingOptions = {
@@ -30,7 +31,7 @@ export type OutgoingOptions = {
   /** Frames accepted for the peer are lost, or will be. Never called from within `send`. */
   readonly onBroken: () => void;
   /** The peer has accepted the stream. */
-  readonly onOpened: () => void;
+  readonly onOpened: (peer: { readonly acceptsLiveness: boolean }) => void;
   /** Where this node can be answered, when it knows. */
   readonly ownUrl: () => string | null;
   /** Whether this node talks to the node that answers. */
@@ -64,9 +65,7 @@ type Attempt = {
   guard: AnswerGuard | null;
   open: boolean;
   beats: number;
-  silentBeats: number;
-  /** Beats of this node in one beat of the peer, once it has said so. */
-  slowness: number;
+  silence: SilenceTimer;
   inFlightFrames: number;
   inFlightBytes: number;
 };
@@ -149,19 +148,23 @@ export class OutgoingStream {
     if (this.#state.kind !== "trying") return;
     const { attempt } = this.#state;
     attempt.beats += 1;
-    attempt.silentBeats += 1;
-    if (attempt.silentBeats > silentBeatsMax * attempt.slowness) {
+    if (attempt.silence.tick()) {
       this.#fail(attempt, attempt.open ? "peer stopped responding" : "peer did not accept the stream in time");
     } else if (attempt.open && attempt.ownUrl === null && this.#options.ownUrl() !== null) {
       // A peer whose log lacks this node's addition needs the URL to respond to its vote requests.
       this.#fail(attempt, "reconnecting to announce this node's URL");
     } else if (attempt.open) {
-      if (attempt.beats >= provenBeats) this.#backoffMs = backoffMsMin;
+      if (attempt.beats >= beatsPerTimeout) this.#backoffMs = backoffMsMin;
       attempt.guard?.allow(beatBytesMax);
       this.#flush();
       if (this.#sentFrames === this.#sentFramesAtBeat) attempt.request?.write(pingFrame);
       this.#sentFramesAtBeat = this.#sentFrames;
     }
+  }
+
+  /** Call when the peer signals that its main thread is blocked. */
+  peerStalled(): void {
+    this.#openAttempt()?.silence.excuse();
   }
 
   /** The peer is known to be up: a waiting attempt is made now. */
@@ -234,7 +237,7 @@ export class OutgoingStream {
     let attempt: Attempt | undefined;
     try {
       const agent = agentTo({ peerUrl, expected: peer, credentials: identity.credentials });
-      const begun: Attempt = { ...idleAttempt, agent, ownUrl };
+      const begun: Attempt = { ...idleAttempt, agent, ownUrl, silence: new SilenceTimer(peerTimeoutMs) };
       attempt = begun;
       this.#state = { kind: "trying", attempt };
       attempt.call = openCall(
@@ -257,7 +260,7 @@ export class OutgoingStream {
   #opening(attempt: Attempt, request: ClientRequest, nonce: string): void {
     attempt.request = request;
     // Each of the two round trips has its own time.
-    attempt.silentBeats = 0;
+    attempt.silence.reset();
     request.on("response", (response) => this.#answered(attempt, response, nonce));
     request.on("error", (error) => this.#fail(attempt, errorText(error), error instanceof UnwantedAnswer));
     request.on("close", () => this.#fail(attempt, "connection closed"));
@@ -282,16 +285,13 @@ export class OutgoingStream {
       this.#fail(attempt, `rejected the responding node: ${admission.code}: ${admission.detail}`);
       return;
     }
-    response.on("data", () => {
-      attempt.silentBeats = 0;
-    });
+    response.on("data", () => attempt.silence.reset());
     response.on("close", () => this.#fail(attempt, "peer ended the stream"));
     if (this.#state.kind !== "trying" || this.#state.attempt !== attempt) return;
     attempt.open = true;
-    attempt.slowness = slownessIn(response.headers, this.#options.peerTimeoutMs);
-    attempt.silentBeats = 0;
+    attempt.silence = new SilenceTimer(this.#options.peerTimeoutMs, response.headers);
     this.#lastError = null;
-    this.#options.onOpened();
+    this.#options.onOpened({ acceptsLiveness: acceptsLiveness(response.headers) });
   }
 
   #refused(attempt: Attempt, response: IncomingMessage, answer: { readonly nonce: string; readonly body: string }): void {
@@ -372,8 +372,6 @@ const idleAttempt = {
   guard: null,
   open: false,
   beats: 0,
-  silentBeats: 0,
-  slowness: 1,
   inFlightFrames: 0,
   inFlightBytes: 0,
 } as const;

@@ -31,9 +31,10 @@ import {
   unauthorized,
 } from "./handshake.ts";
 import { IncomingStream, type OnMessage } from "./incoming-stream.ts";
+import { livenessHeaders, livenessPath } from "./liveness.ts";
 import { challengePath } from "./peer-call.ts";
 import { Challenges, challengeHeaders, type PeerAccess, proveAnswer, provenCaller } from "./proof.ts";
-import { beatMs, pulseHeaders, slownessIn } from "./pulse.ts";
+import { beatMs, pulseHeaders } from "./pulse.ts";
 import { admitByCertificate } from "./tls-callers.ts";
 
 /** Where to listen; port 0 takes a free one. */
@@ -49,7 +50,11 @@ export type PeerServerOptions = {
   readonly ownUrl: () => string | null;
   readonly onMessage: OnMessage;
   /** A peer reports which starts of other nodes it has seen; default: ignored. */
-  readonly onStarts?: (sender: Claim, starts: readonly Claim[]) => void;
+  readonly onStarts?: (sender: Claim, starts: readonly Claim[]) => Promise<void> | undefined;
+  /** A write that must be durable before the first frame of a new stream is delivered, if one is in flight. */
+  readonly pendingWrite?: () => Promise<void> | undefined;
+  /** A liveness signal has arrived. */
+  readonly onStalled?: (peer: NodeId) => void;
   readonly onSnapshotChunk: OnSnapshotChunk;
   /** Whether a caller was removed from the cluster; it is answered so. */
   readonly isRemoved: (caller: NodeId) => boolean;
@@ -128,6 +133,7 @@ export class PeerServer {
     });
     this.#routes = new Map<string, ReadonlyMap<string, Handler>>([
       [streamPath, new Map([["POST", (call: Call) => this.#acceptStream(call)]])],
+      [livenessPath, new Map([["POST", (call: Call) => this.#acceptLiveness(call)]])],
       [snapshotPath, new Map([["POST", (call: Call) => this.#chunks.take(call)]])],
     ]);
     this.#server = createServer(
@@ -298,20 +304,18 @@ export class PeerServer {
       replaced.destroy();
     }
     const { identity, peerTimeoutMs } = this.#options;
-    const more = { ...approvalHeaders(identity.nodeId), ...pulseHeaders(peerTimeoutMs) };
+    const more = { ...approvalHeaders(identity.nodeId), ...pulseHeaders(peerTimeoutMs), ...livenessHeaders };
     const stream = IncomingStream.open({
       receiver: identity.nodeId,
       headers: this.#headers(call, { status: 200, type: "application/octet-stream", body: "" }, more),
-      slowness: slownessIn(request.headers, peerTimeoutMs),
+      peerTimeoutMs,
       sender,
       peerUrl: callerUrl(request.headers),
       runId: claim.runId,
       request,
       response,
       onMessage: (message) => (this.#closed ? null : this.#options.onMessage(message)),
-      onStarts: (starts) => {
-        if (!this.#closed) this.#options.onStarts?.(claim, starts);
-      },
+      onStarts: (starts) => (this.#closed ? undefined : this.#options.onStarts?.(claim, starts)),
       onClosed: (reason) => {
         this.#streams.delete(sender);
         this.#addToTotals(sender, stream);
@@ -319,7 +323,21 @@ export class PeerServer {
       },
     });
     this.#streams.set(sender, stream);
+    stream.holdUntil(this.#options.pendingWrite?.());
     this.#options.onOpened(sender);
+  }
+
+  /** Signals count only beside a Raft stream of the same incarnation. */
+  #acceptLiveness(call: Call): void {
+    const { request, response, sender, claim } = call;
+    const stream = this.#streams.get(sender);
+    if (stream?.runId !== claim.runId) {
+      this.#refuse(call, { status: 409, code: "stream_missing", detail: "a liveness connection requires an open Raft stream" });
+      return;
+    }
+    stream.attachLiveness(request, () => this.#options.onStalled?.(sender));
+    response.writeHead(200, this.#headers(call, { status: 200, type: "application/octet-stream", body: "" }));
+    response.flushHeaders();
   }
 
   #giveChallenge(response: ServerResponse): void {

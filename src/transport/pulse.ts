@@ -1,37 +1,62 @@
 /**
- * This file defines how a dead stream is detected. After a beat without a frame the caller sends a ping, and the receiver answers whatever
- * it got in the last beat with one byte; a side that receives nothing for `silentBeatsMax` beats gives up.
- * Beats are counted, not time: after a pause of this node's event loop, the bytes that wait in the socket are read before
- * the next beat, so no peer is cut off for it.
+ * Keepalives. After an interval without a frame the sender of a stream sends a ping, and the receiver responds to each interval's data with
+ * one byte. A side that receives nothing for 1.25 peer timeouts closes the stream.
  */
 import type { IncomingHttpHeaders } from "node:http";
+import { stallMsMax } from "../raft/stalls.ts";
 
-/** Five beats of a quarter: a dead peer is known after 1 to 1.25 peer timeouts. */
-export const silentBeatsMax = 5;
-/** Beats in one peer timeout. */
-export const beatsPerTimeout = 4;
+/** Keepalive intervals in one peer timeout. Release 0.1 expects a keepalive within its own short timeout, whatever this node's is. */
+export const beatsPerTimeout = 8;
 
-/** Milliseconds between two beats. */
+/** The keepalive interval. */
 export function beatMs(peerTimeoutMs: number): number {
   return peerTimeoutMs / beatsPerTimeout;
 }
 
 const timeoutHeader = "keyhold-peer-timeout-ms";
 
-/** The header in which each side of a stream says how slowly it beats. */
+/** The header in which each side of a stream states its peer timeout. */
 export function pulseHeaders(peerTimeoutMs: number): Record<string, string> {
   return { [timeoutHeader]: String(Math.ceil(peerTimeoutMs)) };
 }
 
 /**
- * How many beats of this node one beat of the other side takes, 1 at least: nodes differ while their settings are changed one by one.
- * Software that does not say it is taken to beat like this node.
+ * Detects a silent peer. It counts intervals, not time: after a pause of this node's event loop, the bytes that wait in the socket are read
+ * before the next interval ends, so no peer is disconnected for it.
  */
-export function slownessIn(headers: IncomingHttpHeaders, peerTimeoutMs: number): number {
-  const text = headers[timeoutHeader];
-  const isPlain = typeof text === "string" && /^[1-9][0-9]{0,5}$/.test(text);
-  return isPlain ? Math.max(1, Number(text) / peerTimeoutMs) : 1;
-}
+export class SilenceTimer {
+  readonly #limit: number;
+  readonly #excusedMax: number;
+  #silent = 0;
+  #excused = 0;
 
-/** After a stream that lasted this many beats, the next reconnect begins with the shortest backoff. */
-export const provenBeats = 4;
+  /** The longer of both peer timeouts applies, because nodes differ while their settings are changed one by one. */
+  constructor(peerTimeoutMs: number, peerHeaders: IncomingHttpHeaders = {}) {
+    const text = peerHeaders[timeoutHeader];
+    const statedMs = typeof text === "string" && /^[1-9][0-9]{0,5}$/.test(text) ? Number(text) : 0;
+    this.#limit = 1.25 * beatsPerTimeout * Math.max(1, statedMs / peerTimeoutMs);
+    this.#excusedMax = stallMsMax / beatMs(peerTimeoutMs);
+  }
+
+  /** Whether nothing has arrived in the current interval. */
+  get isSilent(): boolean {
+    return this.#silent > 0;
+  }
+
+  /** Call when data arrives. */
+  reset(): void {
+    this.#silent = 0;
+    this.#excused = 0;
+  }
+
+  /** Call when a liveness signal arrives. It excuses the silence so far up to `stallMsMax`, so a dead stream is still replaced. */
+  excuse(): void {
+    this.#excused = Math.min(this.#silent, this.#excusedMax);
+  }
+
+  /** Ends an interval. Returns whether the peer has timed out. */
+  tick(): boolean {
+    this.#silent += 1;
+    return this.#silent - this.#excused > this.#limit;
+  }
+}

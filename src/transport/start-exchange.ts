@@ -35,10 +35,13 @@ export class StartExchange {
     this.#sendTo(peer);
   }
 
-  /** Takes a report from the accepted stream of `sender`. */
-  receive(sender: Claim, starts: readonly Claim[]): void {
-    for (const news of this.#options.starts?.receive(sender, starts) ?? []) this.#options.cut(news);
+  /** Takes a report from the accepted stream of `sender`. If it changes the records, the stream must wait for the returned write. */
+  receive(sender: Claim, reported: readonly Claim[]): Promise<void> | undefined {
+    const { starts, cut } = this.#options;
+    const before = starts?.known();
+    for (const news of starts?.receive(sender, reported) ?? []) cut(news);
     this.sendNews();
+    return starts?.known() === before ? undefined : starts?.pendingWrite();
   }
 
   /** Reports to all peers if more is known than was last reported. Call after each check of a peer. */

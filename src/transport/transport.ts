@@ -14,6 +14,7 @@ import { frameBytesMax } from "./frame.ts";
 import type { GenesisAnswer } from "./genesis.ts";
 import type { Identity } from "./handshake.ts";
 import type { OnMessage } from "./incoming-stream.ts";
+import { Liveness, type LivenessEvent } from "./liveness.ts";
 import { OutgoingStream } from "./outgoing-stream.ts";
 import type { PeerCredentials } from "./peer-connection.ts";
 import { type ListenAddress, type PeerRefusal, PeerServer } from "./peer-server.ts";
@@ -48,6 +49,8 @@ export type HttpTransportOptions = {
   readonly onSnapshotChunk?: OnSnapshotChunk;
   /** A message to `peer` was dropped, or a stream to or from it broke. At most once a turn, never from within `send`. */
   readonly onUnreachable: (peer: NodeId) => void;
+  /** The main thread of `peer` is blocked. Without this callback the node sends no liveness signals. */
+  readonly onStalled?: (peer: NodeId) => void;
   readonly onEvent?: (event: TransportEvent) => void;
   /** The URL by which peers reach this node, once it knows one: sent to the nodes it calls, which may not know it yet. */
   readonly ownUrl?: () => string | null;
@@ -67,6 +70,7 @@ export type HttpTransportOptions = {
 
 /** What the transport reports for the log. */
 export type TransportEvent =
+  | LivenessEvent
   | { readonly kind: "outgoingOpened"; readonly peer: NodeId }
   | { readonly kind: "outgoingClosed"; readonly peer: NodeId; readonly reason: string }
   | { readonly kind: "incomingOpened"; readonly peer: NodeId }
@@ -110,6 +114,7 @@ export class HttpTransport implements AsyncDisposable {
   readonly #companions = new Companions();
   readonly #starts: StartExchange;
   readonly #server: PeerServer;
+  readonly #liveness: Liveness;
   readonly #timer: NodeJS.Timeout;
   readonly #refusals = new Repeats({ quietMs: 10_000, keysMax: 256 });
   #refused = 0;
@@ -122,6 +127,8 @@ export class HttpTransport implements AsyncDisposable {
     this.#chunks = new ChunkClient(parts.identity);
     this.#server = parts.server;
     this.#timer = parts.timer;
+    const intervalMs = beatMs(options.peerTimeoutMs);
+    this.#liveness = new Liveness({ identity: parts.identity, intervalMs, onEvent: (event) => options.onEvent?.(event) });
     this.#starts = new StartExchange({
       starts: options.starts,
       onFirstContact: options.onFirstContact ?? (() => undefined),
@@ -148,6 +155,11 @@ export class HttpTransport implements AsyncDisposable {
         return options.onMessage(message);
       },
       onStarts: (sender, starts) => transport.#starts.receive(sender, starts),
+      pendingWrite: () => options.starts?.pendingWrite(),
+      onStalled: (peer) => {
+        transport.#outgoing.get(peer)?.peerStalled();
+        options.onStalled?.(peer);
+      },
       onSnapshotChunk: options.onSnapshotChunk ?? refuseChunk,
       isRemoved: options.isRemoved ?? (() => false),
       admit: (claim, situation) => transport.#admit(claim, situation),
@@ -190,6 +202,7 @@ export class HttpTransport implements AsyncDisposable {
     for (const [peer, stream] of this.#outgoing) {
       if (this.#guests.has(peer) || peers.get(peer)?.peerUrl === stream.peerUrl) continue;
       this.#outgoing.delete(peer);
+      this.#liveness.disconnect(peer);
       // Closed in order, because the last message to a removed node contains its removal.
       const closing = stream.close(lingerMsMax).finally(() => this.#closing.delete(closing));
       this.#closing.add(closing);
@@ -227,7 +240,8 @@ export class HttpTransport implements AsyncDisposable {
     const streams = [...this.#outgoing.values()];
     this.#outgoing.clear();
     // Both at once: the peers' streams need not be read any more while ours are still ending.
-    await Promise.all([this.#server.close(), ...streams.map((stream) => stream.close(lingerMsMax)), ...this.#closing]);
+    const closing = streams.map((stream) => stream.close(lingerMsMax));
+    await Promise.all([this.#server.close(), this.#liveness.close(), ...closing, ...this.#closing]);
   }
 
   #connect(peer: NodeId, peerUrl: string): OutgoingStream {
@@ -246,11 +260,15 @@ export class HttpTransport implements AsyncDisposable {
       onRefusedForGood: (code, detail) => {
         if (!this.#guests.has(peer)) this.#options.onRefusedForGood?.(peer, code, detail);
       },
-      onOpened: () => {
+      onOpened: ({ acceptsLiveness }) => {
         this.#starts.opened(peer);
+        if (acceptsLiveness && this.#options.onStalled !== undefined) this.#liveness.connect(peer, peerUrl);
         onEvent?.({ kind: "outgoingOpened", peer });
       },
-      onClosed: (reason) => onEvent?.({ kind: "outgoingClosed", peer, reason }),
+      onClosed: (reason) => {
+        this.#liveness.disconnect(peer);
+        onEvent?.({ kind: "outgoingClosed", peer, reason });
+      },
     });
   }
 
@@ -270,6 +288,7 @@ export class HttpTransport implements AsyncDisposable {
   }
 
   #beat(): void {
+    this.#liveness.tick();
     this.#server.beat();
     for (const stream of this.#outgoing.values()) stream.beat();
     this.#beats += 1;
@@ -302,6 +321,7 @@ export class HttpTransport implements AsyncDisposable {
   #incomingClosed(peer: NodeId, reason: string): void {
     this.#options.onEvent?.({ kind: "incomingClosed", peer, reason });
     if (this.#guests.delete(peer)) {
+      this.#liveness.disconnect(peer);
       this.#outgoing.get(peer)?.destroy();
       this.#outgoing.delete(peer);
     }

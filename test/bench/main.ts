@@ -10,6 +10,7 @@ import { runDoors } from "./doors.ts";
 import { runFailover } from "./failover.ts";
 import { runFirstLock } from "./first-lock.ts";
 import { runLeaseEnds } from "./lease-ends.ts";
+import { runLiveness } from "./liveness.ts";
 import { runLoad } from "./load.ts";
 import { runOverload } from "./overload.ts";
 import { runProtectionCost } from "./protection-cost.ts";
@@ -98,6 +99,15 @@ bench
   .option("--clients <count>", "writers", count, 8)
   .option("--json", "print one JSON object")
   .action(runFailover);
+
+bench
+  .command("liveness")
+  .description("a leader that is blocked, has a hung disk or is killed; and what the liveness worker costs in puts and memory")
+  .option("--times <count>", "runs of each block and of the hung disk", count, 5)
+  .option("--kills <count>", "leaders that are killed", count, 15)
+  .option("--rounds <count>", "measurements of puts with and without the worker", count, 9)
+  .option("--seconds <count>", "length of each", count, 4)
+  .action(runLiveness);
 
 bench
   .command("start")

@@ -66,9 +66,9 @@ async function signIn(cluster: TestCluster): Promise<Guarded> {
   return { cluster, headers: { authorization: `Bearer ${readFileSync(file, "utf8").trim()}` } };
 }
 
-type Cost = { readonly cpuUs: number; readonly perSecond: number };
+export type Cost = { readonly cpuUs: number; readonly perSecond: number };
 
-async function measure({ cluster, headers }: Guarded, { clients, seconds, warmup }: ProtectionCostOptions): Promise<Cost> {
+export async function measure({ cluster, headers }: Guarded, { clients, seconds, warmup }: ProtectionCostOptions): Promise<Cost> {
   const http = cluster.urls.map((url) => new HttpClient(url, headers));
   const put = createWork("put", { bytes: valueBytes });
   const report = await closedLoop((client) => put(at(http, client % http.length), client), {
@@ -83,7 +83,7 @@ async function measure({ cluster, headers }: Guarded, { clients, seconds, warmup
   return { cpuUs: ((report.after - report.before) * 1e6) / puts, perSecond: puts / report.seconds };
 }
 
-function median(numbers: readonly number[]): number {
+export function median(numbers: readonly number[]): number {
   return at(
     numbers.toSorted((a, b) => a - b),
     numbers.length >> 1,

@@ -138,9 +138,9 @@ const refusals = [
   },
   {
     name: "an election timeout too close to the heartbeat",
-    env: { KEYHOLD_HEARTBEAT_TICKS: "10" },
+    env: { KEYHOLD_HEARTBEAT_TICKS: "20" },
     exitCode: 2,
-    message: "electionTicks: 25 is less than three times heartbeatTicks (10)",
+    message: "electionTicks: 50 is less than three times heartbeatTicks (20)",
   },
   {
     name: "a member to join that is no URL",
@@ -361,7 +361,7 @@ test("two names of one setting must agree within a source, and precedence applie
 test.each([
   ["KEYHOLD_BODY_BYTES_MAX", 8_388_608, 8_388_609, { bodyBytesMax: 1_048_576 }],
   ["KEYHOLD_MAP_BYTES_MAX", 67_108_864, 67_108_863, { mapBytesMax: 536_870_912 }],
-  ["KEYHOLD_TICK_MS", 1000, 1001, { tickMs: 125, heartbeatTicks: 24, electionTicks: 200 }],
+  ["KEYHOLD_TICK_MS", 1000, 1001, { tickMs: 125, heartbeatTicks: 24, electionTicks: 400 }],
 ])("%s=%i from the first release is clamped with a warning, and %i is rejected", (name, value, beyond, used) => {
   const config = accepted({ env: { [name]: String(value) } });
   expect(config).toMatchObject(used);

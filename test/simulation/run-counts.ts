@@ -28,6 +28,7 @@ export function countsOf(run: {
     const { operators, folderKeepers, strangers, ambushes, impostors, invariants, network, liars, hoarders, calls } = cluster;
     const parts = [
       cluster,
+      cluster.threads,
       calls.link,
       calls.streams,
       operators,

@@ -5,6 +5,7 @@
 
 import { at } from "../../src/base/at.ts";
 import { membersOf } from "../../src/raft/members.ts";
+import { stallMsMax } from "../../src/raft/stalls.ts";
 import { type CommittedFact, committedWrites, replay } from "./checks/committed-log.ts";
 import { type CheckName, type Finding, findingText, type Report } from "./checks/finding.ts";
 import { checkLinearizable, describeVerdict } from "./checks/linearizability.ts";
@@ -185,10 +186,12 @@ class Run {
     this.#trace.tell(scheduler.nowMs, `faults end; the core is ${[...core].join(",")}`);
     this.#cluster.calmDown(core);
     this.#sdk?.calmDown();
-    if (!(await this.#runUntil(this.#marks.write(this.#cluster, core), 10 * electionMs))) {
+    // Liveness signals from outside the core may postpone its election, by a clock that may run at half the speed.
+    const withinMs = 10 * electionMs + 2 * stallMsMax;
+    if (!(await this.#runUntil(this.#marks.write(this.#cluster, core), withinMs))) {
       this.#report(
         "liveness",
-        `no write within 10 election timeouts (${10 * electionMs} ms) in the core ${[...core].join(",")}: ${this.#positions()}`,
+        `no write within 10 election timeouts and one stall (${withinMs} ms) in the core ${[...core].join(",")}: ${this.#positions()}`,
       );
       return;
     }

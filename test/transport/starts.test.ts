@@ -24,6 +24,7 @@ function memory(heard: Claim[] = []): StartNews & { learn: (nodeId: NodeId, star
   let known: ReadonlyMap<NodeId, SelfClaim> = new Map();
   return {
     known: () => known,
+    pendingWrite: () => undefined,
     learn: (nodeId, start) => {
       known = new Map(known).set(nodeId, start);
     },
@@ -38,6 +39,7 @@ test("known starts are sent first on each stream, and again before the next mess
   const order: string[] = [];
   const heard: StartNews = {
     known: () => new Map(),
+    pendingWrite: () => undefined,
     receive: (from, starts) => {
       order.push(`${from.nodeId} knows ${starts.map(({ nodeId, start }) => `${nodeId} ${start}`).join()}`);
       return [];
@@ -115,6 +117,7 @@ test("a node that has seen no start says so, and again to one that did not know 
   const frames: number[] = [];
   const hearing: StartNews = {
     known: () => new Map(),
+    pendingWrite: () => undefined,
     receive: (_from, starts) => {
       frames.push(starts.length);
       return [];

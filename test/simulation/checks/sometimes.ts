@@ -27,6 +27,8 @@ export const sometimes = [
   "clogs",
   "stalls",
   "pauses",
+  "blocks",
+  "livenessSignals",
   "crashesAtWrite",
   "disk.failed",
   "disk.keptAtCrash",

@@ -7,6 +7,7 @@ import { type ClockRegime, drawRate } from "../world/clock-model.ts";
 import type { DiskRates } from "../world/disk-model.ts";
 import type { NetworkRates } from "../world/network-model.ts";
 import { type RandomStream, type RandomStreams, randomStreams, sampleSwarm } from "../world/random.ts";
+import { drawThreadFaults, type ThreadFault } from "./blocked-threads.ts";
 import { withChurn } from "./churn.ts";
 import { drawFilling, type Hoard } from "./filling.ts";
 import { drawFolderFaults } from "./folder-faults.ts";
@@ -74,6 +75,7 @@ export type Fault =
   | { readonly kind: "lies"; readonly times: number; readonly salt: number }
   /** A second process is started on a copy of the folder. */
   | { readonly kind: "clone"; readonly node: number }
+  | ThreadFault
   | Hoard;
 
 /** What an ambush can do to a node. */
@@ -239,7 +241,7 @@ export function drawPlan(seed: number, limits: PlanLimits): Plan {
   const tape: TapeItem[] = [...drawFaults(options, streams), ...hoards, ...drawOperations(options, streams.workload)];
   const sdk = limits.serviceOnly === true ? null : drawSdk(options, streams.sdk, limits.sdk === true);
   if (sdk !== null) options = { ...options, sdk: sdk.options };
-  tape.push(...(sdk?.acts ?? []));
+  tape.push(...(sdk?.acts ?? []), ...drawThreadFaults(options, streams.threads));
   tape.sort((a, b) => a.atMs - b.atMs);
   return { options, tape };
 }
@@ -320,7 +322,17 @@ function drawFault(kind: Exclude<Fault["kind"], FolderKind>, options: RunOptions
   }
 }
 
-type FolderKind = "forget" | "backup" | "restore" | "clone" | "strangers" | "crowd" | "takeBack" | "lies" | "hoard";
+type FolderKind =
+  | "forget"
+  | "backup"
+  | "restore"
+  | "clone"
+  | "strangers"
+  | "crowd"
+  | "takeBack"
+  | "lies"
+  | "hoard"
+  | ThreadFault["kind"];
 type TargetedKind = "crashLoop" | "ambush" | "transfer" | "membership" | "rot" | "wipe";
 
 function drawTargeted(kind: TargetedKind, node: number, options: RunOptions, random: RandomStream): Fault {

@@ -10,6 +10,7 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { authorizationMutants } from "./authorization.ts";
+import { livenessMutants } from "./liveness.ts";
 import { lockMutants } from "./locks.ts";
 import { edited, type Mutant } from "./mutant.ts";
 import { raftMutants } from "./raft.ts";
@@ -24,7 +25,7 @@ const { values } = parseArgs({
     workers: { type: "string", default: String(availableParallelism()) },
   },
 });
-const mutants = [...raftMutants, ...storageMutants, ...lockMutants, ...authorizationMutants];
+const mutants = [...raftMutants, ...livenessMutants, ...storageMutants, ...lockMutants, ...authorizationMutants];
 const chosen = values.only?.split(",").map(mutantNamed) ?? mutants;
 const waiting = [...chosen];
 let passed = 0;

@@ -12,6 +12,7 @@ import { TermLeaders } from "../checks/term-leaders.ts";
 import { ClientPort } from "../clients/client-port.ts";
 import { Hoarders } from "../clients/hoarders.ts";
 import { Ambushes } from "../faults/ambushes.ts";
+import { BlockedThreads } from "../faults/blocked-threads.ts";
 import { FolderKeepers } from "../faults/folder-keepers.ts";
 import { Impostors, impostorsMax } from "../faults/impostors.ts";
 import { Liars } from "../faults/liars.ts";
@@ -55,6 +56,7 @@ export class Cluster implements ClusterView {
   /** Called when something is done to a node, with how long it will take. */
   readonly onStrike: ((node: SimNode, durationMs: number) => void)[] = [];
   readonly ambushes: Ambushes;
+  readonly threads = new BlockedThreads(this);
   readonly counts = { partitions: 0, stalls: 0, clogs: 0, powerLosses: 0 };
   readonly calls: ClusterCalls;
   readonly #trace: Trace;
@@ -62,6 +64,7 @@ export class Cluster implements ClusterView {
   readonly #numbers = new Map<string, number>();
   #clientLoss: number;
   #calm = false;
+  #isHealed = false;
   readonly #termLeaders: TermLeaders;
 
   /** `before` is the cluster at the same addresses whose folders were wiped: its clients and its time go on. */
@@ -207,6 +210,12 @@ export class Cluster implements ClusterView {
       case "pause":
         this.#target(fault.node)?.pause(fault);
         return;
+      case "block":
+        this.threads.block(this.#target(fault.node), fault.durationMs);
+        return;
+      case "stutter":
+        this.threads.stutter(fault.durationMs);
+        return;
       case "partition":
         this.#partition(fault);
         return;
@@ -272,6 +281,8 @@ export class Cluster implements ClusterView {
       if (!node.known) continue;
       if (!core.has(node.index)) {
         if (this.streams.proc.chance(0.5)) node.crash({ downMs: null });
+        // The core must recover although the liveness signals of the other nodes still arrive.
+        else if (this.streams.threads.chance(0.5)) this.threads.signal(node, () => !this.#isHealed);
         continue;
       }
       this.#calmNode(node);
@@ -280,6 +291,7 @@ export class Cluster implements ClusterView {
 
   /** Brings everybody back. */
   healAll(): void {
+    this.#isHealed = true;
     this.network.setPartition(noPartition);
     for (const node of this.nodes) if (node.known) this.#calmNode(node);
   }

@@ -63,7 +63,7 @@ export class RandomStream {
   }
 }
 
-const streamNames = ["swarm", "net", "disk", "proc", "clock", "workload", "checks", "folders", "sdk", "wire"] as const;
+const streamNames = ["swarm", "net", "disk", "proc", "clock", "workload", "checks", "folders", "sdk", "wire", "threads"] as const;
 /** The name of a stream. */
 export type StreamName = (typeof streamNames)[number];
 /** All streams of one run. */

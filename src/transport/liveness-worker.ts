@@ -1,0 +1,74 @@
+/**
+ * The program of the liveness worker, and the messages that it exchanges with the main thread (`liveness.ts`).
+ *
+ * The program is a string that uses only modules of Node.js. It therefore runs unchanged from source, from `dist` and from the bundle, and
+ * the thread loads no transpiler and none of the server. It holds connections and a timer. Authentication stays on the main thread.
+ */
+import type { IncomingHttpHeaders } from "node:http";
+import type { CredentialTexts } from "../security/tls/credentials.ts";
+
+export type WorkerData = {
+  /** One counter in shared memory. The main thread increments it every `intervalMs`. */
+  readonly progress: Int32Array;
+  readonly intervalMs: number;
+  readonly stallMsMax: number;
+};
+
+/** `open` sends the head of a request, `arm` lets signals go out as its body, and `close` destroys it. */
+export type WorkerCommand = { readonly id: number } & (
+  | ({ readonly kind: "open"; readonly url: string; readonly tls: CredentialTexts | undefined } & RequestHead)
+  | { readonly kind: "arm" | "close" }
+);
+export type RequestHead = { readonly method: string; readonly path: string; readonly headers: Record<string, string> };
+
+export type WorkerEvent = { readonly id: number } & (
+  | ({ readonly kind: "response" } & ResponseHead)
+  | { readonly kind: "closed"; readonly reason: string }
+);
+/** `subjectAltName` is from the server's certificate, whose chain the worker has verified. */
+export type ResponseHead = { readonly status: number; readonly headers: IncomingHttpHeaders; readonly subjectAltName?: string };
+
+export const workerProgram = `
+const { parentPort, workerData: { progress, intervalMs, stallMsMax } } = require("node:worker_threads");
+const requests = new Map();
+const armed = new Set();
+
+parentPort.on("message", ({ kind, id, ...options }) => {
+  if (kind === "open") open(id, options);
+  else if (kind === "close") requests.get(id)?.destroy();
+  else if (requests.has(id)) armed.add(requests.get(id));
+});
+
+function open(id, { url, tls, ...head }) {
+  const secure = tls && { ...tls, minVersion: "TLSv1.3", checkServerIdentity: () => undefined };
+  const request = require(tls ? "node:https" : "node:http").request(url, { ...head, ...secure, agent: false });
+  let reason = "connection closed";
+  requests.set(id, request);
+  request.setNoDelay(true);
+  // The connection is idle except during a stall. TCP probes keep it open through NAT, and detect a dead peer.
+  request.setSocketKeepAlive(true, 5000);
+  request.on("error", (error) => (reason = error.message));
+  request.on("close", () => {
+    requests.delete(id);
+    armed.delete(request);
+    parentPort.postMessage({ kind: "closed", id, reason });
+  });
+  request.on("response", (response) => {
+    const subjectAltName = response.socket.getPeerCertificate?.()?.subjectaltname;
+    parentPort.postMessage({ kind: "response", id, status: response.statusCode, headers: response.headers, subjectAltName });
+    response.resume();
+  });
+  request.flushHeaders();
+}
+
+// Intervals are counted, not timed, so a pause of the whole process does not look like a stall. One missed increment may be timer jitter.
+let seen = 0;
+let missed = 0;
+setInterval(() => {
+  const counter = Atomics.load(progress, 0);
+  missed = counter === seen ? missed + 1 : 0;
+  seen = counter;
+  if (missed < 2 || missed * intervalMs > stallMsMax) return;
+  for (const request of armed) if (!request.writableNeedDrain) request.write(".");
+}, intervalMs);
+`;
