@@ -8,7 +8,7 @@ import { build } from "esbuild";
 
 const folder = "dist/bin";
 /** Verbs that scripts call in loops. They are in the first file, with the SDK: each file more takes as long as a fifth of such a verb. */
-const atOnce = /\/src\/cli\/verbs\/(get|put|del|ls|lock|status)\.js$/;
+const atOnce = /\/src\/cli\/commands\/(get|put|del|ls|lock|status)\.js$/;
 
 /**
  * An `import` of a module of Node.js reads all that it exports. Of `node:http` that loads the client behind `fetch`: a tenth of the start. `require`

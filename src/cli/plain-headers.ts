@@ -1,13 +1,13 @@
 /**
- * This file stands for two classes of the web wherever the command uses them (`deploy/bundle.mjs`). Those of Node.js bring the whole client behind
- * `fetch` with them, which takes a quarter of what `keyhold get` does, and which the SDK does not use there.
+ * Stand-ins for two web classes in the bundled CLI (`deploy/bundle.mjs`). Node's own classes load the whole `fetch` client, which
+ * the SDK does not use in Node.js and which takes a quarter of the run time of `keyhold get`.
  */
 
-/** What openapi-fetch needs of the class of this name. It refuses what no request can hold, as that does. */
+/** The part of `Headers` that openapi-fetch uses. */
 export class Headers {
   readonly #values = new Map<string, string>();
 
-  /** Throws TypeError for a name or a value that no header can have. */
+  /** Throws TypeError for an invalid name or value, like the real class. */
   set(name: string, value: unknown): void {
     const { validateHeaderName, validateHeaderValue } = process.getBuiltinModule("node:http");
     const text = String(value);
@@ -29,5 +29,5 @@ export class Headers {
   }
 }
 
-/** No body of a request is one. */
+/** No request body is ever a FormData. */
 export class FormData {}

@@ -101,7 +101,7 @@ test.each(cases)("%s is bounded in the document as in the code", (_, inDocument,
 
 test.each([
   ["openapi/client/batches.ts", `const operationsMax = ${batchOperationsMax};`],
-  ["src/cli/verbs/lock.ts", `integer(1, ${machine.holdersMax})`],
+  ["src/cli/commands/lock.ts", `integer(1, ${machine.holdersMax})`],
 ])("%s, which may not import the service, repeats its bound rightly", (path, line) => {
   expect(readFileSync(new URL(`../../${path}`, import.meta.url), "utf8")).toContain(line);
 });

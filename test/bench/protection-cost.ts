@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { at } from "../../src/base/at.ts";
-import { adminTokenFileIn } from "../../src/cli/dev-admin.ts";
+import { adminTokenFileIn } from "../../src/cli/dev/data-directory.ts";
 import { newKey } from "../../src/security/encryption/keyring.ts";
 import { TestCluster } from "../cluster/test-cluster.ts";
 import { closedLoop } from "./closed-loop.ts";

@@ -8,7 +8,7 @@ import { Command } from "commander";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { parse } from "yaml";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
-import { verbs } from "../../src/cli/verb-list.ts";
+import { subcommands } from "../../src/cli/subcommands.ts";
 import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 import { must } from "../client/test-cluster-clients.ts";
 
@@ -28,7 +28,7 @@ afterAll(async () => {
 async function keyhold(name: string, ...args: string[]) {
   const ended = { status: 0 as unknown, stdout: "", stderr: "" };
   const command = new Command(name).exitOverride().configureOutput({ writeErr: () => {} });
-  (await verbs.find((verb) => verb.name === name)?.load())?.define(command, verbs);
+  (await subcommands.find((subcommand) => subcommand.name === name)?.load())?.define(command, subcommands);
   const spies = [
     vi.spyOn(process.stdout, "write").mockImplementation((text) => {
       ended.stdout += text;

@@ -3,14 +3,14 @@
  */
 import { Command } from "commander";
 import { expect, test } from "vitest";
-import { verbs } from "../../src/cli/verb-list.ts";
+import { subcommands } from "../../src/cli/subcommands.ts";
 
 /** Every verb with its subverbs, as its file describes them. */
 async function described(): Promise<readonly Command[]> {
   const all = await Promise.all(
-    verbs.map(async ({ name, load }) => {
+    subcommands.map(async ({ name, load }) => {
       const command = new Command(name);
-      (await load()).define(command, verbs);
+      (await load()).define(command, subcommands);
       return command;
     }),
   );

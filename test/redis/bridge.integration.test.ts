@@ -212,10 +212,10 @@ function exercise(open: () => Promise<Opened>): void {
     // As after a crash, when the last save was made at revision 5.
     await opened.redis.mset({ [`m${folder}:${folder}/a`]: "5" });
     await opened.redis.hset(`m${folder}:__meta`, "revision", 5);
-    expect(await mirror.beat(7)).toEqual({ ok: true, value: "lost" });
+    expect(await mirror.heartbeat(7)).toEqual({ ok: true, value: "lost" });
     expect(await mirror.change(8, [{ kind: "configPut", ...entryOf(`${folder}/b`, 8) }])).toEqual({ ok: true, value: "lost" });
     expect(await mirror.claim({ adoptStore: false })).toEqual({ ok: true, value: { storeId: "s", revision: 5 } });
-    expect(await mirror.beat(7)).toEqual({ ok: true, value: "written" });
+    expect(await mirror.heartbeat(7)).toEqual({ ok: true, value: "written" });
   });
 
   test.each(["1499", "__keys"])("withdraws its revision when Redis has lost %s", async (name) => {
@@ -225,9 +225,9 @@ function exercise(open: () => Promise<Opened>): void {
       5,
       Array.from({ length: 1_500 }, (_, at) => entryOf(String(at), at)),
     );
-    expect(await mirror.beat(6)).toEqual({ ok: true, value: "written" });
+    expect(await mirror.heartbeat(6)).toEqual({ ok: true, value: "written" });
     await opened.redis.del(`m${folder}:${name}`);
-    expect(await mirror.beat(7)).toEqual({ ok: true, value: "lost" });
+    expect(await mirror.heartbeat(7)).toEqual({ ok: true, value: "lost" });
     expect(await opened.redis.hget(`m${folder}:__meta`, "revision")).toBeNull();
   });
 

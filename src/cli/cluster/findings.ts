@@ -1,35 +1,31 @@
-/**
- * This file judges the picture of a cluster: what is wrong, what will be, and what to do. Pure.
- */
 import { type ClusterView, failuresLeft, healthOf, type WaitingNode } from "./view.ts";
 
-/** One thing that was looked at. `help` says what to do unless it is `ok`. */
 export type Finding = { readonly level: "ok" | "warning" | "wrong"; readonly what: string; readonly help: string };
 
-/** Entries by which a member may lag before somebody should look at it, as `/readyz` has it. */
+/** The same lag threshold as in `/readyz`. */
 const lagMax = 1_000;
-/** The part of its room at which a store should be looked at. */
+/** The fraction of the storage quota that triggers a warning. */
 const fullMax = 0.8;
 
-/** Days before its end from which on a certificate is a finding, as a node warns of it. */
+/** The same threshold as in the node's own warning. */
 const certificateDaysMin = 14;
 
-/** All findings, in the order in which one would look. */
+/** Diagnoses a cluster. The most urgent checks come first. */
 export function findingsOf(view: ClusterView, endpoints: readonly string[]): readonly Finding[] {
   const { reported, members, leaderId, voters } = view;
   const left = failuresLeft(view);
   const full = reported.stateBytes / reported.stateBytesMax;
-  const silent = members.filter(({ own, waiting }) => own === undefined && waiting === undefined);
+  const unreachable = members.filter(({ own, waiting }) => own === undefined && waiting === undefined);
   const recovering = members.filter(({ own }) => own?.quarantined === true);
   const lagging = members.filter(({ own, lagEntries }) => own !== undefined && (lagEntries ?? 0) > lagMax);
   const learners = members.filter(({ kind }) => kind === "learner");
-  // A node of an earlier version says nothing of it.
+  // Older nodes do not report this field.
   const expiring = members.filter(({ own }) => (own?.certificateDaysLeft ?? certificateDaysMin) < certificateDaysMin);
   const plaintext = members.filter(({ peerUrl }) => peerUrl.startsWith("http:"));
   const open = members.filter(({ own }) => own?.requiresAuthentication === false);
   const names = (some: readonly { readonly id: string }[]) => some.map(({ id }) => id).join(", ");
   const urls = members.map(({ apiUrl }) => apiUrl);
-  const strange = endpoints.filter((endpoint) => !urls.includes(endpoint));
+  const unknownEndpoints = endpoints.filter((endpoint) => !urls.includes(endpoint));
   // A membership change needs a quorum.
   const ifLost =
     left < 0
@@ -39,9 +35,10 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
     {
       level: leaderId === null || left < 0 ? "wrong" : left === 0 && voters > 1 ? "warning" : "ok",
       what: healthOf(view),
-      help: voters === 1 ? "" : silent.length > 0 ? "start the unreachable nodes" : "check the peer network and the nodes' logs",
+      help:
+        voters === 1 ? "" : unreachable.length > 0 ? "start the unreachable nodes" : "check the peer network and the nodes' logs",
     },
-    ...silent.map(({ id, apiUrl }) => ({
+    ...unreachable.map(({ id, apiUrl }) => ({
       level: "warning" as const,
       what: `${id} is unreachable at ${apiUrl}`,
       help: `start the node; if its data directory is lost, ${ifLost}`,
@@ -101,8 +98,8 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       "delete unused keys, or raise KEYHOLD_MAP_BYTES_MAX on every node",
     ),
     ...warnIf(
-      strange.length > 0,
-      `not the API URL of any member: ${strange.join(", ")}`,
+      unknownEndpoints.length > 0,
+      `not the API URL of any member: ${unknownEndpoints.join(", ")}`,
       `expected behind a proxy; otherwise use ${urls.join(", ")}`,
     ),
   ];
@@ -113,6 +110,6 @@ export function waitingFinding({ name, cause }: WaitingNode): Finding {
   return { level: "wrong", what: `${name} does not vote, because it is not part of a cluster yet`, help: cause };
 }
 
-function warnIf(isSo: boolean, what: string, help: string): readonly Finding[] {
-  return isSo ? [{ level: "warning", what, help }] : [];
+function warnIf(condition: boolean, what: string, help: string): readonly Finding[] {
+  return condition ? [{ level: "warning", what, help }] : [];
 }

@@ -1,16 +1,12 @@
-/**
- * This file follows some keys: all of them, and then again all of them after every change.
- */
 import type { ConfigEntry, KeyholdClient, Result, WatchOptions } from "../../../openapi/client/index.ts";
 import { watchResolved } from "../../../openapi/client/resolved-watch.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 
-/** What is followed, by key. */
 export type LiveKeys = ReadonlyMap<string, ConfigEntry>;
 
 /**
- * Yields the keys as they are, and again after each revision that changes one, until `signal` aborts. While no node answers, what was yielded
- * last stands; only when no node answers within `firstMsMax` is that an error, and the end.
+ * Yields the current keys, and again after each revision that changes one, until `signal` aborts. It fails if no node responds
+ * within `firstMsMax`. After that, it waits out any outage.
  */
 export async function* liveKeys(
   client: KeyholdClient,
@@ -24,28 +20,28 @@ export async function* liveKeys(
   if (resolve === true)
     return yield* resolvedKeys(client, what.targets ?? [{ kind: "config", prefix: what.prefix ?? "" }], options);
   const watch = client.watch({ ...what, signal, resync: true });
-  let present: Map<string, ConfigEntry> | undefined;
+  let current: Map<string, ConfigEntry> | undefined;
   const timer = setTimeout(() => watch.close(), firstMsMax);
   try {
     for await (const item of watch) {
       if (item.kind === "failed") return yield { ok: false, error: item.error };
       if (item.kind === "snapshot") {
         clearTimeout(timer);
-        present = new Map(item.config.map((entry) => [entry.key, entry]));
-        yield { ok: true, value: present };
+        current = new Map(item.config.map((entry) => [entry.key, entry]));
+        yield { ok: true, value: current };
       }
-      if (item.kind !== "events" || present === undefined) continue;
-      present = new Map(present);
+      if (item.kind !== "events" || current === undefined) continue;
+      current = new Map(current);
       for (const event of item.events) {
-        if (event.kind === "configPut") present.set(event.key, event);
-        if (event.kind === "configDeleted") present.delete(event.key);
+        if (event.kind === "configPut") current.set(event.key, event);
+        if (event.kind === "configDeleted") current.delete(event.key);
       }
-      yield { ok: true, value: present };
+      yield { ok: true, value: current };
     }
   } finally {
     clearTimeout(timer);
   }
-  if (present === undefined && !signal.aborted) {
+  if (current === undefined && !signal.aborted) {
     yield { ok: false, error: { code: "unreachable", detail: `no node responded within ${firstMsMax} ms` } };
   }
 }

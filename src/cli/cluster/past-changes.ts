@@ -21,7 +21,7 @@ export async function replayChanges(
   let hasVisited = false;
   replay: for (let first = 1; first <= last; ) {
     const watch = client.watch({ prefix, from: { revision: first } });
-    // A watch reconnects for ever.
+    // A watch reconnects indefinitely.
     const timer = setTimeout(() => watch.close(), timeoutMs);
     try {
       for await (const item of watch) {
@@ -34,8 +34,8 @@ export async function replayChanges(
           continue replay;
         }
         hasVisited ||= item.kind === "events";
-        const goesOn = item.kind !== "events" || item.revision > last || visit(item);
-        if (!goesOn || item.revision >= last) return ok({ first, last });
+        const continues = item.kind !== "events" || item.revision > last || visit(item);
+        if (!continues || item.revision >= last) return ok({ first, last });
       }
     } finally {
       clearTimeout(timer);

@@ -1,10 +1,8 @@
-/**
- * This file asks every member of a cluster how it is, and makes one picture of the answers.
- */
 import type { ClusterStatus, KeyholdClient, Result } from "../../../openapi/client/index.ts";
 import type { Failure } from "../terminal/messages.ts";
+import { plural } from "../terminal/text.ts";
 
-/** One member, as it shows itself; `own` is undefined when it does not answer. */
+/** `own` is the member's own status, or undefined if it did not respond. */
 export type MemberView = ClusterStatus["members"][number] & {
   readonly own: ClusterStatus | undefined;
   /** What the member is waiting for, if it is running but has not formed or joined the cluster yet. */
@@ -13,40 +11,43 @@ export type MemberView = ClusterStatus["members"][number] & {
 
 export type WaitingNode = { readonly name: string; readonly cause: string };
 
-/** A cluster at about one moment. */
 export type ClusterView = {
-  /** The answer that names the members: the leader's, if one answers. */
+  /** The status that lists the members: the leader's, if it responded. */
   readonly reported: ClusterStatus;
   readonly members: readonly MemberView[];
   readonly leaderId: string | null;
-  /** Voters that answer, of all voters. */
+  /** The number of voters that responded. */
   readonly votersUp: number;
   readonly voters: number;
 };
 
-/** Milliseconds for which one member is waited for: a dead one must not hold up the picture. */
+/** The timeout for one member, so that a dead one does not delay the result. */
 const memberMsMax = 1_500;
 
-/** Asks one node for the members, and then each of them. Fails when no endpoint answers. */
+/** Gets the member list from one node, then each member's own status. Fails if no endpoint responds. */
 export async function viewOf(client: KeyholdClient): Promise<Result<ClusterView, Failure>> {
   const first = await client.cluster.status();
   if (!first.ok) return first;
-  const answers = new Map<string, ClusterStatus>();
+  const statuses = new Map<string, ClusterStatus>();
   const waiting = new Map<string, string | undefined>();
   await Promise.all(
     first.value.members.map(async ({ id, apiUrl, kind, version }) => {
       // A learner's address is unverified until it has joined, so no token is sent there.
       if (kind === "learner" && version === null) return;
-      const answer = await client.cluster.status({ endpoint: apiUrl, timeoutMs: memberMsMax });
-      if (!answer.ok) waiting.set(id, waitingCause(answer.error));
+      const status = await client.cluster.status({ endpoint: apiUrl, timeoutMs: memberMsMax });
+      if (!status.ok) waiting.set(id, waitingCause(status.error));
       // Another node may have taken the address of a dead one.
-      if (answer.ok && answer.value.nodeId === id && answer.value.clusterId === first.value.clusterId)
-        answers.set(id, answer.value);
+      if (status.ok && status.value.nodeId === id && status.value.clusterId === first.value.clusterId)
+        statuses.set(id, status.value);
     }),
   );
-  const leaders = [...answers.values()].filter(({ role }) => role === "leader").toSorted((a, b) => b.term - a.term);
+  const leaders = [...statuses.values()].filter(({ role }) => role === "leader").toSorted((a, b) => b.term - a.term);
   const reported = leaders[0] ?? first.value;
-  const members = reported.members.map((member) => ({ ...member, own: answers.get(member.id), waiting: waiting.get(member.id) }));
+  const members = reported.members.map((member) => ({
+    ...member,
+    own: statuses.get(member.id),
+    waiting: waiting.get(member.id),
+  }));
   const voters = members.filter(({ kind }) => kind !== "learner");
   return {
     ok: true,
@@ -64,8 +65,8 @@ export async function viewOf(client: KeyholdClient): Promise<Result<ClusterView,
 export async function waitingNodes(client: KeyholdClient, endpoints: readonly string[]): Promise<readonly WaitingNode[]> {
   const found = await Promise.all(
     endpoints.map(async (endpoint) => {
-      const answer = await client.cluster.status({ endpoint, timeoutMs: memberMsMax });
-      const cause = answer.ok ? undefined : waitingCause(answer.error);
+      const status = await client.cluster.status({ endpoint, timeoutMs: memberMsMax });
+      const cause = status.ok ? undefined : waitingCause(status.error);
       return cause === undefined ? [] : [{ name: endpoint, cause }];
     }),
   );
@@ -77,12 +78,12 @@ function waitingCause({ code, detail }: Failure): string | undefined {
   return code === "no_leader" ? detail : undefined;
 }
 
-/** How many more voters may fail before nothing can be written; negative when it cannot be now. */
+/** How many more voters can fail before the quorum is lost. Negative if it is lost already. */
 export function failuresLeft({ voters, votersUp }: Pick<ClusterView, "voters" | "votersUp">): number {
   return votersUp - (Math.floor(voters / 2) + 1);
 }
 
-/** One sentence about what the cluster can still bear. */
+/** Describes the cluster's fault tolerance in one sentence. */
 export function healthOf(view: ClusterView): string {
   const { leaderId, voters, votersUp } = view;
   const up = `${votersUp} of ${voters} voters are reachable`;
@@ -90,5 +91,5 @@ export function healthOf(view: ClusterView): string {
   if (left < 0) return `${up}: there is no quorum, so writes fail`;
   if (leaderId === null) return `${up}, but no leader is elected yet`;
   if (left === 0) return `${up}: one more failure will lose the quorum`;
-  return `${up}: the cluster can tolerate ${left} ${left === 1 ? "failure" : "failures"}`;
+  return `${up}: the cluster can tolerate ${plural(left, "failure")}`;
 }

@@ -8,8 +8,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Document } from "../../formats/document.ts";
 import { contextsFile } from "../cluster/contexts.ts";
-import { say } from "../terminal/messages.ts";
-import { reasonOf } from "./values.ts";
+import { reasonOf, say } from "../terminal/messages.ts";
 
 /** The base revisions of one exported file. */
 export type Applied = {

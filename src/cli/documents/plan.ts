@@ -46,25 +46,25 @@ export function prefixToRead({ prunePrefix, entries }: Desired): string {
 }
 
 /** The keys whose base value is needed: those that are missing, or that changed in the store and differ from the file. */
-export function keysToCompare(desired: Desired, present: ReadonlyMap<string, ConfigItem>): readonly string[] {
+export function keysToCompare(desired: Desired, current: ReadonlyMap<string, ConfigItem>): readonly string[] {
   const { baseRevisionOf, entries } = desired;
   if (baseRevisionOf === undefined) return [];
   return [...entries]
     .filter(([key, typed]) => {
-      const item = present.get(key);
+      const item = current.get(key);
       return item === undefined || (item.modRevision > baseRevisionOf(key) && !isSame(desired, item, typed));
     })
     .map(([key]) => key);
 }
 
 /** Plans the writes. `present` is the store's current state, and `bases` has an entry for each of `keysToCompare`. */
-export function planOf(desired: Desired, present: ReadonlyMap<string, ConfigItem>, bases: ReadonlyMap<string, Base>): Plan {
+export function planOf(desired: Desired, current: ReadonlyMap<string, ConfigItem>, bases: ReadonlyMap<string, Base>): Plan {
   const { entries, prunePrefix, baseRevisionOf } = desired;
   const steps: Step[] = [];
   const conflicts: Conflict[] = [];
   const kept: string[] = [];
   for (const [key, after] of entries) {
-    const before = present.get(key);
+    const before = current.get(key);
     if (before !== undefined && isSame(desired, before, after)) continue;
     const expect = before === undefined ? "absent" : { revision: before.modRevision };
     const base = bases.get(key);
@@ -72,7 +72,7 @@ export function planOf(desired: Desired, present: ReadonlyMap<string, ConfigItem
     else if (base && isEqual(desired, base.value, after.value)) kept.push(key);
     else conflicts.push({ key, base: base?.value, theirs: before?.value, yours: after.value });
   }
-  for (const [key, before] of present) {
+  for (const [key, before] of current) {
     if (prunePrefix === undefined || entries.has(key) || before.leaseId !== null || !key.startsWith(prunePrefix)) continue;
     if (baseRevisionOf !== undefined && before.modRevision > baseRevisionOf(key)) kept.push(key);
     else steps.push({ key, before, after: undefined, expect: { revision: before.modRevision } });

@@ -1,11 +1,12 @@
 /**
  * Predicts which writes the cluster would reject, without writing anything.
  */
+
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
+import { defined } from "../../../openapi/client/options.ts";
 import { commentBytesMax, nameBytesMax, valueBytesMax } from "../../machine/limits.ts";
 import { isReserved, isUnder, policyScope, schemaRoot, schemaScope } from "../../machine/rule-keys.ts";
-import { allItems } from "../cluster/listed.ts";
-import { given } from "../terminal/flag-values.ts";
+import { allItems } from "../cluster/pagination.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import type { Step } from "./plan.ts";
 import { storedBytes, transactionsOf } from "./write-steps.ts";
@@ -110,7 +111,7 @@ async function valueErrors(client: KeyholdClient, prediction: Prediction): Promi
   let hasFailed = false;
   const work = async () => {
     for (const { key, after } of queue) {
-      const checked = await client.config.check(key, after?.value, given({ contentType: after?.contentType }));
+      const checked = await client.config.check(key, after?.value, defined({ contentType: after?.contentType }));
       if (hasFailed) return;
       if (checked.ok) continue;
       rejections.push({ subject: key, error: checked.error });

@@ -1,8 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { err, ok, type Result } from "../../base/result.ts";
-import { reasonOf } from "./values.ts";
+import { reasonOf } from "../terminal/messages.ts";
 
-/** The name of a file argument in messages. */
 export function fileLabel(path: string): string {
   return path === "-" ? "standard input" : path;
 }

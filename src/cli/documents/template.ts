@@ -1,37 +1,34 @@
 /**
- * This file is the language of `keyhold render`: text with places such as
- *
+ * The template language of `keyhold render`:
  *   {{ app/theme }}                  the value: a string as it is, other JSON as JSON
- *   {{ payments/pool .size }}        a field of it, also .hosts.0
- *   {{ payments/pool .size | 10 }}   what stands there when there is none: JSON
+ *   {{ payments/pool .size }}        a field, or a path such as .hosts.0
+ *   {{ payments/pool .size | 10 }}   with a default, in JSON
  *   {{ "{{" }}                       two literal opening braces
  */
 import { jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { textOf } from "./environment.ts";
 
-/** A place in the text. */
-type Place = {
+type Placeholder = {
   readonly key: string;
   readonly fields: readonly string[];
   readonly fallback: { readonly value: unknown } | undefined;
   readonly line: number;
 };
 
-/** A template that was read: text and places in turn. */
-export type Template = { readonly parts: readonly (string | Place)[]; readonly keys: readonly string[] };
+export type Template = { readonly parts: readonly (string | Placeholder)[]; readonly keys: readonly string[] };
 
-/** Reads a template. The error is a sentence that names the line. */
+/** Parses a template. An error names its line. */
 export function parseTemplate(text: string): Result<Template, string> {
-  const parts: (string | Place)[] = [];
+  const parts: (string | Placeholder)[] = [];
   let end = 0;
   let line = 1;
   for (const match of text.matchAll(/\{\{([\s\S]*?)\}\}/g)) {
     line += text.slice(end, match.index).split("\n").length - 1;
     const inner = (match[1] ?? "").trim();
-    const place = inner === '"{{"' ? ok("{{") : placeOf(inner, line);
-    if (!place.ok) return place;
-    parts.push(text.slice(end, match.index), place.value);
+    const placeholder = inner === '"{{"' ? ok("{{") : parsePlaceholder(inner, line);
+    if (!placeholder.ok) return placeholder;
+    parts.push(text.slice(end, match.index), placeholder.value);
     end = match.index + match[0].length;
     line += match[0].split("\n").length - 1;
   }
@@ -39,7 +36,7 @@ export function parseTemplate(text: string): Result<Template, string> {
   return ok({ parts, keys: [...new Set(parts.flatMap((part) => (typeof part === "string" ? [] : [part.key])))] });
 }
 
-/** The text with the values in their places. The error is a sentence: a key or field is missing, or holds bytes. */
+/** Fills in the placeholders. Fails if a key or field is missing, or if a value is binary. */
 export function render({ parts }: Template, values: ReadonlyMap<string, unknown>): Result<string, string> {
   let text = "";
   for (const part of parts) {
@@ -58,7 +55,7 @@ export function render({ parts }: Template, values: ReadonlyMap<string, unknown>
   return ok(text);
 }
 
-function placeOf(text: string, line: number): Result<Place, string> {
+function parsePlaceholder(text: string, line: number): Result<Placeholder, string> {
   const [, key, path = "", fallback] = /^([^\s|]+)(?:\s+((?:\.[^\s.|]+)+))?(?:\s*\|\s*([\s\S]+))?$/.exec(text) ?? [];
   if (key === undefined)
     return err(

@@ -1,11 +1,13 @@
 /**
  * Turns an argument or the content of a file into one value with its content type.
  */
+
 import { extname } from "node:path";
 import { containsExactNumber, jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Typed } from "../../formats/reading.ts";
 import { decodeText, utf8Of } from "../../formats/text.ts";
+import { reasonOf } from "../terminal/messages.ts";
 
 export type { Typed };
 
@@ -95,9 +97,4 @@ function parsed(text: string): unknown {
 export function forSending({ value, contentType }: Typed): Typed {
   if (!containsExactNumber(value)) return contentType === undefined ? { value } : { value, contentType };
   return { value: Buffer.from(jsonAsWritten.stringify(value)), contentType: contentType ?? "application/json" };
-}
-
-/** The message of what was thrown. */
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

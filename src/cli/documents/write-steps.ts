@@ -1,10 +1,11 @@
 import { constants } from "node:os";
 import type { KeyholdClient, Result, TransactionWrite } from "../../../openapi/client/index.ts";
+import { defined } from "../../../openapi/client/options.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { transactionWritesMax, valueBytesMax } from "../../machine/limits.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
-import { given } from "../terminal/flag-values.ts";
-import { type Failure, fail, failWith, isColoured, say, showProgress } from "../terminal/messages.ts";
+import { type Failure, fail, failWith, say, showProgress, supportsColor } from "../terminal/messages.ts";
+import { plural } from "../terminal/text.ts";
 import type { Step } from "./plan.ts";
 import { forSending } from "./values.ts";
 
@@ -77,7 +78,7 @@ function stagesOf(groups: readonly (readonly Step[])[]): readonly (typeof groups
 function report(total: number, revisions: Written["revisions"], stopped: Stopped | NodeJS.Signals | undefined): Exit | number {
   if (stopped === undefined || revisions.size === total) {
     const all = [...new Set(revisions.values())];
-    const keys = total === 1 ? "1 key" : `${total} keys`;
+    const keys = plural(total, "key");
     if (total > 0) say(`${keys} written ${all.length === 1 ? `at revision ${all[0]}` : `in ${all.length} transactions`}.`);
     return "ok";
   }
@@ -117,7 +118,7 @@ async function writeGroup(writer: Writer, steps: readonly Step[]): Promise<Stopp
 
 function writeOf({ key, before, after }: Step, comment: string | undefined): TransactionWrite {
   if (after === undefined) return { key, delete: true };
-  return { key, ...forSending(after), ...given({ comment, leaseId: before?.leaseId ?? undefined }) };
+  return { key, ...forSending(after), ...defined({ comment, leaseId: before?.leaseId ?? undefined }) };
 }
 
 async function writeAlone({ client, comment }: Writer, step: Step): Promise<Result<number, Failure>> {
@@ -134,7 +135,7 @@ async function writeAlone({ client, comment }: Writer, step: Step): Promise<Resu
 
 /** Shows a counter on a terminal, and a line every few seconds in a log. */
 function progressOf(total: number): (done: number) => void {
-  if (isColoured(process.stderr)) return showProgress(total);
+  if (supportsColor(process.stderr)) return showProgress(total);
   let shownAtMs = performance.now();
   return (done) => {
     if (done === total || performance.now() - shownAtMs < progressEveryMs) return;

@@ -12,17 +12,14 @@ import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { err, ok, type Result } from "../../base/result.ts";
-import { reasonOf } from "../documents/values.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
-import { fail, say } from "../terminal/messages.ts";
+import { fail, reasonOf, say } from "../terminal/messages.ts";
 import { type Members, ownSession, sharedGroup } from "./members.ts";
 import { exitCodeOf, hasTerminal } from "./signals.ts";
 import { Watchdog } from "./watchdog.ts";
 
-/** Environment variables, by name. */
 export type Variables = Readonly<Record<string, string>>;
 
-/** How to run a job. */
 export type JobOptions = {
   /** Added to the CLI's own environment. */
   readonly variables?: Variables;

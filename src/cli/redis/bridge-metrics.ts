@@ -1,11 +1,8 @@
-/**
- * This file shows Prometheus what a bridge does.
- */
 import { createServer, type Server } from "node:http";
 import { Gauge, Registry } from "prom-client";
 import type { BridgeCounts } from "./bridge.ts";
 
-/** Serves `GET /metrics` at a port of this machine until the server is closed. Rejects when the port is taken. */
+/** Serves `GET /metrics` on a loopback port until the server is closed. Rejects if the port is in use. */
 export async function serveMetrics(port: number, counts: BridgeCounts): Promise<Server> {
   const registry = new Registry();
   const add = (name: string, help: string, read: () => number) =>

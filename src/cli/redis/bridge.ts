@@ -1,6 +1,3 @@
-/**
- * This file keeps a mirror of config in Redis. Any number of bridges may run: the one that holds their lock writes, and the others wait for it.
- */
 import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Hold, KeyholdClient, WatchOptions } from "../../../openapi/client/index.ts";
@@ -9,36 +6,38 @@ import { err, ok, type Result } from "../../base/result.ts";
 import { RedisMisconfigured, reasonOf } from "./connection.ts";
 import { Mirror, type MirrorPosition, probe, type Written } from "./mirror.ts";
 
-/** What is mirrored, where to, and what one bridge is given. */
 export type BridgeOptions = {
   readonly client: KeyholdClient;
   readonly redis: RedisScripts;
-  /** Of config keys. */
+  /** The prefix of the config keys to mirror. */
   readonly prefix: string;
-  /** Stands before each key in Redis. */
+  /** The prefix added to each key in Redis. */
   readonly into: string;
-  /** Go on with a mirror that was made from another store. */
+  /** Take over a mirror that was made from another store. */
   readonly adoptStore: boolean;
-  /** Of the lock: a bridge that died is replaced after so long. */
+  /** The lock's TTL: a standby takes over this long after a crash. */
   readonly ttlMs: number;
   readonly signal: AbortSignal;
-  /** Told when something changes that an operator wants to know. */
+  /** Logs a state change for the operator. */
   readonly say: (line: string) => void;
   readonly counts: BridgeCounts;
 };
 
-/** What a bridge has done since its start; times in ms since 1970. */
+/** The bridge's metrics. `lastWriteMs` is Unix time. */
 export type BridgeCounts = { isActive: boolean; revision: number; writes: number; failures: number; lastWriteMs: number };
 
 const waitMs = 3_600_000;
 const pauseMs = 1_000;
-/** How often Redis is told that the mirror is fresh; a flush or an eviction is noticed as soon. */
-const beatMs = 2_000;
+/** The heartbeat marks the mirror as fresh, and detects a flush or an eviction. */
+const heartbeatMs = 2_000;
 
 /** A failure that only an operator can fix. */
 type BridgeFailure = { readonly exit: "usage" | "conflict"; readonly why: string };
 
-/** Mirrors until `signal` aborts. A bridge competes for the lock only while it can write to Redis, so that it never blocks one that can. */
+/**
+ * Mirrors config into Redis until `signal` aborts. Of several bridges, the one that holds the lock writes. A bridge competes for
+ * the lock only while it can write to Redis, so that it never blocks one that can.
+ */
 export async function runBridge(options: BridgeOptions): Promise<Result<void, BridgeFailure>> {
   const { client, prefix, into, ttlMs, signal, say, counts } = options;
   const lock = `keyhold/bridge/redis/${into}`;
@@ -70,7 +69,7 @@ export async function runBridge(options: BridgeOptions): Promise<Result<void, Br
 
 async function untilWritable(options: BridgeOptions): Promise<Result<void, BridgeFailure>> {
   const { signal, say, counts, into } = options;
-  let said = "";
+  let lastLogged = "";
   while (!signal.aborted) {
     const failure = await writeFailure(options);
     if (failure === undefined) break;
@@ -79,8 +78,8 @@ async function untilWritable(options: BridgeOptions): Promise<Result<void, Bridg
     if (why.startsWith("CROSSSLOT"))
       return err({ exit: "usage", why: `in Redis Cluster, --into needs a hash tag such as '{keyhold}:', but it is '${into}'` });
     counts.failures += 1;
-    if (why !== said) say(`Cannot write to Redis: ${why}. Retrying without the bridge's lock.`);
-    said = why;
+    if (why !== lastLogged) say(`Cannot write to Redis: ${why}. Retrying without the bridge's lock.`);
+    lastLogged = why;
     await pause(signal);
   }
   return ok(undefined);
@@ -90,20 +89,20 @@ function writeFailure({ redis, into }: BridgeOptions): Promise<unknown> {
   return probe(redis, into).catch((error: unknown) => error);
 }
 
-/** Why a round of mirroring ended: `again` when the next one can do better. */
+/** Why a round of mirroring ended. `again` means that a retry may succeed. */
 type RoundEnd = { readonly kind: "again" | "fatal"; readonly why: string };
 
 async function whileHeld(hold: Hold, options: BridgeOptions): Promise<Result<void, BridgeFailure>> {
   const { signal, say, counts } = options;
   const over = AbortSignal.any([signal, hold.signal]);
-  let said = "";
+  let lastLogged = "";
   while (!over.aborted) {
     const { kind, why } = await mirrorOnce(hold, options, over);
     if (over.aborted) break;
     if (kind === "fatal") return err({ exit: "conflict", why });
     counts.failures += 1;
-    if (why !== said) say(`${why}. Retrying.`);
-    said = why;
+    if (why !== lastLogged) say(`${why}. Retrying.`);
+    lastLogged = why;
     await pause(over);
     if (!over.aborted && (await writeFailure(options)) !== undefined) return ok(undefined);
   }
@@ -111,7 +110,7 @@ async function whileHeld(hold: Hold, options: BridgeOptions): Promise<Result<voi
   return ok(undefined);
 }
 
-/** Follows the store from where the mirror is, until something goes wrong. */
+/** Watches the store from the mirror's position until an error occurs. */
 async function mirrorOnce(hold: Hold, options: BridgeOptions, over: AbortSignal): Promise<RoundEnd> {
   const { client, redis, prefix, into, adoptStore } = options;
   const mirror = new Mirror(redis, hold, { prefix, into });
@@ -120,15 +119,15 @@ async function mirrorOnce(hold: Hold, options: BridgeOptions, over: AbortSignal)
   const round = new AbortController();
   const signal = AbortSignal.any([over, round.signal]);
   const progress = new Progress(mirror, options.counts, claimed.value);
-  const beating = progress.beatEvery(beatMs, signal).then((end) => {
+  const heartbeats = progress.sendHeartbeats(heartbeatMs, signal).then((end) => {
     round.abort();
     return end;
   });
   const end = await follow(client.watch({ prefix, ...startAt(claimed.value, hold), resync: true, signal }), mirror, progress);
   round.abort();
   // A heartbeat that outlived its round could reopen the connection after the bridge has stopped.
-  const beatEnd = await beating;
-  return end ?? beatEnd ?? { kind: "again", why: "The watch was closed" };
+  const heartbeatEnd = await heartbeats;
+  return end ?? heartbeatEnd ?? { kind: "again", why: "The watch was closed" };
 }
 
 function startAt(position: MirrorPosition, { storeId }: Hold): Pick<WatchOptions, "from" | "storeId"> {
@@ -161,7 +160,7 @@ const emptied: RoundEnd = { kind: "again", why: "Redis lost all or part of the m
 
 function endOf(error: FencedError): RoundEnd {
   if (error.code === "redis_failed") return { kind: "again", why: error.detail };
-  // A later bridge writes already; the hold is about to notice.
+  // A newer bridge is already writing. The hold will notice soon.
   if (error.code === "stale_fence") return { kind: "again", why: error.detail };
   return {
     kind: "fatal",
@@ -169,7 +168,7 @@ function endOf(error: FencedError): RoundEnd {
   };
 }
 
-/** How far the mirror is. It tells Redis so now and then, unless a snapshot is being written. */
+/** Tracks the mirror's revision and sends heartbeats, except while a snapshot is being written. */
 class Progress {
   readonly #mirror: Mirror;
   readonly #counts: BridgeCounts;
@@ -185,7 +184,7 @@ class Progress {
     this.#revision = null;
   }
 
-  /** Everything up to `revision` is in Redis. Unless something was written for that, only the next beat asks Redis itself. */
+  /** Records that Redis has everything up to `revision`. If nothing was written, only the next heartbeat confirms it. */
   reached(revision: number, { isWritten }: { readonly isWritten: boolean }): void {
     this.#revision = revision;
     this.#counts.revision = revision;
@@ -194,17 +193,17 @@ class Progress {
     this.#counts.lastWriteMs = Date.now();
   }
 
-  /** Settles when a beat fails, or with nothing when `signal` aborts. */
-  async beatEvery(everyMs: number, signal: AbortSignal): Promise<RoundEnd | undefined> {
+  /** Resolves when a heartbeat fails, or with undefined when `signal` aborts. */
+  async sendHeartbeats(everyMs: number, signal: AbortSignal): Promise<RoundEnd | undefined> {
     for (;;) {
       await pause(signal, everyMs);
       if (signal.aborted) return undefined;
       if (this.#revision === null) continue;
-      const beaten = await this.#mirror.beat(this.#revision);
-      if (!beaten.ok) return endOf(beaten.error);
-      // A snapshot may have begun meanwhile, which takes the revision away.
-      if (beaten.value === "lost" && this.#revision !== null) return emptied;
-      if (beaten.value === "written") this.#counts.lastWriteMs = Date.now();
+      const result = await this.#mirror.heartbeat(this.#revision);
+      if (!result.ok) return endOf(result.error);
+      // A snapshot may have started meanwhile, which clears the revision.
+      if (result.value === "lost" && this.#revision !== null) return emptied;
+      if (result.value === "written") this.#counts.lastWriteMs = Date.now();
     }
   }
 }

@@ -1,7 +1,3 @@
-/**
- * This file writes config into a Redis for readers that have only that. Each write is one script, which compares the fence of the bridge's
- * lock first (a paused bridge can do no harm) and never goes back to an older revision.
- */
 import type { ConfigEntry, WatchEvent } from "../../../openapi/client/index.ts";
 import {
   type FencedError,
@@ -13,18 +9,18 @@ import {
 import { exactJson } from "../../base/exact-json.ts";
 import { ok, type Result } from "../../base/result.ts";
 
-/** What a write found: `lost` when Redis no longer has all that it had, after a flush, an eviction, a crash or a failover. */
+/** `lost` means that Redis has lost data, through a flush, an eviction, a crash or a failover. */
 export type Written = "written" | "lost";
 
-/** What is mirrored: config keys that begin with `prefix`, with `into` before each in Redis. */
-export type MirrorPlace = { readonly prefix: string; readonly into: string };
+/** Config keys under `prefix` are stored in Redis with `into` prepended. */
+export type MirrorScope = { readonly prefix: string; readonly into: string };
 
-/** How far the mirror is; null when it must be made anew. */
+/** The mirror's revision, or null if it must be rebuilt. */
 export type MirrorPosition = { readonly storeId: string; readonly revision: number } | null;
 
 type ScriptArguments = NonNullable<Parameters<FencedRedis["eval"]>[3]>;
 
-/** Keys that are set by one script: some milliseconds in which Redis answers nobody else. */
+/** Keys per script. A script blocks Redis, here for a few milliseconds. */
 const pageKeysMax = 200;
 
 /** Each heartbeat checks that this many pages of keys still exist, and the next one continues from there. */
@@ -37,7 +33,7 @@ export async function probe(redis: RedisScripts, into: string): Promise<void> {
   await redis.eval('return redis.call("HDEL", KEYS[1], "")', 4, meta, keys, next, fence);
 }
 
-/** The names in Redis that are not those of config keys. */
+/** The Redis keys and the channel that the mirror itself uses. */
 export function mirrorNames(into: string) {
   return {
     meta: `${into}__meta`,
@@ -48,37 +44,40 @@ export function mirrorNames(into: string) {
   };
 }
 
-/** One mirror, written under `hold`. No method rejects. */
+/**
+ * Writes config to Redis. Each write is one script that checks the fencing token of `hold` and never goes back to an older
+ * revision, so a paused bridge can do no harm. No method rejects.
+ */
 export class Mirror {
   readonly #redis: FencedRedis;
   readonly #hold: FenceProof;
-  readonly #place: MirrorPlace;
+  readonly #scope: MirrorScope;
   readonly #names: ReturnType<typeof mirrorNames>;
-  /** The newest revision that Redis is known to have had. Where it shows an older one, it has lost what came between. */
+  /** The latest revision that Redis confirmed. If it later shows an older one, it has lost writes. */
   #confirmed = 0;
   #auditCursor = "0";
 
-  constructor(redis: RedisScripts, hold: FenceProof, place: MirrorPlace) {
-    this.#names = mirrorNames(place.into);
+  constructor(redis: RedisScripts, hold: FenceProof, scope: MirrorScope) {
+    this.#names = mirrorNames(scope.into);
     this.#redis = fencedRedis(redis, { fenceKey: () => this.#names.fence });
     this.#hold = hold;
-    this.#place = place;
+    this.#scope = scope;
   }
 
-  /** Keeps earlier bridges out, and says how far they came. With `adoptStore`, a mirror of another store is taken over. */
+  /** Fences off earlier bridges and returns their position. With `adoptStore`, takes over the mirror of another store. */
   async claim(options: { readonly adoptStore: boolean }): Promise<Result<MirrorPosition, FencedError>> {
     const claimed = await this.#redis.claim(this.#hold, options);
     if (!claimed.ok) return claimed;
     const read = await this.#run('return redis.call("HMGET", KEYS[1], "storeId", "revision", "prefix")', [this.#names.meta]);
     if (!read.ok) return read;
     const [storeId, revision, prefix] = read.value as readonly (string | null)[];
-    // A mirror of another prefix lacks keys that will not change, and has others for ever.
-    if (typeof storeId !== "string" || typeof revision !== "string" || prefix !== this.#place.prefix) return ok(null);
+    // A mirror of another prefix would permanently lack some keys and keep others.
+    if (typeof storeId !== "string" || typeof revision !== "string" || prefix !== this.#scope.prefix) return ok(null);
     this.#confirmed = Number(revision);
     return ok({ storeId, revision: this.#confirmed });
   }
 
-  /** Writes everything anew, and deletes what is no longer there. Until it has ended, the mirror has no revision: what it shows is a mixture. */
+  /** Rewrites all keys and deletes obsolete ones. Until it finishes, the mirror is inconsistent and has no revision. */
   async replace(revision: number, entries: readonly ConfigEntry[]): Promise<Result<Written, FencedError>> {
     const { meta, keys, next, changes } = this.#names;
     const begun = await this.#run(beginScript, [meta, keys, next]);
@@ -86,26 +85,26 @@ export class Mirror {
     const mirrored = entries.filter(({ key }) => this.#isMirrored(key));
     for (let at = 0; at < mirrored.length; at += pageKeysMax) {
       const page = mirrored.slice(at, at + pageKeysMax);
-      const written = await this.#run(pageScript, [next, ...page.map(({ key }) => this.#place.into + key)], page.map(bodyOf));
+      const written = await this.#run(pageScript, [next, ...page.map(({ key }) => this.#scope.into + key)], page.map(bodyOf));
       if (!written.ok) return written;
     }
     return this.#written(revision, { script: endScript, keys: [meta, keys, next], given: [changes, mirrored.length] });
   }
 
-  /** Writes the changes of one revision. Said again after an answer that was lost, it changes nothing. */
+  /** Writes the changes of one revision. It is idempotent, so it can be retried after a lost response. */
   async change(revision: number, events: readonly WatchEvent[]): Promise<Result<Written, FencedError>> {
     const { meta, keys, changes } = this.#names;
     const changed = events
       .filter((event) => event.kind === "configPut" || event.kind === "configDeleted")
       .filter(({ key }) => this.#isMirrored(key));
-    const names = changed.map(({ key }) => this.#place.into + key);
+    const names = changed.map(({ key }) => this.#scope.into + key);
     const operations = changed.flatMap((event) => (event.kind === "configPut" ? ["put", bodyOf(event)] : ["delete", ""]));
     const given = [changes, this.#confirmed, ...operations];
     return this.#written(revision, { script: changeScript, keys: [meta, keys, ...names], given });
   }
 
   /** Looks for keys that Redis has evicted, then records that nothing has changed up to `revision`, so that readers see how fresh the mirror is. */
-  async beat(revision: number): Promise<Result<Written, FencedError>> {
+  async heartbeat(revision: number): Promise<Result<Written, FencedError>> {
     const { meta, keys, changes } = this.#names;
     const confirmed = this.#confirmed;
     for (let page = 0; page < auditPagesMax; page++) {
@@ -115,10 +114,10 @@ export class Mirror {
       this.#auditCursor = String(audited.value);
       if (this.#auditCursor === "0") break;
     }
-    return this.#written(revision, { script: beatScript, keys: [meta, keys], given: [changes, confirmed] });
+    return this.#written(revision, { script: heartbeatScript, keys: [meta, keys], given: [changes, confirmed] });
   }
 
-  /** Runs a script that ends with the mirror at `revision`. */
+  /** Runs a script that brings the mirror to `revision`. */
   async #written(
     revision: number,
     { script, keys, given }: { readonly script: string; readonly keys: readonly string[]; readonly given: ScriptArguments },
@@ -135,22 +134,21 @@ export class Mirror {
   }
 
   #stamp(revision: number): readonly string[] {
-    return [String(revision), this.#hold.storeId, String(this.#hold.fence), new Date().toISOString(), this.#place.prefix];
+    return [String(revision), this.#hold.storeId, String(this.#hold.fence), new Date().toISOString(), this.#scope.prefix];
   }
 
-  /** A key whose place in Redis the mirror itself needs is left out: its value would take the place of the fence. */
+  /** Skips a key that collides with one of the mirror's own, because it could overwrite the fencing token. */
   #isMirrored(key: string): boolean {
-    return !Object.values(this.#names).includes(this.#place.into + key);
+    return !Object.values(this.#names).includes(this.#scope.into + key);
   }
 }
 
-/** JSON as JSON, text as text, bytes as bytes. */
 function bodyOf({ value, contentType }: Pick<ConfigEntry, "value" | "contentType">): string | Uint8Array {
   if (value instanceof Uint8Array) return value;
   return typeof value === "string" && !/^application\/(.*\+)?json\b/.test(contentType) ? value : exactJson.stringify(value);
 }
 
-/** What a replacement wrote that was broken off counts as mirrored, so that the next one deletes it where it is no longer there. */
+/** Keys from an interrupted rebuild count as mirrored, so that this rebuild deletes those that are obsolete. */
 const beginScript = `
 redis.call("HDEL", KEYS[1], "revision")
 redis.call("SUNIONSTORE", KEYS[2], KEYS[2], KEYS[3])
@@ -160,11 +158,11 @@ for i = 2, #KEYS do
   redis.call("SET", KEYS[i], ARGV[i - 1])
   redis.call("SADD", KEYS[1], KEYS[i])
 end`;
-/** The arguments of all that follow begin with revision, store, fence, time, prefix, and the channel of changes. */
+/** In all scripts below, ARGV starts with the revision, store id, fencing token, time, prefix and channel. */
 const stampScript = `
 redis.call("HSET", KEYS[1], "revision", ARGV[1], "storeId", ARGV[2], "fence", ARGV[3], "updatedAt", ARGV[4], "prefix", ARGV[5])
 redis.call("HSET", KEYS[1], "keyCount", redis.call("SCARD", KEYS[2]))`;
-/** Then the number of keys: with fewer, Redis has lost pages since the beginning. */
+/** ARGV[7] is the number of keys. If Redis has fewer, it lost pages during the rebuild. */
 const endScript = `
 if redis.call("SCARD", KEYS[3]) ~= tonumber(ARGV[7]) then return "lost" end
 for _, key in ipairs(redis.call("SDIFF", KEYS[2], KEYS[3])) do redis.call("DEL", key) end
@@ -173,8 +171,9 @@ if redis.call("EXISTS", KEYS[3]) == 1 then redis.call("RENAME", KEYS[3], KEYS[2]
 ${stampScript}
 redis.call("PUBLISH", ARGV[6], ARGV[1])`;
 /**
- * Then the revision that Redis is known to have had. If the set of keys was evicted, the keys of this change start a new one, so that the
- * rebuild deletes them if they are gone. Without a revision, the mirror tells its readers and the next bridge that it is incomplete.
+ * ARGV[7] is the last confirmed revision. If the set of keys was evicted, the keys of this change start a new one, so that the
+ * rebuild deletes them if they are obsolete. Deleting the revision shows readers and the next bridge that the mirror is
+ * incomplete.
  */
 const knownScript = `
 local known = redis.call("HGET", KEYS[1], "revision")
@@ -198,7 +197,7 @@ for i = 3, #KEYS do
 end
 ${stampScript}
 redis.call("PUBLISH", ARGV[6], ARGV[1])`;
-const beatScript = `${knownScript}
+const heartbeatScript = `${knownScript}
 if tonumber(known) > tonumber(ARGV[1]) then return "known" end
 ${stampScript}`;
 /** Takes a cursor and a page size, and returns the next cursor. */

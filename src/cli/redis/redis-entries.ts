@@ -9,8 +9,8 @@ import { onEachPrimary } from "./primaries.ts";
 const scanCount = 500;
 
 /**
- * The strings whose keys match a pattern of Redis, without `strip` at the beginning of their keys. Text that is JSON becomes JSON, as with
- * values in files, other text a string, and anything else bytes. The error is a sentence.
+ * Reads the Redis strings whose keys match a pattern, and removes the prefix `strip` from their keys. As with files, valid JSON
+ * becomes JSON, other text a string, and anything else bytes.
  */
 export async function readRedis(
   connection: RedisConnection,
@@ -49,7 +49,7 @@ export async function readRedis(
 
 async function readString(redis: Redis, key: string): Promise<Typed | undefined> {
   const type = await redis.type(key);
-  // It has expired since it was found.
+  // The key has expired since the scan.
   if (type === "none") return undefined;
   if (type !== "string") {
     say(`Skipped ${key}: its Redis type is ${type}, and only strings are imported.`);

@@ -1,12 +1,9 @@
-/**
- * This file reads the values of flags and arguments. What it refuses ends the command with code 2 and a sentence.
- */
 import { InvalidArgumentError, Option } from "commander";
 
 const msOfUnit: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 const dayMs = 86_400_000;
 
-/** Milliseconds of `500ms`, `15s`, `2m` or `1h`. A bare number is refused: seconds and milliseconds are too easily confused. */
+/** Parses `500ms`, `15s`, `2m` or `1h` to milliseconds. A bare number is rejected, because its unit would be ambiguous. */
 export function duration(text: string): number {
   const [, amount = "", unit = ""] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text) ?? [];
   const ms = Math.round(Number(amount) * (msOfUnit[unit] ?? Number.NaN));
@@ -15,7 +12,7 @@ export function duration(text: string): number {
   return ms;
 }
 
-/** Milliseconds of a time that may be as long as `365d`. */
+/** Like `duration`, but also accepts days, such as `365d`. */
 export function lifetime(text: string): number {
   const [, days] = /^(\d{1,4})d$/.exec(text) ?? [];
   if (days === undefined || Number(days) === 0) return duration(text);
@@ -23,12 +20,12 @@ export function lifetime(text: string): number {
   return Number(days) * dayMs;
 }
 
-/** An option that takes a time; its help shows the default as it is typed. */
+/** An option that takes a duration. Its help shows the default with its unit. */
 export function timeOption(flags: string, description: string, defaultTime: string): Option {
   return new Option(flags, description).argParser(duration).default(duration(defaultTime), defaultTime);
 }
 
-/** Reads a whole number from `min` to `max`. */
+/** Returns a parser for integers from `min` to `max`. */
 export function integer(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
@@ -39,10 +36,9 @@ export function integer(min: number, max: number): (text: string) => number {
   };
 }
 
-/** A revision, a fence or a ticket. */
+/** Parses a revision, a fencing token or a ticket. */
 export const revision = integer(0, Number.MAX_SAFE_INTEGER);
 
-/** The name of a principal. */
 export function principalName(text: string): string {
   if (/^[A-Za-z0-9][A-Za-z0-9._:@+-]{0,127}$/.test(text)) return text;
   throw new InvalidArgumentError(
@@ -50,7 +46,7 @@ export function principalName(text: string): string {
   );
 }
 
-/** The http(s) URLs of a list with commas. */
+/** Parses a comma-separated list of HTTP(S) URLs. */
 export function urls(text: string): readonly string[] {
   const found = text.split(",").map((part) => part.trim().replace(/\/+$/, ""));
   for (const url of found) {
@@ -63,18 +59,13 @@ export function urls(text: string): readonly string[] {
   return found;
 }
 
-/** A URL such as `redis://user:password@10.0.0.9:6379/2`, or `rediss://` with TLS. The message never shows it: it may hold a password. */
+/** Validates a `redis://` or `rediss://` URL. The error does not include it, because it may contain a password. */
 export function redisUrl(text: string): string {
   if (URL.canParse(text) && /^rediss?:$/.test(new URL(text).protocol)) return text;
   throw new InvalidArgumentError("Expected a Redis URL, such as redis://127.0.0.1:6379.");
 }
 
-/** The flags that were given, as options of a call. */
-export function given<Flags extends object>(flags: Flags): { [Name in keyof Flags]?: Exclude<Flags[Name], undefined> } {
-  return Object.fromEntries(Object.entries(flags).filter(([, value]) => value !== undefined)) as ReturnType<typeof given<Flags>>;
-}
-
-/** A lock and its fence, as in `reports/nightly@44`. */
+/** Parses a lock name and fencing token, as in `reports/nightly@44`. */
 export function guard(text: string): { readonly name: string; readonly fence: number } {
   const [, name, fence] = /^(.+)@([0-9]+)$/.exec(text) ?? [];
   if (name === undefined || fence === undefined)

@@ -1,18 +1,15 @@
-/**
- * This file writes what is for people, on stderr: one line that says what happened, and the way out. Data goes to stdout, by `output.ts`.
- */
 import { styleText } from "node:util";
 import { type Exit, exitOf } from "./exit-codes.ts";
 import { printable } from "./text.ts";
 
-/** Whether colours and moving pictures fit `stream`: a terminal, whose user has not asked for neither (https://no-color.org). */
-export function isColoured(stream: NodeJS.WriteStream): boolean {
+/** Whether to use color and animation on `stream`: it is a terminal, and the user has not opted out (https://no-color.org). */
+export function supportsColor(stream: NodeJS.WriteStream): boolean {
   return stream.isTTY === true && (process.env["NO_COLOR"] ?? "") === "" && process.env["TERM"] !== "dumb";
 }
 
-/** `text` in a colour or weight, where `stream` shows them. */
+/** Styles `text` if `stream` supports color. */
 export function styled(stream: NodeJS.WriteStream, format: Parameters<typeof styleText>[0], text: string): string {
-  return isColoured(stream) ? styleText(format, text) : text;
+  return supportsColor(stream) ? styleText(format, text) : text;
 }
 
 /** Writes a message to stderr. Each argument is exactly one line, whatever characters it contains. */
@@ -20,7 +17,7 @@ export function say(...lines: readonly string[]): void {
   console.error(lines.map(printable).join("\n"));
 }
 
-/** Says in one line why the verb ends, and returns how. */
+/** Prints a one-line error, and returns `exit`. */
 export function fail(exit: Exit, message: string): Exit {
   console.error(`${styled(process.stderr, "red", "keyhold:")} ${printable(message)}`);
   return exit;
@@ -29,7 +26,7 @@ export function fail(exit: Exit, message: string): Exit {
 /** An error that the SDK returned. */
 export type Failure = { readonly code: string; readonly detail?: string; readonly title?: string };
 
-/** What helps after an error, where the error itself does not say it. */
+/** Hints for errors whose own message does not say what to do. */
 const hints: Readonly<Record<string, string>> = {
   unreachable: "start a local cluster with `keyhold dev`, or select yours with --endpoints, KEYHOLD_ENDPOINTS or --context",
   no_leader: "a quorum of voters must be running; see `keyhold status`",
@@ -56,20 +53,24 @@ const hintsByDetail = [
   [/requires a comment on every write|asks each write for a comment/, "add a comment with -m"],
 ] as const;
 
-/** Says in one line what went wrong with `subject`, and returns how the verb ends. */
+/** Prints an SDK error about `subject`, with a hint, and returns the matching exit code. */
 export function failWith(subject: string, error: Failure): Exit {
   const what = error.detail ?? error.title ?? "failed";
   const help = hintsByDetail.find(([words]) => words.test(what))?.[1] ?? hints[error.code];
   return fail(exitOf(error.code), `${subject}: ${what} (${error.code})${help === undefined ? "" : `; ${help}`}`);
 }
 
-/** What stands under the flags in the help of a verb: how it is used. */
+/** Formats the examples that follow the flags in a subcommand's help. */
 export function examples(...lines: readonly string[]): string {
   return `\n${lines.length === 1 ? "Example" : "Examples"}:\n${lines.map((line) => `  ${line}`).join("\n")}`;
 }
 
-/** Shows on a terminal how many of `total` things are done; elsewhere nothing. Call it with each new count. */
+/** Returns a function that updates a progress counter on a terminal, and does nothing elsewhere. */
 export function showProgress(total: number): (done: number) => void {
-  if (!isColoured(process.stderr) || total < 20) return () => {};
+  if (!supportsColor(process.stderr) || total < 20) return () => {};
   return (done) => process.stderr.write(done === total ? "\r\u001b[K" : `\r${done} of ${total}`);
+}
+
+export function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }

@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ClusterStatus } from "../../../openapi/client/index.ts";
-import { contextsFile, defaultEndpoints, placeOf, readContexts, writeContexts } from "../../../src/cli/cluster/contexts.ts";
+import { resolveConnection } from "../../../src/cli/cluster/connection.ts";
+import { contextsFile, defaultEndpoints, readContexts, writeContexts } from "../../../src/cli/cluster/contexts.ts";
 import { findingsOf } from "../../../src/cli/cluster/findings.ts";
 import { type ClusterView, failuresLeft, healthOf } from "../../../src/cli/cluster/view.ts";
 
@@ -19,12 +20,12 @@ describe("the cluster that is meant", () => {
 
   test("flags come before variables, these before the context in use, and that before the default", () => {
     const env = { XDG_CONFIG_HOME: folder };
-    expect(placeOf({}, env)).toEqual({ ok: true, value: { endpoints: defaultEndpoints, from: "the default" } });
+    expect(resolveConnection({}, env)).toEqual({ ok: true, value: { endpoints: defaultEndpoints, from: "the default" } });
     const contexts = { prod: { endpoints: ["http://p"] }, test: { endpoints: ["http://t"] } };
     writeContexts(contextsFile(env), { current: "prod", contexts });
-    const found = (flags: Parameters<typeof placeOf>[0], more: object = {}) => {
-      const place = placeOf(flags, { ...env, ...more });
-      return place.ok ? place.value.endpoints.join() : place.error;
+    const found = (flags: Parameters<typeof resolveConnection>[0], more: object = {}) => {
+      const connection = resolveConnection(flags, { ...env, ...more });
+      return connection.ok ? connection.value.endpoints.join() : connection.error;
     };
     expect(found({})).toBe("http://p");
     expect(found({}, { KEYHOLD_CONTEXT: "test" })).toBe("http://t");
@@ -37,9 +38,9 @@ describe("the cluster that is meant", () => {
   test("a context has its own CA, a variable names that of URLs, and the flag comes before both", () => {
     const env = { XDG_CONFIG_HOME: folder, KEYHOLD_CA_FILE: "variable.crt" };
     writeContexts(contextsFile(env), { current: null, contexts: { own: { endpoints: ["https://o"], ca: "own.crt" } } });
-    const caOf = (flags: Parameters<typeof placeOf>[0]) => {
-      const place = placeOf(flags, env);
-      return place.ok ? place.value.ca : place.error;
+    const caOf = (flags: Parameters<typeof resolveConnection>[0]) => {
+      const connection = resolveConnection(flags, env);
+      return connection.ok ? connection.value.ca : connection.error;
     };
     expect(caOf({ context: "own" })).toBe("own.crt");
     expect(caOf({ endpoints: ["https://u"] })).toBe("variable.crt");

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 test.each(["json", "text"])("no line of a log in %s is lost when the process is killed right after it", (logFormat) => {
   const script = `
-    import { createLogger } from "${new URL("../../../src/cli/log.ts", import.meta.url)}";
+    import { createLogger } from "${new URL("../../../src/cli/node/logger.ts", import.meta.url)}";
     const logger = createLogger({ logLevel: "info", logFormat: "${logFormat}", nodeId: "n1" });
     for (const word of ["first", "second", "third"]) logger.info(word);
     process.kill(process.pid, "SIGKILL");`;

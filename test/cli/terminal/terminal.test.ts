@@ -5,16 +5,16 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { errorTable } from "../../../openapi/client/index.ts";
-import { readable } from "../../../src/cli/log.ts";
+import { readable } from "../../../src/cli/node/logger.ts";
 import { exitOf } from "../../../src/cli/terminal/exit-codes.ts";
 import { duration, integer, urls } from "../../../src/cli/terminal/flag-values.ts";
 import { commandLine } from "../../../src/cli/terminal/shell.ts";
-import { bytesText, columns, forTerminal, inOneLine, printable, timeText } from "../../../src/cli/terminal/text.ts";
+import { columns, formatBytes, formatDuration, forTerminal, printable, truncateLine } from "../../../src/cli/terminal/text.ts";
 
 test("what comes from the store cannot move the cursor, or turn the reading direction", () => {
   expect(printable("a\u001b[2Jb\u009b1m\u202ec\n\u0000")).toBe("a\\u001b[2Jb\\u009b1m\\u202ec\\n\\u0000");
   expect(forTerminal("a\tb\r\nc\rd\n\u001b")).toBe("a\tb\r\nc\\u000dd\n\\u001b");
-  expect(inOneLine("one\ntwo three", 10)).toBe("one\\ntw...");
+  expect(truncateLine("one\ntwo three", 10)).toBe("one\\ntw...");
 });
 
 test("a suggested command passes any name through a shell as one operand", () => {
@@ -51,8 +51,8 @@ test("numbers have bounds, and endpoints are URLs", () => {
 });
 
 test("sizes and times for people", () => {
-  expect([0, 999, 1_200, 12_345, 5_000_000_000].map(bytesText)).toEqual(["0 B", "999 B", "1.2 kB", "12 kB", "5.0 GB"]);
-  expect([12, 1_500, 180_000, 86_400_000].map(timeText)).toEqual(["12 ms", "1.5 s", "3 min", "24 h"]);
+  expect([0, 999, 1_200, 12_345, 5_000_000_000].map(formatBytes)).toEqual(["0 B", "999 B", "1.2 kB", "12 kB", "5.0 GB"]);
+  expect([12, 1_500, 180_000, 86_400_000].map(formatDuration)).toEqual(["12 ms", "1.5 s", "3 min", "24 h"]);
 });
 
 test("an error after which the same request may succeed later never looks like a mistake of the user", () => {

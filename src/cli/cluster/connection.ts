@@ -1,0 +1,125 @@
+import { readFileSync, statSync } from "node:fs";
+import type { ClientTls } from "../../../openapi/client/host-fetch.ts";
+import { type ClientOptions, createClient, type KeyholdClient } from "../../../openapi/client/index.ts";
+import { jsonAsWritten } from "../../base/exact-json.ts";
+import { err, ok, type Result } from "../../base/result.ts";
+import { reasonOf } from "../terminal/messages.ts";
+import type { ConnectionFlags } from "./connection-flags.ts";
+import type { Environment } from "./contexts.ts";
+import { type Context, contextsFile, defaultEndpoints, readContexts } from "./contexts.ts";
+
+/** The resolved settings for connecting to a cluster. `from` names their source, for error messages. */
+export type Connection = Context & {
+  readonly from: string;
+  readonly tokenFile?: string;
+  /** The endpoints with their user names and passwords, if any has them. `endpoints` has none, so it can be printed. */
+  readonly privateEndpoints?: readonly string[];
+};
+
+/**
+ * Resolves the cluster from `--endpoints`, KEYHOLD_ENDPOINTS or a context, in that order. The token comes from `--token`, the
+ * context or KEYHOLD_TOKEN, in that order.
+ */
+export function resolveConnection(flags: ConnectionFlags, env: Environment): Result<Connection, string> {
+  const named = selectCluster(flags, env);
+  if (!named.ok) return named;
+  const { token: kept, ...connection } = {
+    ...withoutCredentials(named.value),
+    ...(flags.ca === undefined ? {} : { ca: flags.ca }),
+  };
+  const given = flags.token ?? kept ?? (env["KEYHOLD_TOKEN"] || undefined);
+  if (given === undefined) return ok(connection);
+  if (!given.startsWith("@")) {
+    const source =
+      flags.token !== undefined ? "--token" : kept !== undefined ? `the token of ${connection.from}` : "KEYHOLD_TOKEN";
+    return checkedToken({ ...connection, token: given }, source);
+  }
+  const tokenFile = given.slice(1);
+  try {
+    return checkedToken(
+      { ...connection, tokenFile, token: readFileSync(tokenFile, "utf8").trim() },
+      `the token file ${tokenFile}`,
+    );
+  } catch (error) {
+    return err(`cannot read the token file ${tokenFile}: ${reasonOf(error)}`);
+  }
+}
+
+function checkedToken(connection: Connection & { readonly token: string }, source: string): Result<Connection, string> {
+  const token = connection.token.trim();
+  if (token === "") return err(`${source} is empty`);
+  return /^[!-~]+$/.test(token)
+    ? ok(connection)
+    : err(`${source} must be a single token, in ASCII and without spaces or line breaks`);
+}
+
+function withoutCredentials(connection: Connection): Connection {
+  const endpoints = connection.endpoints.map((url) => url.replace(/^(\w+:\/\/)[^/]*@/, "$1"));
+  return endpoints.some((url, i) => url !== connection.endpoints[i])
+    ? { ...connection, endpoints, privateEndpoints: connection.endpoints }
+    : connection;
+}
+
+function selectCluster(flags: ConnectionFlags, env: Environment): Result<Connection, string> {
+  const caFile = env["KEYHOLD_CA_FILE"] ?? "";
+  // A context ignores this variable, because it has its own CA.
+  const ca = caFile === "" ? {} : { ca: caFile };
+  if (flags.endpoints !== undefined) return ok({ endpoints: flags.endpoints, ...ca, from: "--endpoints" });
+  const listed = env["KEYHOLD_ENDPOINTS"] ?? "";
+  if (flags.context === undefined && listed !== "") {
+    return ok({ endpoints: listed.split(",").map((part) => part.trim()), ...ca, from: "KEYHOLD_ENDPOINTS" });
+  }
+  const file = contextsFile(env);
+  const read = readContexts(file);
+  if (!read.ok) return read;
+  const named = flags.context ?? (env["KEYHOLD_CONTEXT"] || undefined);
+  const name = named ?? read.value.current;
+  if (name === null) return ok({ endpoints: defaultEndpoints, ...ca, from: "the default" });
+  const context = Object.hasOwn(read.value.contexts, name) ? read.value.contexts[name] : undefined;
+  if (context !== undefined) return ok({ ...context, from: `context ${name}` });
+  const known = Object.keys(read.value.contexts);
+  const hint = known.length === 0 ? "create it with `keyhold context set NAME URLS`" : `known contexts: ${known.join(", ")}`;
+  return err(`context ${name} does not exist; ${hint}`);
+}
+
+/** Opens a client that preserves every digit of JSON numbers. */
+export function openClient(connection: Connection, options: Omit<ClientOptions, "endpoints">): Result<KeyholdClient, string> {
+  const tls = tlsOf(connection);
+  if (!tls.ok) return tls;
+  try {
+    return ok(
+      createClient({
+        ...options,
+        ...tls.value,
+        json: jsonAsWritten,
+        endpoints: connection.privateEndpoints ?? connection.endpoints,
+        token: tokenOf(connection),
+      }),
+    );
+  } catch (error) {
+    if (error instanceof TypeError) return err(`${error.message} (from ${connection.from})`);
+    throw error;
+  }
+}
+
+/** Reads the CA, client certificate and key files. */
+export function tlsOf({ ca }: Connection): Result<ClientTls, string> {
+  const files = { ca, cert: process.env["KEYHOLD_CERT_FILE"], key: process.env["KEYHOLD_KEY_FILE"] };
+  const tls: { -readonly [Name in keyof ClientTls]: string } = {};
+  for (const name of ["ca", "cert", "key"] as const) {
+    const path = files[name] ?? "";
+    if (path === "") continue;
+    try {
+      tls[name] = readFileSync(path, "utf8");
+    } catch (error) {
+      return err(`cannot read ${path}: ${reasonOf(error)}`);
+    }
+  }
+  return ok(tls);
+}
+
+/** A long-running subcommand can outlive its token, so a token file is reread for each request. A pipe can be read only once. */
+function tokenOf({ token, tokenFile }: Connection): ClientOptions["token"] {
+  if (tokenFile === undefined || statSync(tokenFile, { throwIfNoEntry: false })?.isFile() !== true) return token;
+  return () => readFileSync(tokenFile, "utf8");
+}

@@ -1,0 +1,45 @@
+import type { Command } from "commander";
+import { interruptSignal, onCluster, withClusterFlags } from "../cluster/session.ts";
+import { type BridgeCounts, runBridge } from "../redis/bridge.ts";
+import { serveMetrics } from "../redis/bridge-metrics.ts";
+import { connectRedis } from "../redis/connection.ts";
+import { integer, redisUrl, timeOption } from "../terminal/flag-values.ts";
+import { examples, fail, say } from "../terminal/messages.ts";
+
+type Flags = {
+  readonly to: string;
+  readonly prefix: string;
+  readonly into: string;
+  readonly ttl: number;
+  readonly metricsPort?: number;
+  readonly adoptStore?: true;
+};
+
+export function define(command: Command): void {
+  withClusterFlags(command.command("redis"))
+    .description("mirror keys into Redis until stopped; with several bridges, one is active and the rest stand by")
+    .requiredOption("--to <url>", "Redis URL, such as redis://127.0.0.1:6379; use rediss:// for TLS", redisUrl)
+    .option("--prefix <text>", "mirror only keys with this prefix", "")
+    .option("--into <text>", "prefix to add to each Redis key", "keyhold:")
+    .addOption(timeOption("--ttl <time>", "TTL of the bridge's lock: a standby takes over this long after a crash", "10s"))
+    .option("--metrics-port <port>", "serve Prometheus metrics at /metrics on this port of 127.0.0.1", integer(1, 65_535))
+    .option("--adopt-store", "take over a mirror made from another store, for example after a restore")
+    .addHelpText("after", examples("keyhold bridge redis --to redis://127.0.0.1:6379 --prefix app/ --into cfg:"))
+    .action(
+      onCluster<Flags, []>(async ({ client, flags }) => {
+        const signal = interruptSignal();
+        const counts: BridgeCounts = { isActive: false, revision: 0, writes: 0, failures: 0, lastWriteMs: 0 };
+        const metrics = flags.metricsPort === undefined ? undefined : await serveMetrics(flags.metricsPort, counts).catch(String);
+        if (typeof metrics === "string") return fail("failed", `cannot serve /metrics: ${metrics}`);
+        const { prefix, into, ttl: ttlMs, adoptStore = false } = flags;
+        const redis = connectRedis(flags.to);
+        try {
+          const ended = await runBridge({ client, redis, prefix, into, ttlMs, adoptStore, signal, say, counts });
+          return ended.ok ? "ok" : fail(ended.error.exit, ended.error.why);
+        } finally {
+          redis.disconnect();
+          metrics?.close();
+        }
+      }),
+    );
+}

@@ -1,0 +1,67 @@
+/**
+ * `keyhold completion`. The scripts ask the CLI for candidates on every Tab, so a saved script does not go out of date.
+ */
+import { type Command, Option } from "commander";
+import { bashReplies } from "../completion/bash.ts";
+import type { Subcommand } from "../subcommand.ts";
+import { examples } from "../terminal/messages.ts";
+import { writeData, writeLines } from "../terminal/output.ts";
+import { isPlainWord } from "../terminal/shell.ts";
+
+const shells = ["bash", "zsh", "fish"] as const;
+type Shell = (typeof shells)[number];
+
+const scripts: Readonly<Record<Shell, string>> = {
+  bash: `_keyhold() {
+  local reply
+  COMPREPLY=()
+  while IFS= read -r reply; do
+    COMPREPLY+=("$reply")
+  done <<< "$(keyhold completion words --shell bash -- "\${COMP_LINE:0:COMP_POINT}" "$2" 2>/dev/null)"
+  [[ \${#COMPREPLY[@]} == 1 && -z \${COMPREPLY[0]} ]] && COMPREPLY=()
+  [[ \${COMPREPLY[0]-} == */ ]] && compopt -o nospace
+}
+complete -o default -F _keyhold keyhold
+`,
+  zsh: `#compdef keyhold
+_keyhold() {
+  local -a found
+  found=(\${(f)"$(keyhold completion words --shell zsh -- "\${(@Q)words[2,CURRENT-1]}" "\${(Q)PREFIX}" 2>/dev/null)"})
+  compadd -S '' -- \${(M)found:#*/}
+  compadd -- \${found:#*/}
+}
+compdef _keyhold keyhold
+`,
+  fish: `complete -c keyhold -f -a '(keyhold completion words --shell fish -- (commandline -opc)[2..] (commandline -ct) 2>/dev/null)'
+`,
+};
+
+const setup: Readonly<Record<Shell, string>> = {
+  bash: "source <(keyhold completion bash)   # in ~/.bashrc",
+  zsh: "source <(keyhold completion zsh)   # in ~/.zshrc, after compinit",
+  fish: "keyhold completion fish | source   # in ~/.config/fish/config.fish",
+};
+
+export function define(command: Command, subcommands: readonly Subcommand[]): void {
+  for (const shell of shells) {
+    command
+      .command(shell)
+      .description(`print the completion script for ${shell}`)
+      .addHelpText("after", examples(setup[shell]))
+      .action(() => writeData(scripts[shell]));
+  }
+  command
+    .command("words", { hidden: true })
+    .description("print the completions of a command line, one per line")
+    .argument("[words...]", "the words typed so far, after --; for bash, the line and the text to replace")
+    .addOption(new Option("--shell <name>", "shell that will insert them").choices(shells))
+    .addHelpText("after", examples("keyhold completion words -- get app/"))
+    .action(async (words: readonly string[], { shell }: { readonly shell?: Shell }) => {
+      const { completionsFor } = await import("../completion/candidates.ts");
+      const complete = (typed: readonly string[]) => completionsFor(typed, subcommands);
+      const [line = "", replaced = ""] = words;
+      const found = await (shell === "bash" ? bashReplies({ line, replaced }, complete) : complete(words));
+      // Scripts saved from earlier releases pass no --shell, and insert candidates without quoting them.
+      writeLines(shell === undefined ? found.filter(isPlainWord) : found);
+    });
+}

@@ -1,0 +1,92 @@
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Command } from "commander";
+import type { ConfigEntry } from "../../../openapi/client/index.ts";
+import { defined } from "../../../openapi/client/options.ts";
+import { exactJson } from "../../base/exact-json.ts";
+import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import { typedFile } from "../documents/values.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { commandLine } from "../terminal/shell.ts";
+import { conflictLines } from "./conflicts.ts";
+
+type Flags = { readonly comment?: string };
+
+export function define(command: Command): void {
+  withClusterFlags(command)
+    .argument("<key>", "key to edit or create")
+    .option("-m, --comment <text>", "comment to record in the history")
+    .addHelpText(
+      "after",
+      examples("keyhold edit payments/pool", "EDITOR='code --wait' keyhold edit payments/pool -m 'more load'"),
+    )
+    .action(onCluster<Flags, [string]>(edit));
+}
+
+async function edit(session: Session<Flags>, key: string): Promise<Exit> {
+  const editor = process.env["VISUAL"] || process.env["EDITOR"] || (process.stdin.isTTY ? "vi" : "");
+  if (editor === "") return fail("usage", "no editor is available: set EDITOR, or use `keyhold put`");
+  const read = await session.client.config.get(key);
+  if (!read.ok && read.error.code !== "key_not_found") return failWith(key, read.error);
+  const base = read.ok ? read.value : undefined;
+  if (base?.value instanceof Uint8Array)
+    return fail("usage", `${key} has a binary value, which cannot be edited; use \`keyhold put --file\``);
+  const directory = mkdtempSync(join(tmpdir(), "keyhold-edit-"));
+  // A key may be longer than a file name, and editors add suffixes for their own files.
+  const file = join(directory, `${key.replaceAll(/[^\w.-]+/g, "-").slice(-100)}${isText(base) ? ".txt" : ".json"}`);
+  const before =
+    base === undefined ? "" : isText(base) ? String(base.value) : `${exactJson.stringify(base.value, undefined, 2)}\n`;
+  writeFileSync(file, before, { mode: 0o600 });
+  // Ctrl-C belongs to the editor: vi leaves insert mode with it. This process and the shell must keep waiting.
+  const ignore = () => {};
+  process.on("SIGINT", ignore);
+  // The variable may contain flags, so a shell parses it. The file name is passed as an argument, never as shell code.
+  const { status } = spawnSync("/bin/sh", ["-c", `trap : INT; ${editor} "$1"`, "sh", file], { stdio: "inherit" });
+  process.off("SIGINT", ignore);
+  const exit =
+    status === 0
+      ? await write(session, { key, base, file, before })
+      : fail("failed", `the editor ${editor} failed, so nothing was written`);
+  // Keep the user's edit if it could not be written.
+  if (exit === "ok" || status !== 0) rmSync(directory, { recursive: true, force: true });
+  return exit;
+}
+
+type Edited = { readonly key: string; readonly base: ConfigEntry | undefined; readonly file: string; readonly before: string };
+
+async function write({ client, flags }: Session<Flags>, { key, base, file, before }: Edited): Promise<Exit> {
+  const bytes = readFileSync(file);
+  if (bytes.toString("utf8") === before) {
+    say("No changes.");
+    return "ok";
+  }
+  const typed = typedFile(file, bytes, base?.contentType ?? "application/json");
+  const putFile = (...flags: readonly string[]) => commandLine("put", [key], ["--file", file, ...flags]);
+  if (!typed.ok) return fail("usage", `${typed.error}. Fix the file, then run: ${putFile()}`);
+  const written = await client.config.put(key, typed.value.value, {
+    expect: base === undefined ? "absent" : { revision: base.modRevision },
+    contentType: base?.contentType ?? "application/json",
+    ...(base?.leaseId ? { leaseId: base.leaseId } : {}),
+    ...defined({ comment: flags.comment }),
+  });
+  if (written.ok) {
+    say(`${key} saved at revision ${written.value.modRevision}.`);
+    return "ok";
+  }
+  if (written.error.code !== "revision_mismatch") return failWith(`${key} (your edit is saved in ${file})`, written.error);
+  const theirs = await client.config.get(key);
+  const current = theirs.ok ? theirs.value : undefined;
+  say(...conflictLines({ base: base?.value, theirs: current?.value, yours: typed.value.value }));
+  const condition = current === undefined ? ["--create"] : ["--if-revision", String(current.modRevision)];
+  return fail(
+    "conflict",
+    `${key} changed while you were editing it. Your edit is saved in ${file}. To overwrite the other change, run: ${putFile(...condition)}`,
+  );
+}
+
+function isText(entry: ConfigEntry | undefined): boolean {
+  return typeof entry?.value === "string" && entry.contentType.startsWith("text/");
+}

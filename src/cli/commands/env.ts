@@ -1,0 +1,129 @@
+/**
+ * `keyhold env` runs a program with keys as environment variables, and restarts or signals it when they change.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { type Command, InvalidArgumentError } from "commander";
+import { err, type Result } from "../../base/result.ts";
+import { type LiveKeys, liveKeys } from "../cluster/live-keys.ts";
+import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import { variablesOf } from "../documents/environment.ts";
+import { Job, startObstacle, type Variables } from "../programs/job.ts";
+import { Latest } from "../programs/latest.ts";
+import { SignalRelay } from "../programs/signals.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { timeOption } from "../terminal/flag-values.ts";
+import { examples, type Failure, fail, failWith, say } from "../terminal/messages.ts";
+
+const signals = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
+type OnChange = "restart" | "none" | (typeof signals)[number];
+type Flags = {
+  readonly onChange: OnChange;
+  readonly settle: number;
+  readonly grace: number;
+  readonly timeout: number;
+  readonly resolve?: true;
+};
+
+/** Keys that never stop changing postpone a restart by at most this many times `--settle`. */
+const settleRoundsMax = 10;
+
+export function define(command: Command): void {
+  withClusterFlags(command)
+    .argument("<prefix>", "key prefix; under payments/, the key payments/pool-size becomes POOL_SIZE")
+    .argument("<program...>", "program and its arguments, after --")
+    .option("--on-change <action>", `restart, none, or a signal to send: ${signals.join(", ")}`, onChange, "restart")
+    .addOption(
+      timeOption("--settle <time>", "act once the keys have been unchanged this long, or after ten times as long", "500ms"),
+    )
+    .addOption(timeOption("--grace <time>", "time between SIGTERM and SIGKILL on a restart", "10s"))
+    .option("--resolve", 'replace references such as {"$ref":"keyhold:payments/host"} with their values, and follow them')
+    .addHelpText("after", examples("keyhold env web/ -- node server.js", "keyhold env web/ --on-change none -- printenv PORT"))
+    .action(onCluster<Flags, [string, readonly string[]]>(run));
+}
+
+function onChange(text: string): OnChange {
+  const found = (["restart", "none", ...signals] as const).find((known) => known === text || known === `SIG${text}`);
+  if (found === undefined) throw new InvalidArgumentError(`Expected restart, none, ${signals.join(", ")}.`);
+  return found;
+}
+
+type Supervision = {
+  readonly prefix: string;
+  readonly command: readonly string[];
+  readonly flags: Flags;
+  readonly relay: SignalRelay;
+  readonly updates: Latest<Result<LiveKeys, Failure>>;
+  /** Aborted after a stop request, and when the subcommand ends. */
+  readonly signal: AbortSignal;
+};
+
+async function run({ client, flags }: Session<Flags>, prefix: string, command: readonly string[]): Promise<Exit | number> {
+  const relay = new SignalRelay();
+  const done = new AbortController();
+  const signal = AbortSignal.any([relay.stopped, done.signal]);
+  const updates = new Latest(liveKeys(client, { prefix, firstMsMax: flags.timeout, signal, resolve: flags.resolve }));
+  try {
+    const keys = await updates.next();
+    if (keys === undefined || signal.aborted) return fail("failed", `${relay.stopped.reason} before ${command[0]} was started`);
+    if (!keys.ok) return failWith(prefix, keys.error);
+    const variables = variablesIn(prefix, keys.value);
+    if (!variables.ok) return fail("usage", variables.error);
+    return await supervise({ prefix, command, flags, relay, updates, signal }, variables.value);
+  } finally {
+    done.abort();
+    relay.close();
+  }
+}
+
+async function supervise(supervision: Supervision, first: Variables): Promise<number> {
+  const { prefix, command, flags, relay } = supervision;
+  let job = new Job(command, { variables: first });
+  for (let variables = first; ; ) {
+    relay.job = job;
+    if (flags.onChange === "none") return job.ended;
+    const next = await Promise.race([job.ended, nextChange(supervision, variables)]);
+    if (typeof next !== "object") return job.ended;
+    variables = next;
+    if (flags.onChange !== "restart") {
+      job.signal(flags.onChange);
+      continue;
+    }
+    say(`Keys under ${prefix} changed. Restarting ${command[0]}.`);
+    const code = await job.stop(flags.grace);
+    if (relay.stopped.aborted) return code;
+    const newer = supervision.updates.poll();
+    variables = (newer && usableVariables(supervision, newer)) ?? variables;
+    job = new Job(command, { variables });
+  }
+}
+
+/** Waits for usable variables that differ from `current`. Resolves with undefined when no more changes will be acted on. */
+async function nextChange(supervision: Supervision, current: Variables): Promise<Variables | undefined> {
+  const { updates, flags, signal } = supervision;
+  for (let keys = await updates.next(); keys !== undefined; keys = await updates.next()) {
+    for (let round = 0; round < settleRoundsMax; round++) {
+      await delay(flags.settle, undefined, { signal }).catch(() => undefined);
+      const newer = updates.poll();
+      if (newer === undefined) break;
+      keys = newer;
+    }
+    if (signal.aborted) break;
+    const variables = usableVariables(supervision, keys);
+    if (variables !== undefined && !isDeepStrictEqual(variables, current)) return variables;
+  }
+  return undefined;
+}
+
+/** Returns the variables for `keys`, or prints why the program cannot have them. */
+function usableVariables({ prefix, command, flags }: Supervision, keys: Result<LiveKeys, Failure>): Variables | undefined {
+  if (!keys.ok) return void say(`No longer watching ${prefix} for changes: ${keys.error.detail ?? keys.error.code}`);
+  let variables = variablesIn(prefix, keys.value);
+  const obstacle = variables.ok && flags.onChange === "restart" ? startObstacle(command, variables.value) : undefined;
+  if (obstacle !== undefined) variables = err(obstacle);
+  return variables.ok ? variables.value : void say(`Ignoring a change under ${prefix}: ${variables.error}.`);
+}
+
+function variablesIn(prefix: string, keys: LiveKeys): Result<Variables, string> {
+  return variablesOf(prefix, new Map([...keys].map(([key, { value }]) => [key, value])));
+}

@@ -1,0 +1,154 @@
+import { type Command, Option } from "commander";
+import type { ConfigVersion, KeyholdClient, WatchEvent } from "../../../openapi/client/index.ts";
+import { allItems } from "../cluster/pagination.ts";
+import { replayChanges } from "../cluster/past-changes.ts";
+import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { revision } from "../terminal/flag-values.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { formatValue } from "../terminal/output.ts";
+import { truncateLine } from "../terminal/text.ts";
+
+type Flags = {
+  readonly restore?: number;
+  readonly diff?: number;
+  readonly comment?: string;
+  readonly prefix?: true;
+  readonly timeout: number;
+};
+
+const displayLengthMax = 60;
+/** The most changes that the history of a prefix shows. */
+const changesMax = 10_000;
+
+export function define(command: Command): void {
+  withClusterFlags(command, "table")
+    .argument("<key>", "key whose versions to show, or a prefix that ends with /")
+    .addOption(new Option("--prefix", "show the changes of all keys that start with <key>").conflicts(["restore", "diff"]))
+    .option("--restore <revision>", "write the key's value at this revision as a new version", revision)
+    .option("--diff <revision>", "show how the value has changed since this revision", revision)
+    .option("-m, --comment <text>", "comment to record with --restore")
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold history payments/pool",
+        "keyhold history payments/",
+        "keyhold history payments/pool --restore 41 -m 'the new size was too small'",
+      ),
+    )
+    .action(
+      onCluster<Flags, [string]>(async ({ client, flags, print }, key) => {
+        if (flags.prefix === true || key === "") return showPrefix({ client, flags, print }, key);
+        if (flags.diff !== undefined) return showDiff({ client, print }, { key, from: flags.diff });
+        const read = await allItems((next) => client.config.history(key, { limit: 1000, ...next }));
+        if (!read.ok) return failWith(key, read.error);
+        const { items, revision: newest } = read.value;
+        if (flags.restore !== undefined) {
+          if (flags.restore > newest)
+            return fail("notFound", `revision ${flags.restore} does not exist yet; the latest is ${newest}`);
+          const restored = await restore(client, items, { ...flags, key, restore: flags.restore });
+          if (typeof restored === "string") return fail("notFound", restored);
+          if (!restored.ok) return failWith(key, restored.error);
+          const { modRevision } = restored.value;
+          await print({
+            data: restored.value,
+            raw: String(modRevision),
+            human: `restored ${key} to its value at revision ${flags.restore}; the new revision is ${modRevision}`,
+          });
+          return "ok";
+        }
+        // A key may end with a slash too, and then it takes precedence.
+        if (items.length === 0 && key.endsWith("/")) return showPrefix({ client, flags, print }, key);
+        if (items.length === 0) say("No history: the key never existed, or its versions were compacted.");
+        await print({
+          data: items,
+          items,
+          raw: items.map(({ modRevision }) => modRevision).join("\n"),
+          human: {
+            headers: ["REVISION", "VALUE", "UPDATED", "AUTHOR", "COMMENT", "END REVISION"],
+            rows: items.map((item) => [
+              item.modRevision,
+              valuesOf(item),
+              item.updatedAt,
+              item.author,
+              item.comment,
+              item.endRevision,
+            ]),
+          },
+        });
+        return "ok";
+      }),
+    );
+}
+
+type Change = Extract<WatchEvent, { readonly kind: "configPut" | "configDeleted" }> & {
+  readonly revision: number;
+  readonly at: string;
+};
+
+async function showPrefix(
+  { client, flags, print }: Pick<Session<Flags>, "client" | "flags" | "print">,
+  prefix: string,
+): Promise<Exit> {
+  const changes: Change[] = [];
+  let count = 0;
+  const replayed = await replayChanges(client, { prefix, timeoutMs: flags.timeout }, ({ revision: at, wallTimeMs, events }) => {
+    for (const event of events) {
+      if (event.kind !== "configPut" && event.kind !== "configDeleted") continue;
+      changes[count++ % changesMax] = { revision: at, at: new Date(wallTimeMs).toISOString(), ...event };
+    }
+    return true;
+  });
+  if (!replayed.ok) return failWith(prefix, replayed.error);
+  const items = changes.sort((a, b) => b.revision - a.revision);
+  const { first } = replayed.value;
+  if (count > changesMax)
+    say(`Showing the last ${changesMax} of ${count} changes. For all, use \`keyhold watch --from ${first}\`.`);
+  else if (first > 1) say(`Changes before revision ${first} were compacted. The history of a single key may reach further back.`);
+  else if (count === 0) say(`No key under ${prefix} has ever existed.`);
+  const rows = items.map((item) =>
+    item.kind === "configPut"
+      ? [item.revision, item.key, valuesOf(item), item.at, item.author, item.comment]
+      : [item.revision, item.key, item.reason === "leaseEnded" ? "(deleted with its lease)" : "(deleted)", item.at, null, null],
+  );
+  const human = { headers: ["REVISION", "KEY", "VALUE", "UPDATED", "AUTHOR", "COMMENT"], rows };
+  await print({ data: items, items, raw: items.map((item) => item.revision).join("\n"), human });
+  return "ok";
+}
+
+function valuesOf({ value, rollout }: Pick<ConfigVersion, "value" | "rollout">): string {
+  const short = (one: unknown) => truncateLine(formatValue(one), displayLengthMax);
+  return rollout === undefined ? short(value) : `${short(value)}, and ${short(rollout.value)} for ${rollout.percent}%`;
+}
+
+async function showDiff(
+  { client, print }: Pick<Session<Flags>, "client" | "print">,
+  { key, from }: { readonly key: string; readonly from: number },
+): Promise<Exit> {
+  const diff = await client.config.diff(key, { from });
+  if (!diff.ok) return failWith(key, diff.error);
+  const { changes } = diff.value;
+  const rows = changes.map(({ path, before, value }) => [path === "" ? "(all)" : path, formatValue(before), formatValue(value)]);
+  const human = rows.length === 0 ? `${key} is unchanged since revision ${from}` : { headers: ["PATH", "BEFORE", "NOW"], rows };
+  await print({ data: diff.value, items: changes, raw: changes.map(({ path }) => path).join("\n"), human });
+  return "ok";
+}
+
+/** Writes an old value with compare-and-set. Returns a message if there was no value at that revision. */
+async function restore(
+  client: KeyholdClient,
+  items: readonly ConfigVersion[],
+  { key, restore: at, comment = `restored from revision ${at}` }: Flags & { readonly key: string; readonly restore: number },
+) {
+  const wanted = items.find(
+    ({ modRevision, endRevision }) => modRevision <= at && (endRevision ?? Number.POSITIVE_INFINITY) > at,
+  );
+  if (wanted === undefined)
+    return `${key} did not exist at revision ${at}, or that version was compacted; omit --restore to list the available versions`;
+  const [newest] = items;
+  const current = newest?.endRevision === null ? { revision: newest.modRevision } : "absent";
+  // The key keeps its current lease.
+  const leaseId = newest?.endRevision === null ? newest.leaseId : null;
+  const { value, contentType } = wanted;
+  return client.config.put(key, value, { expect: current, contentType, comment, ...(leaseId === null ? {} : { leaseId }) });
+}

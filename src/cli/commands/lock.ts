@@ -1,0 +1,180 @@
+import { userInfo } from "node:os";
+import { type Command, Option } from "commander";
+import type { Lock } from "../../../openapi/client/index.ts";
+import { defined } from "../../../openapi/client/options.ts";
+import { allItems } from "../cluster/pagination.ts";
+import { onCluster, withClusterFlags } from "../cluster/session.ts";
+import { duration, integer, timeOption } from "../terminal/flag-values.ts";
+import { examples, failWith, say } from "../terminal/messages.ts";
+import { type Cell, formatDuration } from "../terminal/text.ts";
+import type { LockRunFlags } from "./lock-run.ts";
+
+export function define(command: Command): void {
+  withClusterFlags(command.command("run"))
+    .description("run a program while holding a lock; it is stopped before another client can acquire the lock")
+    .argument("<name>", "lock name")
+    .argument("<program...>", "program and its arguments, after --")
+    .addOption(timeOption("--ttl <time>", "lease TTL: the lock expires this long after a crash", "15s"))
+    .addOption(timeOption("--wait <time>", "how long to wait for the lock; 0s tries once", "0s"))
+    .option(
+      "--grace <time>",
+      "time between SIGTERM and SIGKILL when the lock cannot be renewed (default: a fifth of --ttl)",
+      duration,
+    )
+    .option("--lock-delay <time>", "keep the lock unavailable this long if it is lost without a release; at most 1m", duration)
+    .option("--reentry-key <text>", "make the lock reentrant: callers with the same key, such as nested scripts, share it")
+    .addOption(
+      new Option("--also <names...>", "more locks to acquire atomically: all or none").conflicts([
+        "limit",
+        "lockDelay",
+        "reentryKey",
+      ]),
+    )
+    .option("--owner <text>", "owner to show in listings (default: host name and process ID)")
+    .option(
+      "--limit <number>",
+      "use the lock as a semaphore with this many holders; all must pass the same limit (default: 1)",
+      integer(1, 100),
+    )
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold lock run reports/nightly -- node report.js",
+        "keyhold lock run encoders --limit 3 --wait 1h -- ./encode.sh",
+        "keyhold lock run deploy --wait 10m -- sh -c 'echo fence $KEYHOLD_FENCE'",
+      ),
+    )
+    .action(
+      onCluster<LockRunFlags, [string, readonly string[]]>(async (session, name, program) => {
+        const { runUnderLock } = await import("./lock-run.ts");
+        return runUnderLock(session, name, program);
+      }),
+    );
+  defineLs(command);
+  defineShow(command);
+  defineAsk(command);
+  defineBreak(command);
+}
+
+function defineLs(command: Command): void {
+  withClusterFlags(command.command("ls"), "table")
+    .description("list locks that are held or have waiters, with one row for each holder")
+    .argument("[prefix]", "list only locks with this prefix", "")
+    .addHelpText("after", examples("keyhold lock ls", "keyhold lock ls reports/ -o json"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, prefix) => {
+        const read = await allItems((next) => client.locks.list({ prefix, limit: 1000, ...next }));
+        if (!read.ok) return failWith("listing locks", read.error);
+        const { items } = read.value;
+        if (items.length === 0) say("No locks are held.");
+        await print({
+          data: items,
+          items,
+          raw: items.map(({ name }) => name).join("\n"),
+          human: { headers: ["LOCK", "HOLDER", "FENCE", "EXPIRES IN", "WAITING"], rows: items.flatMap(rowsOf) },
+        });
+        return "ok";
+      }),
+    );
+}
+
+function defineShow(command: Command): void {
+  withClusterFlags(command.command("show"), "table")
+    .description("show a lock's holders and queue")
+    .argument("<name>", "lock name")
+    .addHelpText("after", examples("keyhold lock show reports/nightly"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, name) => {
+        const read = await client.locks.inspect(name);
+        if (!read.ok) return failWith(name, read.error);
+        const { holders, queue, queueLength, delayMs } = read.value;
+        const held = holders.map((holder) => [
+          holder.releaseAsked === undefined ? "holder" : `holder, release requested by ${holder.releaseAsked.by ?? "(unnamed)"}`,
+          holder.owner ?? null,
+          holder.leaseId,
+          holder.fence,
+          formatDuration(holder.remainingMs),
+        ]);
+        if (delayMs !== undefined) held.push(["lock-delay", null, null, null, formatDuration(delayMs)]);
+        const waiting = queue.map((waiter, index) => [
+          `waiter ${index + 1}`,
+          waiter.owner ?? null,
+          waiter.leaseId,
+          waiter.ticket,
+          null,
+        ]);
+        if (queueLength > queue.length) say(`Waiters not shown: ${queueLength - queue.length}.`);
+        await print({
+          data: read.value,
+          raw: holders.map(({ fence }) => fence).join("\n"),
+          human:
+            held.length + waiting.length === 0
+              ? `${name} is free`
+              : { headers: ["", "OWNER", "LEASE", "FENCE OR TICKET", "EXPIRES IN"], rows: [...held, ...waiting] },
+        });
+        return "ok";
+      }),
+    );
+}
+
+function defineAsk(command: Command): void {
+  withClusterFlags(command.command("ask"), "table")
+    .description("ask the holder to release a lock, without forcing it")
+    .argument("<name>", "lock name")
+    .option("-r, --reason <text>", "reason to show to the holder")
+    .option(
+      "--by <text>",
+      "name to show to the holder (default: your user name); with authentication, your principal is used instead",
+    )
+    .addHelpText("after", examples("keyhold lock ask reports/nightly --reason 'a new release is waiting'"))
+    .action(
+      onCluster<{ readonly reason?: string; readonly by?: string }, [string]>(async ({ client, flags, print }, name) => {
+        const { reason, by = userInfo().username } = flags;
+        const asked = await client.locks.askForRelease(name, { by, ...defined({ reason }) });
+        if (!asked.ok) return failWith(name, asked.error);
+        const fences = asked.value.fences.join(", ");
+        const human = `requested the release of ${name} (fence ${fences}); the holder is notified at its next renewal`;
+        await print({ data: asked.value, raw: fences, human });
+        return "ok";
+      }),
+    );
+}
+
+function defineBreak(command: Command): void {
+  withClusterFlags(command.command("break"), "table")
+    .description("force-release a lock, or the oldest hold of a shared lock; the holder may not notice until its next renewal")
+    .argument("<name>", "lock name")
+    .option("-r, --reason <text>", "reason to record in the audit log")
+    .addHelpText("after", examples("keyhold lock break reports/nightly --reason 'the host was decommissioned'"))
+    .action(
+      onCluster<{ readonly reason?: string }, [string]>(async ({ client, flags: { reason }, print }, name) => {
+        const broken = await client.locks.break(name, defined({ reason }));
+        if (!broken.ok) return failWith(name, broken.error);
+        const { fence, revision } = broken.value;
+        await print({ data: broken.value, raw: String(fence), human: `force-released ${name} (fence ${fence})` });
+        // Only a hint, so a failed read is ignored. A waiter that acquired the lock through this break has a higher fence.
+        const read = await client.locks.inspect(name);
+        const others = read.ok ? read.value.holders.map((holder) => holder.fence).filter((other) => other < revision) : [];
+        if (others.length > 0)
+          say(`${name} is shared and still held with fence ${others.join(", ")}. Each break releases one holder.`);
+        return "ok";
+      }),
+    );
+}
+
+/** One row for each holder. */
+function rowsOf({ name, holders, queueLength, delayMs }: Lock): readonly (readonly Cell[])[] {
+  if (holders.length > 0)
+    return holders.map(({ owner, leaseId, fence, remainingMs }) => [
+      name,
+      owner ?? leaseId,
+      fence,
+      formatDuration(remainingMs),
+      queueLength,
+    ]);
+  return [
+    delayMs === undefined
+      ? [name, null, null, null, queueLength]
+      : [name, "(lock-delay)", null, formatDuration(delayMs), queueLength],
+  ];
+}

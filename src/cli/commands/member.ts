@@ -1,0 +1,85 @@
+import type { Command } from "commander";
+import type { ClusterStatus } from "../../../openapi/client/index.ts";
+import { onCluster, withClusterFlags } from "../cluster/session.ts";
+import { urls } from "../terminal/flag-values.ts";
+import { examples, failWith } from "../terminal/messages.ts";
+import type { Report } from "../terminal/output.ts";
+
+type Force = { readonly force?: true };
+
+const forceHelp = "proceed even if a majority of the resulting voters is unreachable, which stops the cluster until they return";
+
+export function define(command: Command): void {
+  withClusterFlags(command.command("ls"), "table")
+    .description("list the cluster's members")
+    .addHelpText("after", examples("keyhold member ls"))
+    .action(
+      onCluster<object, []>(async ({ client, print }) => {
+        const status = await client.cluster.status();
+        if (!status.ok) return failWith("cluster status", status.error);
+        await print(reportOf(status.value.members));
+        return "ok";
+      }),
+    );
+  withClusterFlags(command.command("add"), "table")
+    .description("add a node as a learner, which replicates the log but does not vote")
+    .argument("<id>", "ID of the new node; the ID of a removed member cannot be reused")
+    .requiredOption("--peer-url <url>", "URL at which other nodes reach the new node", urls)
+    .requiredOption("--api-url <url>", "URL at which clients reach the new node", urls)
+    .addHelpText("after", examples("keyhold member add n4 --peer-url http://10.0.0.4:7101 --api-url http://10.0.0.4:7001"))
+    .action(
+      onCluster<{ readonly peerUrl: readonly string[]; readonly apiUrl: readonly string[] }, [string]>(
+        async ({ client, flags, print }, id) => {
+          const { peerUrl, apiUrl } = flags;
+          const changed = await client.cluster.addLearner({ id, peerUrl: peerUrl.join(), apiUrl: apiUrl.join() });
+          if (!changed.ok) return failWith(id, changed.error);
+          await print(reportOf(changed.value.members));
+          return "ok";
+        },
+      ),
+    );
+  withClusterFlags(command.command("replace"), "table")
+    .description("replace a voter with a learner in one membership change; the voter may be down")
+    .argument("<id>", "ID of the voter to remove")
+    .requiredOption("--by <id>", "ID of the learner to promote")
+    .option("--force", forceHelp)
+    .addHelpText("after", examples("keyhold member replace n3 --by n4"))
+    .action(
+      onCluster<Force & { readonly by: string }, [string]>(async ({ client, flags, print }, id) => {
+        const changed = await client.cluster.replace(id, { by: flags.by }, { force: flags.force === true });
+        if (!changed.ok) return failWith(id, changed.error);
+        await print(reportOf(changed.value.members));
+        return "ok";
+      }),
+    );
+  for (const { name, summary } of [
+    { name: "promote", summary: "promote a learner to voter once it has caught up" },
+    { name: "remove", summary: "remove a member, even one that is down; its ID cannot be reused" },
+  ] as const) {
+    withClusterFlags(command.command(name), "table")
+      .description(summary)
+      .argument("<id>", "ID of the member")
+      .option("--force", forceHelp)
+      .addHelpText("after", examples(`keyhold member ${name} n4`))
+      .action(
+        onCluster<Force, [string]>(async ({ client, flags, print }, id) => {
+          const changed = await client.cluster[name](id, { force: flags.force === true });
+          if (!changed.ok) return failWith(id, changed.error);
+          await print(reportOf(changed.value.members));
+          return "ok";
+        }),
+      );
+  }
+}
+
+function reportOf(members: ClusterStatus["members"]): Report {
+  return {
+    data: members,
+    items: members,
+    raw: members.map(({ id }) => id).join("\n"),
+    human: {
+      headers: ["NODE", "KIND", "API", "PEERS"],
+      rows: members.map(({ id, kind, apiUrl, peerUrl }) => [id, kind, apiUrl, peerUrl]),
+    },
+  };
+}

@@ -1,0 +1,111 @@
+/**
+ * `keyhold render` keeps a file up to date from a template, and runs a reload command after each change.
+ */
+
+import type { Command } from "commander";
+import { fileBytesMax } from "../../formats/reading.ts";
+import { decodeText, guessedEncodingWarning, utf8Of } from "../../formats/text.ts";
+import { liveKeys } from "../cluster/live-keys.ts";
+import { interruptSignal, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import { readFileWithin } from "../documents/read-file.ts";
+import { replaceFile } from "../documents/replace-file.ts";
+import { parseTemplate, render } from "../documents/template.ts";
+import { Job } from "../programs/job.ts";
+import { Latest } from "../programs/latest.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { timeOption } from "../terminal/flag-values.ts";
+import { examples, fail, failWith, reasonOf, say } from "../terminal/messages.ts";
+import { writeData } from "../terminal/output.ts";
+import { formatDuration } from "../terminal/text.ts";
+
+type Flags = {
+  readonly out?: string;
+  readonly once?: true;
+  readonly reloadTimeout: number;
+  readonly timeout: number;
+  readonly resolve?: true;
+};
+
+/** The limit on the targets of one watch. */
+const keysMax = 100;
+/** Time between SIGTERM and SIGKILL for a reload command. */
+const reloadGraceMs = 5_000;
+
+export function define(command: Command): void {
+  withClusterFlags(command)
+    .argument("<template>", 'file with placeholders such as {{ payments/pool .size | 10 }}; {{ "{{" }} gives literal braces')
+    .argument("[reload...]", "command to run after the output changes, after --")
+    .option("-o, --out <file>", "file to keep up to date (default: print once to standard output)")
+    .option("--once", "write the file once and exit; exit code 1 if the reload command fails")
+    .addOption(timeOption("--reload-timeout <time>", "stop a reload command that runs longer; 0s for no limit", "30s"))
+    .option("--resolve", 'replace references such as {"$ref":"keyhold:payments/host"} with their values, and follow them')
+    .addHelpText("after", examples("keyhold render nginx.tmpl -o nginx.conf -- nginx -s reload", "keyhold render motd.tmpl"))
+    .action(onCluster<Flags, [string, readonly string[]]>(keep));
+}
+
+async function keep({ client, flags }: Session<Flags>, path: string, reload: readonly string[]): Promise<Exit> {
+  const template = templateAt(path);
+  if (!template.ok) return fail("usage", template.error);
+  const { keys } = template.value;
+  if (keys.length === 0 || keys.length > keysMax)
+    return fail("usage", `${path} uses ${keys.length} keys; a template must use 1 to ${keysMax}`);
+  const signal = interruptSignal();
+  const targets = keys.map((key) => ({ kind: "config" as const, key }));
+  const updates = new Latest(liveKeys(client, { targets, firstMsMax: flags.timeout, signal, resolve: flags.resolve }));
+  let isWritten = false;
+  for (let live = await updates.next(); live !== undefined && !signal.aborted; live = await updates.next()) {
+    if (!live.ok) return failWith(path, live.error);
+    const text = render(template.value, new Map([...live.value].map(([key, { value }]) => [key, value])));
+    if (!text.ok) {
+      if (!isWritten) return fail("notFound", `${path}, ${text.error}`);
+      say(`Leaving ${flags.out} unchanged: ${path}, ${text.error}`);
+      continue;
+    }
+    const exit = await publish(text.value, { flags, reload, signal });
+    if (exit === "cannotWrite" || flags.once === true || flags.out === undefined) return exit;
+    isWritten = true;
+  }
+  return "ok";
+}
+
+type Publishing = { readonly flags: Flags; readonly reload: readonly string[]; readonly signal: AbortSignal };
+
+/** Writes the output, and runs the reload command if it changed. Prints every failure. */
+async function publish(text: string, { flags, reload, signal }: Publishing): Promise<Exit> {
+  if (flags.out === undefined) {
+    writeData(text);
+    return "ok";
+  }
+  try {
+    if (!replaceFile(flags.out, text) || reload.length === 0) return "ok";
+  } catch (error) {
+    return fail("cannotWrite", `cannot write ${flags.out}: ${reasonOf(error)}`);
+  }
+  const job = new Job(reload, { isHook: true });
+  const stopJob = () => void job.stop(reloadGraceMs);
+  let isLate = false;
+  const expire = () => {
+    isLate = true;
+    stopJob();
+  };
+  const timer = flags.reloadTimeout === 0 ? undefined : setTimeout(expire, flags.reloadTimeout);
+  signal.addEventListener("abort", stopJob);
+  const code = await job.ended;
+  clearTimeout(timer);
+  signal.removeEventListener("abort", stopJob);
+  if (code === 0 && !isLate) return "ok";
+  const why = isLate ? `timed out after ${formatDuration(flags.reloadTimeout)} (--reload-timeout)` : `exited with code ${code}`;
+  return fail("failed", `wrote ${flags.out}, but the reload command ${reload[0]} ${why}`);
+}
+
+function templateAt(path: string): ReturnType<typeof parseTemplate> {
+  const bytes = readFileWithin(path, fileBytesMax);
+  if (!bytes.ok) return bytes;
+  const decoded = decodeText(bytes.value);
+  if (!decoded.ok) return { ok: false, error: `${path} ${decoded.error}` };
+  const { text, encoding } = decoded.value;
+  if (encoding === "Windows-1252") say(`Warning: ${path} ${guessedEncodingWarning}. The output is UTF-8.`);
+  // A UTF-8 template keeps its byte order mark, which the reader of the output may need.
+  const template = parseTemplate(encoding === "UTF-8" ? (utf8Of(bytes.value) ?? text) : text);
+  return template.ok ? template : { ok: false, error: `${path}, ${template.error}` };
+}

@@ -1,0 +1,153 @@
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { pagesOf, type RolloutStep } from "../../../openapi/client/index.ts";
+import { defined } from "../../../openapi/client/options.ts";
+import { onCluster, withClusterFlags } from "../cluster/session.ts";
+import { typedArgument } from "../documents/values.ts";
+import { integer, lifetime, revision } from "../terminal/flag-values.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { formatValue } from "../terminal/output.ts";
+import { commandLine } from "../terminal/shell.ts";
+import { formatDuration, truncateLine } from "../terminal/text.ts";
+
+type Labels = Readonly<Record<string, string>>;
+type Expecting = { readonly ifRevision?: { readonly revision: number } };
+type StartFlags = Expecting & {
+  readonly steps: readonly RolloutStep[];
+  readonly label?: Labels;
+  readonly health?: string;
+  readonly comment?: string;
+};
+
+const ifRevision = () =>
+  new Option("--if-revision <number>", "proceed only if the key is at this revision").argParser((text) => ({
+    revision: revision(text),
+  }));
+const ends = {
+  promote: "finish a rollout: all clients get the new value",
+  abort: "cancel a rollout: all clients get the old value",
+} as const;
+
+export function define(command: Command): void {
+  defineStart(command);
+  defineLs(command);
+  withClusterFlags(command.command("show"), "table")
+    .description("show a rollout's steps and progress")
+    .argument("<key>", "key with a rollout in progress")
+    .addHelpText("after", examples("keyhold rollout show flags/checkout"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, key) => {
+        const read = await client.config.get(key);
+        if (!read.ok) return failWith(key, read.error);
+        const { rollout, updatedAt } = read.value;
+        if (rollout === undefined)
+          return fail(
+            "notFound",
+            `${key} has no rollout in progress. To see past rollouts, run: ${commandLine("history", [key])}`,
+          );
+        const rows = rollout.steps.map(({ percent, forMs }, step) => [
+          ...[formatValue(rollout.value), percent],
+          forMs === undefined ? "until promote or abort" : formatDuration(forMs),
+          step === rollout.step ? updatedAt : null,
+        ]);
+        await print({
+          data: rollout,
+          raw: String(rollout.percent),
+          human: { headers: ["VALUE", "PERCENT", "DURATION", "RUNNING SINCE"], rows },
+        });
+        return "ok";
+      }),
+    );
+  for (const end of ["promote", "abort"] as const) {
+    withClusterFlags(command.command(end), "table")
+      .description(ends[end])
+      .addOption(ifRevision())
+      .argument("<key>", "key with a rollout in progress")
+      .addHelpText("after", examples(`keyhold rollout ${end} flags/checkout`))
+      .action(
+        onCluster<Expecting, [string]>(async ({ client, flags, print }, key) => {
+          const ended = await client.config.rollouts[end](key, defined({ expect: flags.ifRevision }));
+          if (!ended.ok) return failWith(key, ended.error);
+          const human = `all clients get the ${end === "promote" ? "new" : "old"} value of ${key}`;
+          await print({ data: ended.value, raw: String(ended.value.modRevision), human });
+          return "ok";
+        }),
+      );
+  }
+}
+
+function defineLs(command: Command): void {
+  withClusterFlags(command.command("ls"), "table")
+    .description("list the rollouts in progress")
+    .argument("[prefix]", "list only keys with this prefix", "")
+    .addHelpText("after", examples("keyhold rollout ls flags/"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, prefix) => {
+        const items = [];
+        for await (const page of pagesOf((next) => client.config.list({ prefix, limit: 1000, ...next }))) {
+          if (!page.ok) return failWith("listing rollouts", page.error);
+          for (const { key, rollout, updatedAt } of page.value.items) if (rollout) items.push({ key, ...rollout, updatedAt });
+        }
+        if (items.length === 0) say("No rollouts are in progress.");
+        const rows = items.map(({ key, value, percent, step, steps: all, updatedAt }) => [
+          ...[key, truncateLine(formatValue(value), 60), percent],
+          ...[`${step + 1} of ${all.length}`, updatedAt],
+        ]);
+        const human = { headers: ["KEY", "NEW VALUE", "PERCENT", "STEP", "RUNNING SINCE"], rows };
+        await print({ data: items, items, raw: items.map(({ key }) => key).join("\n"), human });
+        return "ok";
+      }),
+    );
+}
+
+function defineStart(command: Command): void {
+  withClusterFlags(command.command("start"), "table")
+    .description("start a rollout, replacing any that is in progress for the key")
+    .argument("<key>", "existing key")
+    .argument("<value>", "new value: parsed as JSON if valid, otherwise stored as a string")
+    .requiredOption(
+      "--steps <list>",
+      "comma-separated PERCENT:DURATION steps; a last step without a duration waits for promote or abort",
+      steps,
+    )
+    .option("--label <name=value>", "clients with all of these labels get the new value in every step; repeatable", label)
+    .addOption(ifRevision())
+    .option("--health <key>", "abort the rollout if this key's value is not true")
+    .option("-m, --comment <text>", "comment to record in the history")
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold rollout start flags/checkout new --steps 5:10m,50:1h --health health/checkout",
+        "keyhold rollout start flags/checkout new --steps 0 --label ring=canary",
+      ),
+    )
+    .action(
+      onCluster<StartFlags, [string, string]>(async ({ client, flags, print }, key, text) => {
+        const typed = typedArgument(text);
+        if (!typed.ok) return fail("usage", typed.error);
+        const options = defined({
+          labels: flags.label,
+          healthKey: flags.health,
+          comment: flags.comment,
+          expect: flags.ifRevision,
+        });
+        const started = await client.config.rollouts.start(key, typed.value.value, { steps: flags.steps, ...options });
+        if (!started.ok) return failWith(key, started.error);
+        const human = `started the rollout of ${key} at ${flags.steps[0]?.percent}%`;
+        await print({ data: started.value, raw: String(started.value.modRevision), human });
+        return "ok";
+      }),
+    );
+}
+
+function steps(text: string): readonly RolloutStep[] {
+  return text.split(",").map((step) => {
+    const [percent = "", ...time] = step.split(":");
+    return { percent: integer(0, 100)(percent), ...(time.length === 0 ? {} : { forMs: lifetime(time.join(":")) }) };
+  });
+}
+
+function label(text: string, others: Labels = {}): Labels {
+  const [, name, value] = /^([^=]+)=(.*)$/.exec(text) ?? [];
+  if (name === undefined || value === undefined) throw new InvalidArgumentError("Expected NAME=VALUE, such as ring=canary.");
+  return { ...others, [name]: value };
+}

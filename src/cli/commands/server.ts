@@ -1,0 +1,35 @@
+import { type Command, Option } from "commander";
+import type { OptionSpec } from "../../config/options.ts";
+import { options } from "../../config/options.ts";
+import { examples } from "../terminal/messages.ts";
+
+export function define(command: Command): void {
+  withNodeOptions(command)
+    .addHelpText(
+      "after",
+      examples("keyhold server --config n1.yaml", "KEYHOLD_NODE_ID=n1 keyhold server --data-dir /var/lib/keyhold"),
+    )
+    .action(async (flags: Record<string, unknown>) => {
+      const { runServer } = await import("../node/run.ts");
+      await runServer(flags);
+    });
+}
+
+/** Adds a flag for each setting, except secrets. */
+export function withNodeOptions(command: Command): Command {
+  command.option("--config <file>", "YAML or JSON settings file (KEYHOLD_CONFIG)");
+  for (const spec of Object.values<OptionSpec>(options)) {
+    if (spec.kind === "secret") continue;
+    const argument = spec.kind === "boolean" ? "" : ` <${placeholder(spec)}>`;
+    const shown = spec.default === "" || spec.kind === "boolean" ? "" : `, default ${spec.default}`;
+    const { flag, env } = spec.preferred ?? spec;
+    command.option(flag + argument, `${spec.description} (${env}${shown})`);
+    if (flag !== spec.flag) command.addOption(new Option(spec.flag + argument).hideHelp());
+  }
+  return command;
+}
+
+function placeholder(spec: OptionSpec): string {
+  if (spec.kind === "integer") return spec.unit;
+  return spec.kind === "choice" ? spec.choices.join("|") : "text";
+}

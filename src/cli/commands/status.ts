@@ -1,0 +1,72 @@
+import { setTimeout as delay } from "node:timers/promises";
+import type { Command } from "commander";
+import { interruptSignal, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import { type ClusterView, failuresLeft, healthOf, type MemberView, viewOf } from "../cluster/view.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { timeOption } from "../terminal/flag-values.ts";
+import { examples, failWith, say } from "../terminal/messages.ts";
+import { type Report, redraw } from "../terminal/output.ts";
+import { type Cell, formatBytes } from "../terminal/text.ts";
+
+type Flags = { readonly watch?: true; readonly every: number };
+
+export function define(command: Command): void {
+  withClusterFlags(command, "table")
+    .option("-w, --watch", "refresh until Ctrl-C")
+    .addOption(timeOption("--every <time>", "refresh interval for --watch", "1s"))
+    .addHelpText("after", examples("keyhold status", "keyhold status --watch", "keyhold status -o json | jq .leaderId"))
+    .action(onCluster<Flags, []>((session) => (session.flags.watch === true ? refresh(session) : once(session))));
+}
+
+async function once({ client, print, connection }: Session<Flags>): Promise<Exit> {
+  const view = await viewOf(client);
+  if (!view.ok) return failWith(connection.endpoints.join(", "), view.error);
+  await print(reportOf(view.value));
+  say(healthOf(view.value));
+  return view.value.leaderId === null || failuresLeft(view.value) < 0 ? "unavailable" : "ok";
+}
+
+/** Redraws the table on a terminal, and appends each report elsewhere. */
+async function refresh({ client, print, format, flags, connection }: Session<Flags>): Promise<Exit> {
+  const signal = interruptSignal();
+  while (!signal.aborted) {
+    const view = await viewOf(client);
+    if (signal.aborted) break;
+    if (format === "table" && process.stdout.isTTY) {
+      if (view.ok) redraw(reportOf(view.value).human, healthOf(view.value));
+      else redraw(`no node is reachable at ${connection.endpoints.join(", ")}`);
+    } else if (view.ok) await print(reportOf(view.value));
+    else failWith(connection.endpoints.join(", "), view.error);
+    await delay(flags.every, undefined, { signal }).catch(() => undefined);
+  }
+  return "ok";
+}
+
+function reportOf(view: ClusterView): Report {
+  const { reported, members, leaderId } = view;
+  const headers = ["NODE", "ROLE", "TERM", "APPLIED", "LAG", "SIZE", "USED", "VERSION", "URL", "RELEASE"];
+  return {
+    data: {
+      clusterId: reported.clusterId,
+      storeId: reported.storeId,
+      leaderId,
+      revision: reported.revision,
+      compactRevision: reported.compactRevision,
+      failuresLeft: failuresLeft(view),
+      members: members.map(({ own, ...member }) => ({ ...member, answers: own !== undefined, status: own ?? null })),
+    },
+    items: members.map(({ own, ...member }) => ({ ...member, answers: own !== undefined, status: own ?? null })),
+    raw: leaderId ?? "",
+    human: { headers, rows: members.map(rowOf) },
+  };
+}
+
+function rowOf({ id, kind, apiUrl, version, lagEntries, own }: MemberView): readonly Cell[] {
+  const role = own === undefined ? "unreachable" : own.quarantined ? "recovering" : own.role;
+  const shownRole = kind === "voter" ? role : `${role} (${kind})`;
+  if (own === undefined) return [id, shownRole, null, null, lagEntries, null, null, version, apiUrl, null];
+  const full = `${Math.round((100 * own.stateBytes) / own.stateBytesMax)}%`;
+  // Releases before 0.2.0 do not report their version.
+  const release = own.version ?? "0.1.0";
+  return [id, shownRole, own.term, own.appliedIndex, lagEntries, formatBytes(own.stateBytes), full, version, apiUrl, release];
+}

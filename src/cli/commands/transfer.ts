@@ -1,0 +1,18 @@
+import type { Command } from "commander";
+import { onCluster, withClusterFlags } from "../cluster/session.ts";
+import { examples, failWith } from "../terminal/messages.ts";
+
+export function define(command: Command): void {
+  withClusterFlags(command, "table")
+    .argument("[id]", "voter to become the leader (default: the most up-to-date voter)")
+    .addHelpText("after", examples("keyhold transfer", "keyhold transfer n2"))
+    .action(
+      onCluster<object, [string | undefined]>(async ({ client, print }, id) => {
+        const done = await client.cluster.transfer(id === undefined ? {} : { to: id });
+        if (!done.ok) return failWith(id ?? "leadership transfer", done.error);
+        const { leaderId, term } = done.value;
+        await print({ data: done.value, raw: leaderId, human: `${leaderId} is the leader in term ${term}` });
+        return "ok";
+      }),
+    );
+}

@@ -1,0 +1,61 @@
+import { readFileSync } from "node:fs";
+import { homedir } from "node:os";
+import type { Result } from "../../base/result.ts";
+import { reachabilityWarning } from "../../config/address-warnings.ts";
+import type { ConfigError } from "../../config/config.ts";
+import { type Config, loadConfig } from "../../config/config.ts";
+import { type OptionName, options } from "../../config/options.ts";
+import { fail, say } from "../terminal/messages.ts";
+import { writeLines } from "../terminal/output.ts";
+
+/** Loads a node's settings from the parsed flags, the environment and the settings file. */
+export function configOf(flags: Record<string, unknown>): Result<Config, ConfigError> {
+  const { config, ...rest } = flags;
+  return loadConfig({
+    flags: rest,
+    env: process.env,
+    configFile: typeof config === "string" ? config : undefined,
+    readText: (path) => readFileSync(path, "utf8"),
+    readBytes: (path) => readFileSync(path),
+    homeDirectory: homeDirectory(),
+  });
+}
+
+/** A container's user may have neither HOME nor an entry in /etc/passwd. */
+function homeDirectory(): string | undefined {
+  try {
+    return homedir();
+  } catch {
+    return undefined;
+  }
+}
+
+/** `keyhold config check`. Returns the exit code. */
+export function checkConfig(flags: Record<string, unknown>): number {
+  const config = configOf(flags);
+  if (config.ok) {
+    const { nodeId, members, clusterName, join } = config.value;
+    writeLines([
+      join === ""
+        ? `ok: node ${nodeId} in cluster ${JSON.stringify(clusterName)} (initial members: ${members.length})`
+        : `ok: node ${nodeId} will join the cluster at ${join}`,
+    ]);
+    for (const warning of [...config.value.warnings, reachabilityWarning(config.value)])
+      if (warning !== undefined) say(`keyhold: warning: ${warning}`);
+    return 0;
+  }
+  fail("usage", config.error.message);
+  return config.error.exitCode;
+}
+
+/** `keyhold config print`. Secrets are shown only as set or not set. Returns the exit code. */
+export function printConfig(flags: Record<string, unknown>): number {
+  const config = configOf(flags);
+  if (!config.ok) return checkConfig(flags);
+  for (const name of Object.keys(options) as OptionName[]) {
+    const value = config.value[name];
+    const shown = options[name].kind === "secret" ? (value === "" ? "not set" : "set") : JSON.stringify(value);
+    writeLines([`${`${name}: ${shown}`.padEnd(40)} # ${config.value.optionSources[name]}`]);
+  }
+  return 0;
+}
