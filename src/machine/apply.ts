@@ -9,42 +9,17 @@ import { err } from "../base/result.ts";
 import type { Entry, Payload } from "../raft/types.ts";
 import { allRights } from "./caller.ts";
 import type { ChangeBatch } from "./change.ts";
-import type { Command, CommandBody, Outcome } from "./command.ts";
-import { configAdd, configDelete, configPut, currentVersion } from "./commands/config-commands.ts";
+import type { Command, Outcome } from "./command.ts";
 import { expire } from "./commands/expiry.ts";
-import { historyCompact, historyPin } from "./commands/history-commands.ts";
-import {
-  identityBegin,
-  principalDelete,
-  principalLimit,
-  principalPut,
-  roleDelete,
-  rolePut,
-  tokenCreate,
-  tokenRevoke,
-} from "./commands/identity-commands.ts";
-import { leaseGrant, leaseRenew, leaseRevoke } from "./commands/lease-commands.ts";
-import {
-  lockAcquire,
-  lockAcquireAll,
-  lockAsk,
-  lockBreak,
-  lockCancel,
-  lockProclaim,
-  lockRelease,
-  waitOn,
-} from "./commands/lock-commands.ts";
-import { askForChange, changeMembership, memberHello } from "./commands/members.ts";
+import { waitOn } from "./commands/lock-commands.ts";
+import { changeMembership } from "./commands/members.ts";
 import { applyMigrated } from "./commands/migrated.ts";
-import { configDeleteRange } from "./commands/range-delete.ts";
-import { identityRecover } from "./commands/recovery.ts";
-import { advanceRollouts, rolloutEnd, rolloutStart } from "./commands/rollout-commands.ts";
-import { transact } from "./commands/transaction.ts";
+import { advanceRollouts } from "./commands/rollout-commands.ts";
+import { checkSchemas } from "./commands/schema-check.ts";
+import { commandPermissions, definitionOf } from "./commands/table.ts";
 import { compact } from "./config/compaction.ts";
 import { countForPolicies } from "./config/policies.ts";
-import { schemaRefusal } from "./config/schemas.ts";
 import { authorize } from "./identity/authorize.ts";
-import { commandPermissions } from "./identity/permissions.ts";
 import { type Draft, newDraft } from "./state/draft.ts";
 import { metaKey } from "./state/keys.ts";
 import { forgetRequests, ownRequest, recallRequest, rememberRequest, waitingTicket } from "./state/requests.ts";
@@ -156,10 +131,8 @@ function answerOnce(draft: Draft, command: Command, refused: Outcome | undefined
 }
 
 function runChecked(draft: Draft, command: Command, requestId: string | null): Outcome {
-  // A key whose lease is due is deleted first, so that a check of the sum against its schema counts as outdated.
-  if (command.body.kind === "configAdd") currentVersion(draft, command.body.key);
-  const refusal = schemaRefusal(draft, command);
-  return refusal === undefined ? run(draft, command.body, requestId) : err(refusal);
+  const refusal = checkSchemas(draft, command);
+  return refusal === undefined ? definitionOf(command.body).apply(draft, command.body, requestId) : err(refusal);
 }
 
 /** The answer to a repeated request. A repeated acquire that is still queued stays queued, and its lease is renewed. */
@@ -173,71 +146,4 @@ function repeated(
   if (ticket === undefined || body.kind !== "lockAcquire") return remembered;
   waitOn(draft, body.name, ticket);
   return recallRequest(draft, request, body.kind) ?? remembered;
-}
-
-function run(draft: Draft, body: CommandBody, requestId: string | null): Outcome {
-  switch (body.kind) {
-    case "configPut":
-      return configPut(draft, body);
-    case "configDelete":
-      return configDelete(draft, body);
-    case "configDeleteRange":
-      return configDeleteRange(draft, body);
-    case "configAdd":
-      return configAdd(draft, body);
-    case "transaction":
-      return transact(draft, body);
-    case "rolloutStart":
-      return rolloutStart(draft, body);
-    case "rolloutEnd":
-      return rolloutEnd(draft, body);
-    case "historyCompact":
-      return historyCompact(draft, body);
-    case "historyPin":
-      return historyPin(draft, body);
-    case "leaseGrant":
-      return leaseGrant(draft, body);
-    case "leaseRevoke":
-      return leaseRevoke(draft, body);
-    case "leaseRenew":
-      return leaseRenew(draft, body);
-    case "lockAcquire":
-      return lockAcquire(draft, body, requestId);
-    case "lockAcquireAll":
-      return lockAcquireAll(draft, body);
-    case "lockProclaim":
-      return lockProclaim(draft, body);
-    case "lockRelease":
-      return lockRelease(draft, body);
-    case "lockCancel":
-      return lockCancel(draft, body);
-    case "lockBreak":
-      return lockBreak(draft, body);
-    case "lockAsk":
-      return lockAsk(draft, body);
-    case "memberHello":
-      return memberHello(draft, body);
-    case "membershipAsk":
-      return askForChange(draft, body);
-    case "rolePut":
-      return rolePut(draft, body);
-    case "roleDelete":
-      return roleDelete(draft, body);
-    case "principalPut":
-      return principalPut(draft, body);
-    case "principalLimit":
-      return principalLimit(draft, body);
-    case "principalDelete":
-      return principalDelete(draft, body);
-    case "tokenCreate":
-      return tokenCreate(draft, body);
-    case "tokenRevoke":
-      return tokenRevoke(draft, body);
-    case "identityBegin":
-      return identityBegin(draft, body);
-    case "identityRecover":
-      return identityRecover(draft, body);
-    default:
-      return unreachable(body);
-  }
 }

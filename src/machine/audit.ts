@@ -2,7 +2,6 @@
  * This file says what the audit trail tells: one record for each thing that was done to identity, to members, or to the lock or lease of somebody
  * else. It never holds a value.
  */
-import type { CommandBody } from "./command.ts";
 
 /** What the trail tells of. */
 export type AuditAction =
@@ -57,17 +56,6 @@ export type AuditRecord = Actor &
     /** Unix time of the leader. */
     readonly wallTimeMs: number;
   };
-
-const auditedKinds: ReadonlySet<CommandBody["kind"]> = new Set([
-  ...(["rolePut", "roleDelete", "principalPut", "principalLimit", "principalDelete"] as const),
-  ...(["tokenCreate", "tokenRevoke", "identityBegin", "identityRecover", "lockBreak", "membershipAsk"] as const),
-  "leaseRevoke",
-]);
-
-/** Whether a command says from where it was sent, for the trail. Releases and cancels do not: they are many, and rarely told of. */
-export function isAudited({ kind }: CommandBody): boolean {
-  return auditedKinds.has(kind);
-}
 
 /** Whoever is not known, or is no person. */
 export const unknownActor: Actor = { principal: null, tokenId: null, address: null, requestId: null };

@@ -170,6 +170,9 @@ export type CommandBody =
   /** A member says that whoever has its disk wants this token to be one of an admin. It becomes one when most voters have said so. */
   | ({ readonly kind: "identityRecover" } & RecoveryApproval);
 
+export type CommandKind = CommandBody["kind"];
+export type BodyOf<Kind extends CommandKind> = Extract<CommandBody, { readonly kind: Kind }>;
+
 /** What a member approves: a token with which `principal` is to be an admin. */
 export type RecoveryApproval = {
   readonly member: NodeId;
@@ -214,7 +217,7 @@ export type SchemaViolation = {
 };
 
 /** What keeps a lock or gives it back. */
-export type HolderCommand = Extract<CommandBody, { readonly kind: "leaseRenew" | "leaseRevoke" | "lockRelease" | "lockCancel" }>;
+export type HolderCommand = BodyOf<"leaseRenew" | "leaseRevoke" | "lockRelease" | "lockCancel">;
 
 /** What a command is made of before it is written: its fingerprint comes with the bytes. */
 export type NewCommand = Pick<Command, "caller" | "checked" | "origin" | "body"> & { readonly request: CommandName | null };

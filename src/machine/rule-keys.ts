@@ -2,7 +2,6 @@
  * This file says where the rules for config are, which are values themselves: the JSON Schema for all keys that begin with `payments/` is the value of
  * `_schemas/payments/`, and their policy that of `_policies/payments/`. So they have versions, a history, rights and watches, as every value has.
  */
-import type { CommandBody } from "./command.ts";
 
 /** What the keys of schemas begin with; the rest of such a key is what the keys begin with that the schema is for. */
 export const schemaRoot = "_schemas/";
@@ -28,7 +27,7 @@ export function policyScope(key: string): string | undefined {
   return key.startsWith(policyRoot) ? key.slice(policyRoot.length) : undefined;
 }
 
-function isRule(key: string): boolean {
+export function isRule(key: string): boolean {
   return key.startsWith(schemaRoot) || key.startsWith(policyRoot);
 }
 
@@ -44,26 +43,3 @@ export function mustFit(key: string, prefix: string): boolean {
 
 /** A value that a command writes; null when it deletes the key. */
 export type KeyWrite = { readonly key: string; readonly value: Uint8Array | null };
-
-/** What a command writes: one of these lists, and all of it. What an addition comes to is known only where it is applied, so it is not here. */
-export function writesOf(body: CommandBody): readonly (readonly KeyWrite[])[] {
-  if (body.kind === "configPut") return [[body]];
-  if (body.kind === "configDelete") return [[{ key: body.key, value: null }]];
-  if (body.kind === "rolloutStart") return [[{ key: body.key, value: body.plan.value }]];
-  if (body.kind !== "transaction") return [];
-  return [body.writes, body.otherwise].map((writes) =>
-    writes.map((write) => ({ key: write.key, value: write.kind === "put" ? write.value : null })),
-  );
-}
-
-/** The keys to which a command may give a value. */
-export function keysPut(body: CommandBody): readonly string[] {
-  if (body.kind === "configAdd") return [body.key];
-  return writesOf(body).flatMap((writes) => writes.flatMap(({ key, value }) => (value === null ? [] : [key])));
-}
-
-/** Whether a command may set or delete a rule. */
-export function changesRules(body: CommandBody): boolean {
-  if (body.kind === "configPut" || body.kind === "configDelete" || body.kind === "configAdd") return isRule(body.key);
-  return body.kind === "transaction" && writesOf(body).some((writes) => writes.some(({ key }) => isRule(key)));
-}

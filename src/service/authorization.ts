@@ -1,6 +1,7 @@
 /**
  * This file says what callers may do now, by the newest state of this node, and finds out who a token belongs to.
  */
+
 import { Buffer } from "node:buffer";
 import { hash, timingSafeEqual } from "node:crypto";
 import { err, ok, type Result } from "../base/result.ts";
@@ -14,8 +15,9 @@ import {
   type Rights,
 } from "../machine/caller.ts";
 import type { CommandBody, HolderCommand } from "../machine/command.ts";
+import { commandPermissions } from "../machine/commands/table.ts";
 import { authorize, checkPermissions } from "../machine/identity/authorize.ts";
-import { clusterPermissions, commandPermissions } from "../machine/identity/permissions.ts";
+import { clusterPermissions } from "../machine/identity/permissions.ts";
 import { namesUsable } from "../machine/reads/lookups.ts";
 import { readMeta } from "../machine/state/meta.ts";
 import type { TableReader } from "../machine/state/tables.ts";

@@ -1,10 +1,11 @@
 // Limits the requests that are pending on this node. Excess is rejected at once, because an unbounded queue would hide an outage until
 // everything in it times out.
-import { unreachable } from "../base/assert.ts";
+
 import type { Result } from "../base/result.ts";
 import { type Release, Semaphore } from "../flow/semaphore.ts";
 import type { Caller } from "../machine/caller.ts";
 import type { CommandBody } from "../machine/command.ts";
+import { commandSize, isUrgent } from "../machine/commands/table.ts";
 import type { OverloadLimit } from "./overload-limit.ts";
 
 export type Overloaded = { readonly kind: "overloaded"; readonly limit: OverloadLimit; readonly max: number };
@@ -19,13 +20,8 @@ export type PendingLimits = {
 /** An urgent write keeps a lock, releases it, or revokes access. */
 export type Urgency = "usual" | "urgent";
 
-const urgentKinds: ReadonlySet<CommandBody["kind"]> = new Set([
-  ...(["leaseRenew", "leaseRevoke", "lockRelease", "lockCancel"] as const),
-  ...(["tokenRevoke", "principalDelete"] as const),
-]);
-
-export function urgencyOf({ kind }: CommandBody): Urgency {
-  return urgentKinds.has(kind) ? "urgent" : "usual";
+export function urgencyOf(body: CommandBody): Urgency {
+  return isUrgent(body) ? "urgent" : "usual";
 }
 
 /** One principal's share of the urgent capacity. No rate limit applies to real renewals and releases, and some need no permission. */
@@ -49,7 +45,7 @@ export class PendingWrites {
   }
 
   tryAcquire(body: CommandBody, caller: Caller): Result<Release, Overloaded> {
-    const weight = weightOf(body);
+    const weight = commandSize(body);
     if (urgencyOf(body) === "usual") return this.usual.tryAcquire({ weight });
     return this.#urgent.tryAcquire({ weight, key: caller.kind === "principal" ? caller.name : undefined });
   }
@@ -65,58 +61,4 @@ export function releasing<Value>(release: Release, call: (value: Value) => void)
     release();
     call(value);
   };
-}
-
-/** Bytes for names, labels and the objects around them; a renewal has them for each of its leases. */
-const requestBytes = 512;
-const leaseIdBytes = 64;
-
-/** The approximate memory, in bytes, that a pending write takes. */
-export function weightOf(body: CommandBody): number {
-  switch (body.kind) {
-    case "configPut":
-      return requestBytes + body.value.byteLength;
-    case "transaction":
-      return [...body.writes, ...body.otherwise].reduce(
-        (bytes, write) => bytes + requestBytes + (write.kind === "put" ? write.value.byteLength : 0),
-        body.conditions.reduce(
-          (bytes, one) => bytes + requestBytes + (one.kind === "value" ? one.value.byteLength : 0),
-          requestBytes,
-        ),
-      );
-    case "leaseRenew":
-      return requestBytes + leaseIdBytes * body.leaseIds.length;
-    case "rolloutStart":
-      return requestBytes + body.plan.value.byteLength;
-    case "lockAcquireAll":
-      return requestBytes * body.names.length;
-    case "rolloutEnd":
-    case "historyCompact":
-    case "historyPin":
-    case "lockProclaim":
-    case "configDelete":
-    case "configDeleteRange":
-    case "configAdd":
-    case "leaseGrant":
-    case "leaseRevoke":
-    case "lockAcquire":
-    case "lockRelease":
-    case "lockCancel":
-    case "lockBreak":
-    case "lockAsk":
-    case "memberHello":
-    case "membershipAsk":
-    case "rolePut":
-    case "roleDelete":
-    case "principalPut":
-    case "principalLimit":
-    case "principalDelete":
-    case "tokenCreate":
-    case "tokenRevoke":
-    case "identityBegin":
-    case "identityRecover":
-      return requestBytes;
-    default:
-      return unreachable(body);
-  }
 }

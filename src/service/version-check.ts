@@ -2,17 +2,12 @@
  * This file keeps new commands out of the log until every member can read them, and raises the cluster's version when they
  * all can (a member publishes what it supports with `memberHello`).
  */
+
 import type { CommandBody, NewCommand } from "../machine/command.ts";
+import { commandSinceVersion, contentSinceVersion } from "../machine/commands/table.ts";
 import { readMeta } from "../machine/state/meta.ts";
 import type { TableReader } from "../machine/state/tables.ts";
-import {
-  auditSinceVersion,
-  callerSinceVersion,
-  clusterVersionSupported,
-  commandSinceVersion,
-  contentSinceVersion,
-  endingsAuditedSinceVersion,
-} from "../machine/versions.ts";
+import { auditSinceVersion, callerSinceVersion, clusterVersionSupported } from "../machine/versions.ts";
 import { membersOf, type RaftStatus } from "../raft/index.ts";
 import type { Entry, NodeId, Term } from "../raft/types.ts";
 
@@ -54,12 +49,12 @@ export class VersionGate {
     { caller, body }: Pick<NewCommand, "caller" | "body">,
     { raft, tables }: NodeState,
   ): { readonly kind: "upgradeInProgress"; readonly needs: number; readonly clusterVersion: number } | undefined {
+    const { clusterVersion } = readMeta(tables);
     const needs = Math.max(
       this.#software.commandSince[body.kind],
       caller === null ? 1 : callerSinceVersion,
       contentSinceVersion(body),
     );
-    const { clusterVersion } = readMeta(tables);
     if (needs <= clusterVersion) return undefined;
     // Alone, this node raises the version before it writes anything else: a new cluster of one takes every command from the beginning.
     const isAlone = membersOf(raft.status.membership).length === 1 && needs <= this.#software.supported;
@@ -67,9 +62,8 @@ export class VersionGate {
   }
 
   /** From where a command was sent, as far as it may say so yet. */
-  originOf({ origin, body }: Pick<NewCommand, "origin" | "body">, tables: TableReader): Pick<NewCommand, "origin"> {
-    const since = body.kind === "leaseRevoke" ? endingsAuditedSinceVersion : auditSinceVersion;
-    return origin === undefined || readMeta(tables).clusterVersion < since ? {} : { origin };
+  originOf({ origin }: Pick<NewCommand, "origin">, tables: TableReader): Pick<NewCommand, "origin"> {
+    return origin === undefined || readMeta(tables).clusterVersion < auditSinceVersion ? {} : { origin };
   }
 
   /** Throws UnsupportedClusterVersion when the state is of a version that this software does not know. */

@@ -2,7 +2,7 @@
  * This file tests POST /v1/add/{key}: numbers that many add to.
  */
 import { expect, test } from "vitest";
-import { commandSinceVersion } from "../../src/machine/versions.ts";
+import { commandSinceVersion } from "../../src/machine/commands/table.ts";
 import { send, type TestApi, until } from "./harness.ts";
 
 /** Tests that need a running API. */

@@ -1,7 +1,7 @@
 /**
  * This file calls `/v3` as etcd's clients do. In requests, text between angle brackets stands for its base64.
  */
-import { commandSinceVersion } from "../../src/machine/versions.ts";
+import { commandSinceVersion } from "../../src/machine/commands/table.ts";
 import { type StartOptions, startApi, type TestApi, until } from "./harness.ts";
 
 /** An API that serves etcd's clients, on a node that takes transactions. */

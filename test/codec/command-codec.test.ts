@@ -5,10 +5,10 @@
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { createWriter, putByte, putBytes, putInteger, putText, writtenBytes } from "../../src/base/byte-cursor.ts";
-import { commandBytesMax, decodeCommand, encodeCommand } from "../../src/codec/command-codec.ts";
-import { isAudited } from "../../src/machine/audit.ts";
+import { decodeCommand, encodeCommand } from "../../src/codec/command-codec.ts";
 import type { CommandBody, CommandName, NewCommand } from "../../src/machine/command.ts";
-import { MalformedCommand } from "../../src/machine/commands/fields.ts";
+import { commandBytesMax, MalformedCommand } from "../../src/machine/commands/fields.ts";
+import { definitionOf } from "../../src/machine/commands/table.ts";
 import { toRevision } from "../../src/machine/types.ts";
 import { toLogIndex } from "../../src/raft/types.ts";
 import { seededRandom } from "../fuzz/frames.ts";
@@ -45,7 +45,7 @@ describe("a command is read as it was written", () => {
         arbitraryCheck,
         fc.option(arbitraryOrigin),
         (by, body, caller, check, from) => {
-          const origins = from === null || !isAudited(body) ? {} : { origin: from };
+          const origins = from === null || !definitionOf(body).audited ? {} : { origin: from };
           const { request, ...read } = decodeCommand(
             encodeCommand({ caller, request: by, ...check, body, ...(from === null ? {} : { origin: from }) }),
           );

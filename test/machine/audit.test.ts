@@ -23,7 +23,7 @@ const digest = "x".repeat(43);
 /** A machine with a trail; `ann` is an admin, and record 1 to 3 say so. */
 function machine(): MachineFixture {
   const fixture = new MachineFixture();
-  fixture.apply({ kind: "clusterVersion", version: 3 });
+  fixture.apply({ kind: "clusterVersion", version: 5 });
   fixture.do({ kind: "principalPut", name: "ann", roles: ["admin"] });
   fixture.do({ kind: "tokenCreate", id: "t1", principal: "ann", digest, expiresAtMs: null, label: null });
   return fixture;
@@ -82,12 +82,9 @@ test("each thing that was done has one record, and what was refused, or changed 
   ]);
 });
 
-test.each([
-  { version: 4, records: [] },
-  { version: 5, records: ["4 waitCancelled n bob", "5 holdReleased n bob", "6 leaseRevoked l6 bob m", "7 leaseRevoked l1"] },
-])("who ends a wait, a hold or a lease that is not its own is told of from version 5 on: $version", ({ version, records }) => {
+test("the log records who ends a wait, a hold or a lease of another principal", () => {
+  const records = ["4 waitCancelled n bob", "5 holdReleased n bob", "6 leaseRevoked l6 bob m", "7 leaseRevoked l1"];
   const fixture = machine();
-  fixture.apply({ kind: "clusterVersion", version });
   fixture.do({ kind: "principalPut", name: "bob", roles: ["admin"] });
   fixture.do(make.lease(10_000));
   fixture.caller = { kind: "principal", name: "bob", credential: { kind: "certificate" } };

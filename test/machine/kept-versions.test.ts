@@ -22,7 +22,7 @@ beforeEach(() => {
 
 function newMachine(): MachineFixture {
   const fixture = new MachineFixture();
-  fixture.apply({ kind: "clusterVersion", version: 4 });
+  fixture.apply({ kind: "clusterVersion", version: 5 });
   return fixture;
 }
 
@@ -136,7 +136,7 @@ test("they go first when the state has no room, and no write is refused for them
   const membership = { voters, votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
   machine = new MachineFixture();
   writeInitialState(machine.tables, { storeId: "s", membership });
-  machine.apply({ kind: "clusterVersion", version: 4 });
+  machine.apply({ kind: "clusterVersion", version: 5 });
   setPolicy("", { keptVersionsMax: 1_000 });
   machine.do({ kind: "memberHello", id: toNodeId("n1"), instanceId: "1", version: 4, stateBytesMax: 1_000_000 });
   const large = "x".repeat(50_000);

@@ -14,7 +14,7 @@ import { MachineFixture, make } from "./machine-fixture.ts";
 let machine: MachineFixture;
 beforeEach(() => {
   machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version: 3 });
+  machine.apply({ kind: "clusterVersion", version: 5 });
 });
 
 const setPolicy = (prefix: string, policy: Policy) => machine.do(make.put(`_policies/${prefix}`, JSON.stringify(policy)));

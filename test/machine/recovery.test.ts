@@ -13,7 +13,7 @@ const ids = (text: string) => text.split(" ").filter(Boolean).map(toNodeId);
 /** A machine whose members are these; those of the first list vote, together with those of the second while that is not empty. */
 function machine(voters: string, { outgoing = "", learners = "" } = {}): MachineFixture {
   const fixture = new MachineFixture();
-  fixture.apply({ kind: "clusterVersion", version: 4 });
+  fixture.apply({ kind: "clusterVersion", version: 5 });
   const [votersOutgoing, others] = [ids(outgoing), ids(learners)];
   const membership: Membership = {
     ...{ voters: ids(voters), votersOutgoing, learners: others, learnersNext: [], removed: [] },

@@ -33,7 +33,7 @@ function restore(saved: MachineFixture): MachineFixture {
     wallTimeMs: 1_800_000_000_000,
     revision,
     usedBytes,
-    clusterVersion: 3,
+    clusterVersion: 5,
     policies: [...saved.tables.range("config", {})].flatMap(([key, { value }]) =>
       key.startsWith("_policies/") ? [newPolicy(key.slice("_policies/".length), value)] : [],
     ),

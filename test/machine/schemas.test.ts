@@ -10,7 +10,7 @@ import { MachineFixture, make } from "./machine-fixture.ts";
 let machine: MachineFixture;
 beforeEach(() => {
   machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version: 3 });
+  machine.apply({ kind: "clusterVersion", version: 5 });
 });
 
 /** Runs a body that was checked at a revision, by default the present one. */

@@ -10,9 +10,9 @@ import { MachineFixture, make } from "./machine-fixture.ts";
 const ann: PrincipalCaller = { kind: "principal", name: "ann", credential: { kind: "certificate" } };
 
 /** What becomes of each key that ann puts on a new lease: a new one, a lasting one, one on a lease of hers, one on that of another. */
-function tieAll(tie: (key: string, leaseId: LeaseId) => CommandBody, { version = 5, verbs = [] as readonly Verb[] } = {}) {
+function tieAll(tie: (key: string, leaseId: LeaseId) => CommandBody, { verbs = [] as readonly Verb[] } = {}) {
   const fixture = new MachineFixture();
-  fixture.apply({ kind: "clusterVersion", version });
+  fixture.apply({ kind: "clusterVersion", version: 5 });
   const grants = [
     { kind: "config", verbs: ["read", "write", ...verbs], prefix: "" },
     { kind: "lease", verbs: ["write"], prefix: "" },
@@ -41,8 +41,4 @@ const denied = (name: string) => ({ kind: "permissionDenied", verb: "delete", re
 test.each(Object.entries({ put, add, transaction }))("%s takes `delete` to tie a key that its caller could not end", (_, tie) => {
   expect(tieAll(tie)).toEqual([true, denied("lasting"), true, denied("theirs")]);
   expect(tieAll(tie, { verbs: ["delete"] })).toEqual([true, true, true, true]);
-});
-
-test("before cluster version 5 `write` is enough", () => {
-  expect(tieAll(put, { version: 4 })).toEqual([true, true, true, true]);
 });

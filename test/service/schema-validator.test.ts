@@ -11,7 +11,7 @@ const numbers = '{"type":"number"}';
 let machine: MachineFixture;
 beforeEach(() => {
   machine = new MachineFixture();
-  machine.apply({ kind: "clusterVersion", version: 3 });
+  machine.apply({ kind: "clusterVersion", version: 5 });
 });
 
 test("each list of a transaction has its own schema for what is there", async () => {

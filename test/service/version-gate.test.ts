@@ -6,9 +6,9 @@
 import { describe, expect, test } from "vitest";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { MalformedCommand } from "../../src/machine/commands/fields.ts";
+import { commandSinceVersion } from "../../src/machine/commands/table.ts";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toFence } from "../../src/machine/types.ts";
-import { commandSinceVersion } from "../../src/machine/versions.ts";
 import { toNodeId } from "../../src/raft/types.ts";
 import { type SoftwareVersion, softwareVersion, VersionGate } from "../../src/service/version-check.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
@@ -126,16 +126,16 @@ test("a command that apply could not read is not proposed: it would stop every n
   expect(cluster.n1.fatal).toEqual([]);
 });
 
-test("a revoke says from where it was sent only once all nodes can read that", () => {
+test("a command carries its origin only once all nodes can read it", () => {
   const gate = new VersionGate(toNodeId("n1"), softwareVersion);
   const origin = { address: "10.0.0.7", requestId: "q-1" };
   const fixture = new MachineFixture();
-  const origins = [4, 5].map((version) => {
+  const origins = [1, 5].map((version) => {
     fixture.apply({ kind: "clusterVersion", version });
     return [breakLock, make.revoke("l1")].map((body) => gate.originOf({ origin, body }, fixture.tables));
   });
   expect(origins).toEqual([
-    [{ origin }, {}],
+    [{}, {}],
     [{ origin }, { origin }],
   ]);
 });

@@ -1,14 +1,11 @@
-/**
- * This file runs the commands on config keys. Their preconditions are compared here and nowhere else.
- */
-
 import { unreachable } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import type { CommandBody, ConfigWritten, Guard, OutcomeOf, Precondition, Refusal } from "../command.ts";
+import type { BodyOf, ConfigWritten, Guard, OutcomeOf, Precondition, Refusal } from "../command.ts";
 import { numberValue, sumOf } from "../config/counters.ts";
 import { type ConfigVersion, deleteKey, putKey } from "../config/entries.ts";
 import { policyRefusal } from "../config/policies.ts";
 import { covers, denied } from "../identity/authorize.ts";
+import { guarded, one, putPermissions } from "../identity/permissions.ts";
 import { liveLease, namedLease } from "../leases/due.ts";
 import { addHolding, checkHoldable, removeHolding } from "../leases/holdings.ts";
 import { liveHolders } from "../locks/locks.ts";
@@ -16,11 +13,61 @@ import { begin, commit, type Draft, type Transaction } from "../state/draft.ts";
 import { configHoldingKey } from "../state/keys.ts";
 import { presentBytes, putGrowth } from "../state/usage.ts";
 import type { ConfigRecord, LeaseId } from "../types.ts";
-import { tiesTakeDeleteSinceVersion } from "../versions.ts";
+import { type Definitions, itemBytes } from "./definition.ts";
+import * as field from "./fields.ts";
 import { checkQuota } from "./quota.ts";
 
+export const configCommands: Definitions<"configPut" | "configDelete" | "configAdd"> = {
+  configPut: {
+    tag: 0,
+    sinceVersion: 1,
+    fields: field.fields({
+      key: field.name,
+      contentType: field.contentType,
+      precondition: field.precondition,
+      leaseId: field.leaseIdOrNull,
+      author: field.label,
+      comment: field.comment,
+      value: field.value,
+    }),
+    optionalFields: field.optionalFields({ guard: field.guard }),
+    permissions: ({ key, guard }) => guarded(putPermissions(key), guard),
+    size: ({ value }) => itemBytes + value.byteLength,
+    validated: true,
+    writes: (body) => [[body]],
+    apply: configPut,
+  },
+  configDelete: {
+    tag: 1,
+    sinceVersion: 1,
+    fields: field.fields({ key: field.name, precondition: field.precondition }),
+    optionalFields: field.optionalFields({ guard: field.guard }),
+    permissions: ({ key, guard }) => guarded(one("config", "delete", key), guard),
+    writes: ({ key }) => [[{ key, value: null }]],
+    apply: configDelete,
+  },
+  configAdd: {
+    tag: 19,
+    sinceVersion: 5,
+    fields: field.fields({
+      key: field.name,
+      by: field.signedInteger,
+      min: field.signedInteger,
+      max: field.signedInteger,
+      precondition: field.precondition,
+      leaseId: field.leaseIdOrNull,
+      comment: field.comment,
+    }),
+    // The sum reveals the previous value.
+    permissions: ({ key }) => [...one("config", "read", key), ...putPermissions(key)],
+    validated: true,
+    computedKey: ({ key }) => key,
+    apply: configAdd,
+  },
+};
+
 /** Writes a version, tied to the given lease only: a put without one unties the key. */
-export function configPut(draft: Draft, asked: Extract<CommandBody, { readonly kind: "configPut" }>): OutcomeOf<"configPut"> {
+function configPut(draft: Draft, asked: BodyOf<"configPut">): OutcomeOf<"configPut"> {
   const { principal } = draft.rights;
   // An authenticated caller is the author, whatever the command says.
   const version = principal === null ? asked : { ...asked, author: principal };
@@ -31,7 +78,7 @@ export function configPut(draft: Draft, asked: Extract<CommandBody, { readonly k
 }
 
 /** Adds to the number that a key has, and tells the sum. The content type stays, and the lease as well unless another one is given. */
-export function configAdd(draft: Draft, asked: Extract<CommandBody, { readonly kind: "configAdd" }>): OutcomeOf<"configAdd"> {
+function configAdd(draft: Draft, asked: BodyOf<"configAdd">): OutcomeOf<"configAdd"> {
   const { key, precondition, comment } = asked;
   const previous = currentVersion(draft, key);
   const mismatch = checkPrecondition(precondition, previous);
@@ -67,10 +114,7 @@ export function commitPut(draft: Draft, put: Put): ConfigWritten {
 }
 
 /** Deletes a key. A failed precondition is reported before a missing key. */
-export function configDelete(
-  draft: Draft,
-  command: Extract<CommandBody, { readonly kind: "configDelete" }>,
-): OutcomeOf<"configDelete"> {
+function configDelete(draft: Draft, command: BodyOf<"configDelete">): OutcomeOf<"configDelete"> {
   const { key } = command;
   const previous = currentVersion(draft, key);
   const mismatch = checkGuard(draft, command.guard) ?? checkPrecondition(command.precondition, previous);
@@ -176,7 +220,7 @@ export function checkTie(draft: Draft, put: Put, others = 0): Refusal | undefine
 
 /** A key ends with its lease, so to tie one that is there takes the right to delete it, unless the caller could end it already. */
 function checkMayEnd(draft: Draft, { key, previous }: Put): Refusal | undefined {
-  if (previous === undefined || draft.meta.clusterVersion < tiesTakeDeleteSinceVersion) return undefined;
+  if (previous === undefined) return undefined;
   if (previous.leaseId !== null && namedLease(draft, previous.leaseId) !== undefined) return undefined;
   const touch = { kind: "config", verb: "delete", exact: key } as const;
   return covers(draft.rights, touch) ? undefined : denied(touch);

@@ -1,205 +1,364 @@
-/**
- * This file writes and reads the fields of commands. Each kind of field has one bound, which holds in both directions: what cannot be read
- * is not written. A fault names the field and what was wanted, never the value.
- */
-
+// Field codecs: one description of a field gives both its encoder and its decoder, with the same limits in both
+// directions, so that nothing is written that could not be read. The limits are part of the log's meaning, because
+// replicas skip an entry that violates them. Changing one requires a new cluster version.
 import {
   type ByteReader,
   type ByteWriter,
-  MalformedBytes,
   putByte,
   putBytes,
   putFlag,
   putInteger,
   putUtf8,
   takeByte,
-  takeBytes,
+  takeCount,
   takeFlag,
   takeInteger,
   takeRange,
   textBetween,
 } from "../../base/byte-cursor.ts";
 import { isNodeId, type NodeId } from "../../raft/types.ts";
-import { nameFault, type TextBytes, textFault } from "../texts.ts";
-import { type LeaseId, leaseIdAt, parseLeaseId, toRevision } from "../types.ts";
+import type { Guard, Precondition } from "../command.ts";
+import {
+  commentBytesMax,
+  identityNameBytesMax,
+  labelBytesMax,
+  leaseTtlMsMax,
+  leaseTtlMsMin,
+  nameBytesMax,
+  valueBytesMax,
+} from "../limits.ts";
+import { hasControl, textFault } from "../texts.ts";
+import { type LeaseId, leaseIdAt, parseLeaseId, type Revision, toRevision } from "../types.ts";
 
-/** The data is no command. Before it is proposed that is the sender's fault; in the log such an entry is skipped. */
+/** The data is not a valid command. The message names the field and what was expected, never the value. */
 export class MalformedCommand extends Error {
   override readonly name = "MalformedCommand";
-  /** The path of the field, such as `body.lease.ttlMs`. */
-  readonly field: string;
+  /** The path of the field, such as `body.lease.ttlMs`. Empty until an enclosing record has named it. */
+  field: string;
+  readonly #expected: string;
 
-  constructor(field: string, wanted: string) {
-    super(`${field} is not ${wanted}`);
+  constructor(field: string, expected: string) {
+    super(`${field} is not ${expected}`);
     this.field = field;
+    this.#expected = expected;
+  }
+
+  /** Prepends the name of the enclosing field to the path. */
+  within(name: string): this {
+    this.field = this.field === "" ? name : `${name}.${this.field}`;
+    this.message = `${this.field} is not ${this.#expected}`;
+    return this;
   }
 }
 
-/** Bounds of an integer. */
-export type Bounds = { readonly min: number; readonly max: number };
+/** Encodes and decodes one value. Both throw MalformedCommand for an invalid value; `read` also throws MalformedBytes. */
+export type Codec<Value> = {
+  readonly write: (writer: ByteWriter, value: Value) => void;
+  readonly read: (reader: ByteReader) => Value;
+};
 
-/** Every count and revision: any safe integer >= 0. */
-export const anyCount: Bounds = { min: 0, max: Number.MAX_SAFE_INTEGER };
+/** Encodes some fields of an object, and decodes them into an object that is under construction. */
+export type Fields<Shape> = {
+  readonly write: (writer: ByteWriter, source: Shape) => void;
+  readonly readInto: (reader: ByteReader, target: Shape) => void;
+};
 
-/** Writes an integer within `bounds`. */
-export function putBounded(writer: ByteWriter, value: number, field: string, bounds: Bounds): void {
-  if (!Number.isSafeInteger(value) || value < bounds.min || value > bounds.max) throw outside(field, bounds);
-  putInteger(writer, value);
+type RequiredName<Shape> = { [Name in keyof Shape]-?: undefined extends Shape[Name] ? never : Name }[keyof Shape];
+
+/** A codec for each required field except `kind`. The order of the properties is the order of the bytes. */
+type Layout<Shape> = { readonly [Name in Exclude<RequiredName<Shape>, "kind">]: Codec<Shape[Name]> };
+
+/** The required fields of an object, one after the other. */
+export function fields<Shape>(layout: NoInfer<Layout<Shape>>): Fields<Shape> {
+  return sequence(layout);
 }
 
-/** Reads an integer within `bounds`. */
-export function takeBounded(reader: ByteReader, field: string, bounds: Bounds): number {
-  const value = takeInteger(reader);
-  if (value < bounds.min || value > bounds.max) throw outside(field, bounds);
-  return value;
+/** Optional fields that are written only if at least one of them is present. */
+export type OptionalFields<Shape> = Fields<Shape> & { readonly arePresent: (source: Shape) => boolean };
+
+/** The optional fields of an object. A field that decodes to undefined stays absent. */
+export function optionalFields<Shape>(
+  layout: NoInfer<{ readonly [Name in Exclude<keyof Shape, RequiredName<Shape>>]: { read(reader: ByteReader): Shape[Name] } }>,
+): OptionalFields<Shape> {
+  const names = Object.keys(layout) as (keyof Shape)[];
+  return { ...sequence(layout), arePresent: (source) => names.some((name) => source[name] !== undefined) };
 }
 
-function outside(field: string, { min, max }: Bounds): MalformedCommand {
-  return new MalformedCommand(field, `an integer from ${min} to ${max}`);
+function sequence<Shape>(layout: object): Fields<Shape> {
+  const members = Object.entries(layout).map(([name, { write, read }]) => ({ name: name as keyof Shape & string, write, read }));
+  return {
+    write(writer, source) {
+      for (const { name, write } of members) {
+        try {
+          write(writer, source[name]);
+        } catch (error) {
+          throw within(name, error);
+        }
+      }
+    },
+    readInto(reader, target) {
+      for (const { name, read } of members) {
+        try {
+          const value = read(reader);
+          if (value !== undefined) target[name] = value;
+        } catch (error) {
+          throw within(name, error);
+        }
+      }
+    },
+  };
 }
 
-/** Writes any safe integer: whether it is negative, and how far it is from 0. */
-export function putSigned(writer: ByteWriter, value: number, field: string): void {
-  putFlag(writer, value < 0);
-  putBounded(writer, Math.abs(value), field, anyCount);
+/** Returns a caught error, with `name` prepended to its path if it is a MalformedCommand. */
+export function within(name: string, error: unknown): unknown {
+  return error instanceof MalformedCommand ? error.within(name) : error;
 }
 
-/** The inverse of `putSigned`. */
-export function takeSigned(reader: ByteReader, field: string): number {
-  const isNegative = takeFlag(reader);
-  const distance = takeBounded(reader, field, anyCount);
-  if (isNegative && distance === 0) throw new MalformedCommand(field, "0, which is not negative");
-  return isNegative ? -distance : distance;
+/** An object without a `kind`. */
+export function record<Shape>(layout: NoInfer<Layout<Shape>>): Codec<Shape> {
+  const { write, readInto } = sequence<Shape>(layout);
+  return {
+    write,
+    read(reader) {
+      const target = {} as Shape;
+      readInto(reader, target);
+      return target;
+    },
+  };
 }
 
-/** Writes a well-formed text within `bounds`, in bytes of UTF-8, after its length. */
-export function putBoundedText(writer: ByteWriter, text: string, field: string, bounds: TextBytes): void {
-  if (typeof text !== "string" || textFault(text, bounds) !== null) throw noText(field, bounds);
-  putUtf8(writer, text, 0);
+/** A union on `kind`. The position of a variant is its tag on disk: append only. */
+export function union<Union extends { readonly kind: string }>(
+  variants: NoInfer<{ readonly [Kind in Union["kind"]]: Layout<Extract<Union, { readonly kind: Kind }>> }>,
+  firstTag = 0,
+): Codec<Union> {
+  const tag = oneOf(Object.keys(variants), "kind", firstTag);
+  const byKind = new Map(Object.entries<object>(variants).map(([kind, layout]) => [kind, sequence<Union>(layout)]));
+  return {
+    write(writer, value) {
+      tag.write(writer, value.kind);
+      byKind.get(value.kind)?.write(writer, value);
+    },
+    read(reader) {
+      const target = { kind: tag.read(reader) } as Union;
+      byKind.get(target.kind)?.readInto(reader, target);
+      return target;
+    },
+  };
 }
 
-/** Reads a text within `bounds`. */
-export function takeBoundedText(reader: ByteReader, field: string, bounds: TextBytes): string {
-  return takeUtf8(reader, takeInteger(reader), field, bounds);
+/** One of `values`, as its position in the list: append only. */
+export function oneOf<const Value extends string>(values: readonly Value[], field = "", firstTag = 0): Codec<Value> {
+  const invalid = () => new MalformedCommand(field, `one of ${values.join(", ")}`);
+  return {
+    write(writer, value) {
+      if (!values.includes(value)) throw invalid();
+      putByte(writer, firstTag + values.indexOf(value));
+    },
+    read(reader) {
+      const value = values[takeByte(reader) - firstTag];
+      if (value === undefined) throw invalid();
+      return value;
+    },
+  };
 }
 
-/** As `putBoundedText`, or null: 0 stands for null, and the length of a text is one more than it is. */
-export function putTextOrNull(writer: ByteWriter, text: string | null, field: string, bounds: TextBytes): void {
-  if (text === null) {
-    putByte(writer, 0);
-    return;
-  }
-  if (typeof text !== "string" || textFault(text, bounds) !== null) throw noText(field, bounds);
-  putUtf8(writer, text, 1);
+/** From `min` to `max` items, after their count. */
+export function list<Item>(item: Codec<Item>, min: number, max: number): Codec<readonly Item[]> {
+  const length = integer(min, max, "length");
+  return {
+    write(writer, items) {
+      length.write(writer, items.length);
+      for (const one of items) item.write(writer, one);
+    },
+    read: (reader) => Array.from({ length: length.read(reader) }, () => item.read(reader)),
+  };
 }
 
-/** As `takeBoundedText`, or null. */
-export function takeTextOrNull(reader: ByteReader, field: string, bounds: TextBytes): string | null {
-  const length = takeInteger(reader);
-  return length === 0 ? null : takeUtf8(reader, length - 1, field, bounds);
+export function pair<Item>({ write, read }: Codec<Item>): Codec<readonly [Item, Item]> {
+  return {
+    write(writer, [first, second]) {
+      write(writer, first);
+      write(writer, second);
+    },
+    read: (reader) => [read(reader), read(reader)],
+  };
 }
 
-/** Writes the name of a key, lock or request: not empty, and without control characters. */
-export function putName(writer: ByteWriter, name: string, field: string, bytesMax: number): void {
-  if (typeof name !== "string") throw noText(field, { min: 1, max: bytesMax });
-  checkName(name, field, bytesMax);
-  putUtf8(writer, name, 0);
+/** A flag, and the value unless it is null. */
+export function nullable<Value>({ write, read }: Codec<Value>): Codec<Value | null> {
+  return {
+    write(writer, value) {
+      putFlag(writer, value !== null);
+      if (value !== null) write(writer, value);
+    },
+    read: (reader) => (takeFlag(reader) ? read(reader) : null),
+  };
 }
 
-/** Reads the name of a key, lock or request. */
-export function takeName(reader: ByteReader, field: string, bytesMax: number): string {
-  const name = takeUtf8(reader, takeInteger(reader), field, { min: 1, max: bytesMax });
-  checkName(name, field, bytesMax);
-  return name;
+/** A value that is absent instead of null. */
+export function absentIfNull<Value>({ write, read }: Codec<Value | null>): Codec<Value | undefined> {
+  return { write: (writer, value) => write(writer, value ?? null), read: (reader) => read(reader) ?? undefined };
 }
 
-function checkName(name: string, field: string, bytesMax: number): void {
-  const fault = nameFault(name, bytesMax);
-  if (fault === null) return;
-  throw fault.kind === "control"
-    ? new MalformedCommand(field, "free of control characters")
-    : noText(field, { min: 1, max: bytesMax });
+/** Narrows a codec to the values that pass `isValid`. `expected` completes the sentence "The field is not ...". */
+export function refined<Value>(
+  { write, read }: Codec<Value>,
+  isValid: (value: Value) => boolean,
+  expected: string,
+): Codec<Value> {
+  const checked = (value: Value) => {
+    if (!isValid(value)) throw new MalformedCommand("", expected);
+    return value;
+  };
+  return {
+    write(writer, value) {
+      // `isValid` may rely on the checks of the inner codec.
+      write(writer, value);
+      checked(value);
+    },
+    read: (reader) => checked(read(reader)),
+  };
 }
 
-function noText(field: string, { min, max }: TextBytes): MalformedCommand {
-  return new MalformedCommand(field, `a string of ${min} to ${max} UTF-8 bytes`);
+/** A safe integer from `min` to `max`. */
+export function integer<Value extends number = number>(min = 0, max = Number.MAX_SAFE_INTEGER, field = ""): Codec<Value> {
+  const checked = (value: number) => {
+    if (Number.isSafeInteger(value) && value >= min && value <= max) return value as Value;
+    throw new MalformedCommand(field, `an integer from ${min} to ${max}`);
+  };
+  return { write: (writer, value) => putInteger(writer, checked(value)), read: (reader) => checked(takeInteger(reader)) };
 }
 
-function takeUtf8(reader: ByteReader, byteLength: number, field: string, bounds: TextBytes): string {
-  if (byteLength < bounds.min || byteLength > bounds.max) throw noText(field, bounds);
-  const start = takeRange(reader, byteLength);
-  return textBetween(reader.bytes, start, reader.offset);
+const magnitude = integer();
+
+/** Any safe integer, as its sign and its magnitude. */
+export const signedInteger: Codec<number> = {
+  write(writer, value) {
+    putFlag(writer, value < 0);
+    magnitude.write(writer, Math.abs(value));
+  },
+  read(reader) {
+    if (!takeFlag(reader)) return magnitude.read(reader);
+    const value = magnitude.read(reader);
+    if (value === 0) throw new MalformedCommand("", "0, which is not negative");
+    return -value;
+  },
+};
+
+/** Well-formed text of `min` to `max` UTF-8 bytes, after its length plus `lengthOffset`. */
+export function text(min: number, max: number, { lengthOffset = 0, allowsControl = true } = {}): Codec<string> {
+  const invalid = () => new MalformedCommand("", `a string of ${min} to ${max} UTF-8 bytes`);
+  const checked = (value: string) => {
+    if (allowsControl || !hasControl(value)) return value;
+    throw new MalformedCommand("", "free of control characters");
+  };
+  return {
+    write(writer, value) {
+      if (typeof value !== "string") throw invalid();
+      if (value.length >= min && value.length <= max && putIfPrintable(writer, value, lengthOffset)) return;
+      if (textFault(value, { min, max }) !== null) throw invalid();
+      putUtf8(writer, checked(value), lengthOffset);
+    },
+    read(reader) {
+      const byteLength = takeInteger(reader) - lengthOffset;
+      if (byteLength < min || byteLength > max) throw invalid();
+      const { bytes } = reader;
+      const start = takeRange(reader, byteLength);
+      let end = start;
+      while (end < reader.offset && isPrintable(bytes[end] ?? 0)) end += 1;
+      return end === reader.offset ? bytes.toString("latin1", start, end) : checked(textBetween(bytes, start, reader.offset));
+    },
+  };
 }
 
-/** Writes a value of at most `bytesMax` bytes, after its length. */
-export function putValue(writer: ByteWriter, value: Uint8Array, field: string, bytesMax: number): void {
-  if (!(value instanceof Uint8Array) || value.byteLength > bytesMax)
-    throw new MalformedCommand(field, `at most ${bytesMax} bytes`);
-  putBytes(writer, value);
+/** Nearly all texts are short and printable ASCII, which this validates and copies in one pass. Writes nothing otherwise. */
+function putIfPrintable(writer: ByteWriter, value: string, lengthOffset: number): boolean {
+  const before = writer.offset;
+  putInteger(writer, value.length + lengthOffset);
+  const { bytes, offset } = writer;
+  let copied = 0;
+  for (; copied < value.length && isPrintable(value.charCodeAt(copied)); copied++)
+    bytes[offset + copied] = value.charCodeAt(copied);
+  writer.offset = copied === value.length ? offset + copied : before;
+  return copied === value.length;
 }
 
-/** Reads a value. It is kept for long, so it is a copy unless it is most of the memory that the bytes are in. */
-export function takeValue(reader: ByteReader, field: string, bytesMax: number): Uint8Array {
-  const value = takeBytes(reader);
-  if (value.byteLength > bytesMax) throw new MalformedCommand(field, `at most ${bytesMax} bytes`);
-  return 2 * value.byteLength > value.buffer.byteLength ? value : new Uint8Array(value);
+function isPrintable(code: number): boolean {
+  return code >= 0x20 && code < 0x7f;
 }
 
-/** The node id in `text`. */
-export function nodeId(text: string): NodeId {
-  if (!isNodeId(text)) throw new MalformedCommand("body.id", "a node id");
-  return text;
+/** Null as a single zero byte, for a codec that never starts with one. */
+function zeroIfNull<Value>({ write, read }: Codec<Value>): Codec<Value | null> {
+  return {
+    write: (writer, value) => (value === null ? putByte(writer, 0) : write(writer, value)),
+    read(reader) {
+      if (reader.bytes[reader.offset] !== 0) return read(reader);
+      reader.offset += 1;
+      return null;
+    },
+  };
 }
 
-/** Writes a lease id such as `l42`, as its number; null, where it may be, as 0. */
-export function putLeaseId(writer: ByteWriter, leaseId: LeaseId | null, field: string): void {
-  if (typeof leaseId !== "string" || parseLeaseId(leaseId) === undefined) throw new MalformedCommand(field, "a lease id");
-  putInteger(writer, Number(leaseId.slice(1)));
+export function textOrNull(min: number, max: number): Codec<string | null> {
+  return zeroIfNull(text(min, max, { lengthOffset: 1 }));
 }
 
-/** Reads a lease id. */
-export function takeLeaseId(reader: ByteReader, field: string): LeaseId {
-  const number = takeInteger(reader);
-  if (number === 0) throw new MalformedCommand(field, "a lease id");
-  return leaseIdAt(toRevision(number));
+/** Text that is not empty and has no control characters, which separate the parts of table keys. */
+export function identifier(bytesMax: number): Codec<string> {
+  return text(1, bytesMax, { allowsControl: false });
 }
 
-/** As `putLeaseId`, or null: no lease has the number 0. */
-export function putLeaseIdOrNull(writer: ByteWriter, leaseId: LeaseId | null, field: string): void {
-  if (leaseId === null) putByte(writer, 0);
-  else putLeaseId(writer, leaseId, field);
+/** At most `bytesMax` bytes. The state keeps them, so they are copied unless they fill most of the buffer that they are in. */
+export function bytes(bytesMax: number): Codec<Uint8Array> {
+  const invalid = () => new MalformedCommand("", `at most ${bytesMax} bytes`);
+  return {
+    write(writer, value) {
+      if (!(value instanceof Uint8Array) || value.byteLength > bytesMax) throw invalid();
+      // The writer has capacity for the largest command, and more.
+      if (writer.offset + value.byteLength > commandBytesMax)
+        throw new MalformedCommand("", `within the ${commandBytesMax} bytes of a command`);
+      putBytes(writer, value);
+    },
+    read(reader) {
+      const byteLength = takeCount(reader, 1);
+      if (byteLength > bytesMax) throw invalid();
+      const { buffer, byteOffset } = reader.bytes;
+      const view = new Uint8Array(buffer, byteOffset + takeRange(reader, byteLength), byteLength);
+      return 2 * byteLength > buffer.byteLength ? view : new Uint8Array(view);
+    },
+  };
 }
 
-/** As `takeLeaseId`, or null. */
-export function takeLeaseIdOrNull(reader: ByteReader): LeaseId | null {
-  const number = takeInteger(reader);
-  return number === 0 ? null : leaseIdAt(toRevision(number));
-}
+/** The size of an encoded command: the largest value, and 64 KiB for the other fields. */
+export const commandBytesMax = valueBytesMax + 64 * 1024;
 
-/** Writes one of `kinds` as its place in the list. */
-export function putKind<Kind extends string>(writer: ByteWriter, kind: Kind, field: string, kinds: readonly Kind[]): void {
-  const code = kinds.indexOf(kind);
-  if (code < 0) throw noKind(field, kinds);
-  putByte(writer, code);
-}
+/** A config key or a lock name. */
+export const name = identifier(nameBytesMax);
+/** The name of a role or a principal, or the id of a token. */
+export const identityName = identifier(identityNameBytesMax);
+/** SHA-256 as base64url. */
+export const digest = text(43, 43);
+export const value = bytes(valueBytesMax);
+export const contentType = text(1, labelBytesMax);
+export const label = textOrNull(0, labelBytesMax);
+export const comment = textOrNull(0, commentBytesMax);
+export const revision = integer<Revision>();
+export const ttlMs = integer(leaseTtlMsMin, leaseTtlMsMax);
+export const nodeId = refined(name, isNodeId, "a node id") as unknown as Codec<NodeId>;
+export const guard = record<Guard>({ name, fence: integer() });
+export const precondition = union<Precondition>({ none: {}, absent: {}, exists: {}, modRevision: { revision } });
 
-/** Reads one of `kinds`. */
-export function takeKind<Kind extends string>(reader: ByteReader, field: string, kinds: readonly Kind[]): Kind {
-  const kind = kinds[takeByte(reader)];
-  if (kind === undefined) throw noKind(field, kinds);
-  return kind;
-}
-
-function noKind(field: string, kinds: readonly string[]): MalformedCommand {
-  return new MalformedCommand(field, `one of ${kinds.join(", ")}`);
-}
-
-/** `read()`, with MalformedCommand in place of MalformedBytes: the bytes end early, or hold what no node writes. */
-export function commandFrom<Value>(read: () => Value): Value {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof MalformedBytes) throw new MalformedCommand("command", "written as commands are");
-    throw error;
-  }
-}
+/** A lease id such as `l42`, as its number. No lease has the number 0. */
+export const leaseId: Codec<LeaseId> = {
+  write(writer, id) {
+    if (typeof id !== "string" || parseLeaseId(id) === undefined) throw new MalformedCommand("", "a lease id");
+    putInteger(writer, Number(id.slice(1)));
+  },
+  read(reader) {
+    const number = takeInteger(reader);
+    if (number === 0) throw new MalformedCommand("", "a lease id");
+    return leaseIdAt(toRevision(number));
+  },
+};
+export const leaseIdOrNull = zeroIfNull(leaseId);

@@ -1,27 +1,39 @@
-/**
- * This file runs the commands that move the end of history: an operator wants less of it, a member's watchers need more.
- */
 import { err, ok } from "../../base/result.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
-import type { CommandBody, OutcomeOf } from "../command.ts";
+import type { BodyOf, OutcomeOf } from "../command.ts";
+import { all } from "../identity/permissions.ts";
 import { pinMs } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
+import type { Definitions } from "./definition.ts";
+import * as field from "./fields.ts";
+
+export const historyCommands: Definitions<"historyCompact" | "historyPin"> = {
+  historyCompact: {
+    tag: 27,
+    sinceVersion: 5,
+    fields: field.fields({ revision: field.revision }),
+    permissions: () => all("cluster", "manage"),
+    apply: historyCompact,
+  },
+  historyPin: {
+    tag: 28,
+    sinceVersion: 5,
+    fields: field.fields({ revision: field.revision, member: field.nodeId }),
+    permissions: () => all("cluster", "manage"),
+    sender: "member",
+    apply: historyPin,
+  },
+};
 
 /** Notes up to where compaction is to go; this entry and the next ones do the work. */
-export function historyCompact(
-  { meta }: Draft,
-  { revision }: Extract<CommandBody, { readonly kind: "historyCompact" }>,
-): OutcomeOf<"historyCompact"> {
+function historyCompact({ meta }: Draft, { revision }: BodyOf<"historyCompact">): OutcomeOf<"historyCompact"> {
   if (revision > meta.revision) return err({ kind: "futureRevision", revision: meta.revision });
   if (revision > (meta.compactTo ?? 0)) meta.compactTo = revision;
   return ok({ revision });
 }
 
 /** Replaces the pin of a member, and drops those whose time is up. */
-export function historyPin(
-  { meta }: Draft,
-  { member, revision }: Extract<CommandBody, { readonly kind: "historyPin" }>,
-): OutcomeOf<"historyPin"> {
+function historyPin({ meta }: Draft, { member, revision }: BodyOf<"historyPin">): OutcomeOf<"historyPin"> {
   const others = (meta.pins ?? []).filter((pin) => pin.member !== member && pin.deadlineMs > meta.clusterTimeMs);
   meta.pins = [...others, { member, revision, deadlineMs: toClusterTimeMs(meta.clusterTimeMs + pinMs) }];
   return ok({ revision });

@@ -1,26 +1,114 @@
-/**
- * This file changes who may do what: roles, principals and their tokens. Such a change has no revision, and watches do not show it. None of
- * them takes away the last way in: a token that is valid, of a principal with the role `admin`.
- */
+// Changes to roles, principals and tokens have no revision, and watches do not report them. None may remove the last valid
+// token of a principal with the role `admin`.
+
+import { putFlag, takeFlag } from "../../base/byte-cursor.ts";
 import { err, ok } from "../../base/result.ts";
 import type { AuditEvent } from "../audit.ts";
-import { adminRole } from "../caller.ts";
-import type { CommandBody, IdentityWritten, OutcomeOf, Refusal } from "../command.ts";
+import { adminRole, type Grant, resourceKinds, verbs } from "../caller.ts";
+import type { BodyOf, IdentityWritten, OutcomeOf, Refusal } from "../command.ts";
 import { findAdminToken, type Without } from "../identity/admin-token.ts";
 import { audit } from "../identity/audit-trail.ts";
 import { isExpired } from "../identity/authorize.ts";
-import { principalsMax, rolesMax, tokensMax } from "../limits.ts";
+import { all } from "../identity/permissions.ts";
+import {
+  grantsPerRoleMax,
+  labelBytesMax,
+  leasesMax,
+  nameBytesMax,
+  principalsMax,
+  rolesMax,
+  rolesPerPrincipalMax,
+  tokensMax,
+} from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import type { TableName } from "../state/tables.ts";
+import type { Definitions } from "./definition.ts";
+import * as field from "./fields.ts";
 
-type Body<Kind extends CommandBody["kind"]> = Extract<CommandBody, { readonly kind: Kind }>;
+const kindField = field.oneOf(resourceKinds, "kind");
+const verbsField = field.list(field.oneOf(verbs), 1, verbs.length);
+const prefixField = field.text(0, nameBytesMax);
+const grantField = field.refined<Grant>(
+  {
+    write(writer, grant) {
+      kindField.write(writer, grant.kind);
+      verbsField.write(writer, grant.verbs);
+      putFlag(writer, "exact" in grant);
+      if ("exact" in grant) field.name.write(writer, grant.exact);
+      else prefixField.write(writer, grant.prefix);
+    },
+    read: (reader) => ({
+      kind: kindField.read(reader),
+      verbs: verbsField.read(reader),
+      ...(takeFlag(reader) ? { exact: field.name.read(reader) } : { prefix: prefixField.read(reader) }),
+    }),
+  },
+  // Only keys and locks have names to which a grant can be limited.
+  (grant) => grant.kind === "config" || grant.kind === "lock" || ("prefix" in grant && grant.prefix === ""),
+  "for all of its kind",
+);
+
+const common = { sinceVersion: 5, permissions: () => all("identity", "manage"), audited: true } as const;
+const { identityName } = field;
+
+export const identityCommands: Definitions<
+  | "rolePut"
+  | "roleDelete"
+  | "principalPut"
+  | "principalLimit"
+  | "principalDelete"
+  | "tokenCreate"
+  | "tokenRevoke"
+  | "identityBegin"
+> = {
+  rolePut: {
+    ...common,
+    tag: 10,
+    fields: field.fields({ name: identityName, grants: field.list(grantField, 0, grantsPerRoleMax) }),
+    apply: rolePut,
+  },
+  roleDelete: { ...common, tag: 11, fields: field.fields({ name: identityName }), apply: roleDelete },
+  principalPut: {
+    ...common,
+    tag: 12,
+    fields: field.fields({ name: identityName, roles: field.list(identityName, 0, rolesPerPrincipalMax) }),
+    apply: principalPut,
+  },
+  principalLimit: {
+    ...common,
+    tag: 21,
+    fields: field.fields({ name: identityName, leasesMax: field.nullable(field.integer(0, leasesMax)) }),
+    apply: principalLimit,
+  },
+  principalDelete: { ...common, tag: 13, fields: field.fields({ name: identityName }), urgent: true, apply: principalDelete },
+  tokenCreate: {
+    ...common,
+    tag: 14,
+    fields: field.fields({
+      id: identityName,
+      principal: identityName,
+      digest: field.digest,
+      expiresAtMs: field.nullable(field.integer()),
+      label: field.label,
+    }),
+    apply: tokenCreate,
+  },
+  tokenRevoke: { ...common, tag: 15, fields: field.fields({ id: identityName }), urgent: true, apply: tokenRevoke },
+  identityBegin: {
+    ...common,
+    tag: 16,
+    fields: field.fields({ id: identityName, digest: field.digest, label: field.text(0, labelBytesMax) }),
+    apply: identityBegin,
+  },
+};
+
 type Written = OutcomeOf<"rolePut">;
 
 /** The principal that the first token belongs to. */
 const firstAdmin = "admin";
 
 /** Makes a role, or replaces what it grants: that counts at once, for everybody who has it. */
-export function rolePut(draft: Draft, { name, grants }: Body<"rolePut">): Written {
+function rolePut(draft: Draft, { name, grants }: BodyOf<"rolePut">): Written {
   if (name === adminRole) return err({ kind: "roleFixed", role: name });
   const created = draft.tables.get("roles", name) === undefined;
   const full = created ? checkCount(draft, "roles", rolesMax) : undefined;
@@ -30,7 +118,7 @@ export function rolePut(draft: Draft, { name, grants }: Body<"rolePut">): Writte
 }
 
 /** Deletes a role that nobody has. */
-export function roleDelete(draft: Draft, { name }: Body<"roleDelete">): Written {
+function roleDelete(draft: Draft, { name }: BodyOf<"roleDelete">): Written {
   if (name === adminRole) return err({ kind: "roleFixed", role: name });
   if (draft.tables.get("roles", name) === undefined) return err({ kind: "roleNotFound", role: name });
   for (const [principal, { roles }] of draft.tables.range("principals", {}))
@@ -40,7 +128,7 @@ export function roleDelete(draft: Draft, { name }: Body<"roleDelete">): Written 
 }
 
 /** Makes a principal, or replaces its roles. */
-export function principalPut(draft: Draft, { name, roles }: Body<"principalPut">): Written {
+function principalPut(draft: Draft, { name, roles }: BodyOf<"principalPut">): Written {
   const { tables } = draft;
   const missing = roles.find((role) => role !== adminRole && tables.get("roles", role) === undefined);
   if (missing !== undefined) return err({ kind: "roleNotFound", role: missing });
@@ -54,7 +142,7 @@ export function principalPut(draft: Draft, { name, roles }: Body<"principalPut">
 }
 
 /** Limits the leases of a principal, or does so no longer. */
-export function principalLimit(draft: Draft, { name, leasesMax: max }: Body<"principalLimit">): Written {
+function principalLimit(draft: Draft, { name, leasesMax: max }: BodyOf<"principalLimit">): Written {
   const { tables, meta } = draft;
   const principal = tables.get("principals", name);
   if (principal === undefined) return err({ kind: "principalNotFound", principal: name });
@@ -65,7 +153,7 @@ export function principalLimit(draft: Draft, { name, leasesMax: max }: Body<"pri
 }
 
 /** Deletes a principal with its tokens: from now on nobody is it. */
-export function principalDelete(draft: Draft, { name }: Body<"principalDelete">): Written {
+function principalDelete(draft: Draft, { name }: BodyOf<"principalDelete">): Written {
   const { tables } = draft;
   if (tables.get("principals", name) === undefined) return err({ kind: "principalNotFound", principal: name });
   if (removesLastAdmin(draft, { principal: name })) return err({ kind: "lastAdmin" });
@@ -75,7 +163,7 @@ export function principalDelete(draft: Draft, { name }: Body<"principalDelete">)
 }
 
 /** Adds a token to a principal; those that it has go on to count, so that one can take the place of another without a gap. */
-export function tokenCreate(draft: Draft, command: Body<"tokenCreate">): Written {
+function tokenCreate(draft: Draft, command: BodyOf<"tokenCreate">): Written {
   const { id, principal, digest, expiresAtMs, label } = command;
   const { tables, wallTimeMs } = draft;
   if (tables.get("principals", principal) === undefined) return err({ kind: "principalNotFound", principal });
@@ -89,7 +177,7 @@ export function tokenCreate(draft: Draft, command: Body<"tokenCreate">): Written
 }
 
 /** From now on the token is not known any more. */
-export function tokenRevoke(draft: Draft, { id }: Body<"tokenRevoke">): Written {
+function tokenRevoke(draft: Draft, { id }: BodyOf<"tokenRevoke">): Written {
   const token = draft.tables.get("tokens", id);
   if (token === undefined) return err({ kind: "tokenNotFound", tokenId: id });
   if (removesLastAdmin(draft, { token: id })) return err({ kind: "lastAdmin" });
@@ -98,7 +186,7 @@ export function tokenRevoke(draft: Draft, { id }: Body<"tokenRevoke">): Written 
 }
 
 /** Of all nodes that propose a first admin one wins; the others are told whose token counts. */
-export function identityBegin(draft: Draft, command: Body<"identityBegin">): OutcomeOf<"identityBegin"> {
+function identityBegin(draft: Draft, command: BodyOf<"identityBegin">): OutcomeOf<"identityBegin"> {
   const { id, digest, label } = command;
   const { tables, wallTimeMs } = draft;
   const found = findAdminToken(tables, { wallTimeMs });

@@ -1,25 +1,51 @@
-/**
- * This file runs the commands on leases.
- */
 import { err, ok } from "../../base/result.ts";
-import type { CommandBody, LeaseRenewal, OutcomeOf } from "../command.ts";
+import type { BodyOf, LeaseRenewal, OutcomeOf } from "../command.ts";
 import { auditForeignEnding } from "../identity/audit-trail.ts";
 import { mayKnow } from "../identity/authorize.ts";
+import { all } from "../identity/permissions.ts";
 import { namedLease } from "../leases/due.ts";
 import { endLease } from "../leases/endings.ts";
 import { renewLease, startLease } from "../leases/leases.ts";
+import { renewalsMax } from "../limits.ts";
 import { begin, commit, type Draft } from "../state/draft.ts";
 import { leaseKey } from "../state/keys.ts";
 import { holdGrowth } from "../state/usage.ts";
 import type { LeaseId } from "../types.ts";
+import { type Definitions, itemBytes } from "./definition.ts";
+import * as field from "./fields.ts";
 import { checkLeaseCount, expireIfAtLeaseLimit } from "./lease-limit.ts";
 import { checkQuota } from "./quota.ts";
 
+export const leaseCommands: Definitions<"leaseGrant" | "leaseRevoke" | "leaseRenew"> = {
+  leaseGrant: {
+    tag: 2,
+    sinceVersion: 1,
+    fields: field.fields({ ttlMs: field.ttlMs, owner: field.label }),
+    permissions: () => all("lease", "write"),
+    apply: leaseGrant,
+  },
+  leaseRevoke: {
+    tag: 3,
+    sinceVersion: 1,
+    fields: field.fields({ leaseId: field.leaseId }),
+    permissions: () => [],
+    urgent: true,
+    audited: true,
+    apply: leaseRevoke,
+  },
+  leaseRenew: {
+    tag: 4,
+    sinceVersion: 1,
+    fields: field.fields({ leaseIds: field.list(field.leaseId, 0, renewalsMax) }),
+    permissions: () => [],
+    size: ({ leaseIds }) => itemBytes + 64 * leaseIds.length,
+    urgent: true,
+    apply: leaseRenew,
+  },
+};
+
 /** Grants a lease that belongs to no lock. */
-export function leaseGrant(
-  draft: Draft,
-  command: Extract<CommandBody, { readonly kind: "leaseGrant" }>,
-): OutcomeOf<"leaseGrant"> {
+function leaseGrant(draft: Draft, command: BodyOf<"leaseGrant">): OutcomeOf<"leaseGrant"> {
   expireIfAtLeaseLimit(draft);
   const refusal = checkLeaseCount(draft);
   if (refusal !== undefined) return err(refusal);
@@ -33,10 +59,7 @@ export function leaseGrant(
 }
 
 /** Ends a lease now. A lease with much on it ends over several entries, beginning with this one. */
-export function leaseRevoke(
-  draft: Draft,
-  command: Extract<CommandBody, { readonly kind: "leaseRevoke" }>,
-): OutcomeOf<"leaseRevoke"> {
+function leaseRevoke(draft: Draft, command: BodyOf<"leaseRevoke">): OutcomeOf<"leaseRevoke"> {
   const { leaseId } = command;
   const lease = namedLease(draft, leaseId);
   if (lease === undefined) return err({ kind: "leaseNotFound", leaseId });
@@ -45,10 +68,7 @@ export function leaseRevoke(
 }
 
 /** Renews many leases. A renewal is no change: the revision stays, and watchers receive nothing. */
-export function leaseRenew(
-  draft: Draft,
-  command: Extract<CommandBody, { readonly kind: "leaseRenew" }>,
-): OutcomeOf<"leaseRenew"> {
+function leaseRenew(draft: Draft, command: BodyOf<"leaseRenew">): OutcomeOf<"leaseRenew"> {
   const renew = (leaseId: LeaseId): LeaseRenewal => {
     const lease = namedLease(draft, leaseId);
     if (lease === undefined) return { leaseId, ttlMs: null };

@@ -1,17 +1,24 @@
-/**
- * This file runs the commands on locks.
- */
-
 import { assert } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import type { CommandBody, Guard, OutcomeOf, Refusal } from "../command.ts";
+import type { BodyOf, CommandKind, Guard, OutcomeOf, Refusal } from "../command.ts";
 import { audit, auditForeignEnding } from "../identity/audit-trail.ts";
+import { one } from "../identity/permissions.ts";
 import { isDue, namedLease, waits } from "../leases/due.ts";
 import { endDelay, endDueWait, endHold, endWait } from "../leases/endings.ts";
 import { checkHoldable } from "../leases/holdings.ts";
 import { remainingMs, renewLease } from "../leases/leases.ts";
-import { holdCountMax, queueLengthMax, settledPerAcquireMax } from "../limits.ts";
+import {
+  commentBytesMax,
+  holdCountMax,
+  holdersMax,
+  lockDelayMsMax,
+  locksTogetherMax,
+  queueLengthMax,
+  requestIdBytesMax,
+  settledPerAcquireMax,
+  waitMsMax,
+} from "../limits.ts";
 import { canGrant, type Granted, grant, readLock, updateHold } from "../locks/locks.ts";
 import { enqueue, isAwaited } from "../locks/queue.ts";
 import { addChange, begin, commit, type Draft } from "../state/draft.ts";
@@ -19,14 +26,115 @@ import { leaseKey, lockHoldingKey, waiterKey } from "../state/keys.ts";
 import { askGrowth, holdGrowth } from "../state/usage.ts";
 import type { LeaseChoice, LeaseId, LeaseRecord, LockHold, LockRecord, Ticket } from "../types.ts";
 import { termsOf } from "../types.ts";
-import { handOverBoundsSinceVersion } from "../versions.ts";
+import { type Definitions, itemBytes } from "./definition.ts";
+import * as field from "./fields.ts";
 import { checkLeaseCount, expireIfAtLeaseLimit } from "./lease-limit.ts";
 import { checkQuota } from "./quota.ts";
 
-type Acquire = Extract<CommandBody, { readonly kind: "lockAcquire" }>;
+type Acquire = BodyOf<"lockAcquire">;
+
+const leaseVariants = { existing: { leaseId: field.leaseId }, own: { ttlMs: field.ttlMs } };
+const leaseField = field.union<LeaseChoice>(leaseVariants);
+
+/** A shared acquire adds 2 to the tag of its lease, and its limit follows the lease. An exclusive one stores no limit. */
+const sharedTag = 2;
+const nameFields = field.fields<Pick<Acquire, "name">>({ name: field.name });
+const exclusiveFields = field.fields<Pick<Acquire, "lease">>({ lease: leaseField });
+const sharedFields = field.fields<Pick<Acquire, "lease" | "limit">>({
+  lease: field.union<LeaseChoice>(leaseVariants, sharedTag),
+  limit: field.integer(2, holdersMax),
+});
+const waitFields = field.fields<Pick<Acquire, "waitMs" | "owner">>({ waitMs: field.integer(0, waitMsMax), owner: field.label });
+
+const mayAcquire = ({ name }: { readonly name: string }) => one("lock", "acquire", name);
+const mayBreak = ({ name }: { readonly name: string }) => one("lock", "break", name);
+
+export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = {
+  lockAcquire: {
+    tag: 5,
+    sinceVersion: 1,
+    bodySinceVersion: ({ limit }) => (limit > 1 ? 5 : 1),
+    fields: {
+      write(writer, body) {
+        nameFields.write(writer, body);
+        (body.limit === 1 ? exclusiveFields : sharedFields).write(writer, body);
+        waitFields.write(writer, body);
+      },
+      readInto(reader, body: Acquire & { limit: number }) {
+        nameFields.readInto(reader, body);
+        const isShared = (reader.bytes[reader.offset] ?? 0) >= sharedTag;
+        (isShared ? sharedFields : exclusiveFields).readInto(reader, body);
+        if (!isShared) body.limit = 1;
+        waitFields.readInto(reader, body);
+      },
+    },
+    optionalFields: field.optionalFields({
+      reentryKey: field.absentIfNull(field.textOrNull(1, requestIdBytesMax)),
+      lockDelayMs: field.absentIfNull(field.nullable(field.integer(1, lockDelayMsMax))),
+    }),
+    permissions: mayAcquire,
+    apply: lockAcquire,
+  },
+  lockAcquireAll: {
+    tag: 23,
+    sinceVersion: 5,
+    fields: field.fields({
+      names: field.refined(
+        field.list(field.name, 1, locksTogetherMax),
+        (names) => new Set(names).size === names.length,
+        "a list of different locks",
+      ),
+      lease: leaseField,
+      owner: field.label,
+    }),
+    permissions: ({ names }) => names.flatMap((name) => mayAcquire({ name })),
+    size: ({ names }) => itemBytes * names.length,
+    apply: lockAcquireAll,
+  },
+  lockProclaim: {
+    tag: 24,
+    sinceVersion: 5,
+    fields: field.fields({ name: field.name, leaseId: field.leaseId, fence: field.integer(), owner: field.label }),
+    permissions: mayAcquire,
+    apply: lockProclaim,
+  },
+  // Releases and cancellations carry no origin: they are frequent, and the audit log rarely records one.
+  lockRelease: {
+    tag: 6,
+    sinceVersion: 1,
+    fields: field.fields({ name: field.name, leaseId: field.leaseId, fence: field.integer() }),
+    permissions: mayAcquire,
+    urgent: true,
+    apply: lockRelease,
+  },
+  lockCancel: {
+    tag: 7,
+    sinceVersion: 1,
+    fields: field.fields({ name: field.name, ticket: field.integer() }),
+    permissions: mayAcquire,
+    urgent: true,
+    apply: lockCancel,
+  },
+  lockBreak: {
+    tag: 8,
+    sinceVersion: 1,
+    fields: field.fields({ name: field.name }),
+    optionalFields: field.optionalFields({ reason: field.text(1, commentBytesMax) }),
+    permissions: mayBreak,
+    audited: true,
+    apply: lockBreak,
+  },
+  lockAsk: {
+    tag: 22,
+    sinceVersion: 5,
+    fields: field.fields({ name: field.name, by: field.label, reason: field.comment }),
+    permissions: mayBreak,
+    apply: lockAsk,
+  },
+};
 
 /** Grants a free lock, joins the queue of a taken one, or refuses. When the wait ends, the outcome stored under `requestId` is replaced. */
-export function lockAcquire(draft: Draft, command: Acquire, requestId: string | null): OutcomeOf<"lockAcquire"> {
+function lockAcquire(draft: Draft, command: Acquire, requestId: string | null): OutcomeOf<"lockAcquire"> {
   const { name, lease, waitMs, owner, limit } = command;
   if (lease.kind === "own") expireIfAtLeaseLimit(draft);
   settleHolders(draft, name);
@@ -76,10 +184,7 @@ function reenter(draft: Draft, hold: LockHold, { name, lease, limit, lockDelayMs
 }
 
 /** Grants all locks, each with a fence of its own, or none; it waits for none of them, so it cannot deadlock. */
-export function lockAcquireAll(
-  draft: Draft,
-  { names, lease, owner }: Extract<CommandBody, { readonly kind: "lockAcquireAll" }>,
-): OutcomeOf<"lockAcquireAll"> {
+function lockAcquireAll(draft: Draft, { names, lease, owner }: BodyOf<"lockAcquireAll">): OutcomeOf<"lockAcquireAll"> {
   if (lease.kind === "own") expireIfAtLeaseLimit(draft);
   const firstBatch = draft.batches.length;
   for (const name of names) {
@@ -108,16 +213,12 @@ export function lockAcquireAll(
   return ok({ fences: grants.map(({ fence }) => fence), leaseId, ttlMs });
 }
 
-function maySettleMore({ meta, batches }: Draft, firstBatch: number): boolean {
-  if (meta.clusterVersion < handOverBoundsSinceVersion) return true;
+function maySettleMore({ batches }: Draft, firstBatch: number): boolean {
   return batches.slice(firstBatch).reduce((sum, { changes }) => sum + changes.length, 0) < settledPerAcquireMax;
 }
 
 /** Gives the hold with this lease and fence another owner. */
-export function lockProclaim(
-  draft: Draft,
-  command: Extract<CommandBody, { readonly kind: "lockProclaim" }>,
-): OutcomeOf<"lockProclaim"> {
+function lockProclaim(draft: Draft, command: BodyOf<"lockProclaim">): OutcomeOf<"lockProclaim"> {
   const { name, owner } = command;
   const found = namedHold(draft, command);
   if (!found.ok) return found;
@@ -126,10 +227,7 @@ export function lockProclaim(
 }
 
 /** Ends the hold with this lease and fence, once it was released as often as acquired; refused with the fence that holds now when it is another one. */
-export function lockRelease(
-  draft: Draft,
-  command: Extract<CommandBody, { readonly kind: "lockRelease" }>,
-): OutcomeOf<"lockRelease"> {
+function lockRelease(draft: Draft, command: BodyOf<"lockRelease">): OutcomeOf<"lockRelease"> {
   const { name } = command;
   const found = namedHold(draft, command);
   if (!found.ok) return found;
@@ -153,10 +251,7 @@ function namedHold(draft: Draft, { name, leaseId, fence }: Guard & { readonly le
 }
 
 /** Takes a waiter out of the queue. */
-export function lockCancel(
-  draft: Draft,
-  command: Extract<CommandBody, { readonly kind: "lockCancel" }>,
-): OutcomeOf<"lockCancel"> {
+function lockCancel(draft: Draft, command: BodyOf<"lockCancel">): OutcomeOf<"lockCancel"> {
   const { name, ticket } = command;
   const record = draft.tables.get("waiters", waiterKey(name, ticket));
   const isWaiting = record !== undefined && waits(draft.tables, record, draft.meta.clusterTimeMs);
@@ -167,7 +262,7 @@ export function lockCancel(
 }
 
 /** Ends the hold that was granted first, whoever has it; refused when the lock is free. */
-export function lockBreak(draft: Draft, command: Extract<CommandBody, { readonly kind: "lockBreak" }>): OutcomeOf<"lockBreak"> {
+function lockBreak(draft: Draft, command: BodyOf<"lockBreak">): OutcomeOf<"lockBreak"> {
   const { name, reason: comment } = command;
   settleHolders(draft, name);
   const hold = readLock(draft.tables, name).holders[0];
@@ -177,10 +272,7 @@ export function lockBreak(draft: Draft, command: Extract<CommandBody, { readonly
 }
 
 /** Asks all who hold the lock to let go of it. They are told with the next renewal of their lease; refused when the lock is free. */
-export function lockAsk(
-  draft: Draft,
-  { name, by: label, reason }: Extract<CommandBody, { readonly kind: "lockAsk" }>,
-): OutcomeOf<"lockAsk"> {
+function lockAsk(draft: Draft, { name, by: label, reason }: BodyOf<"lockAsk">): OutcomeOf<"lockAsk"> {
   settleHolders(draft, name);
   const { holders } = readLock(draft.tables, name);
   if (holders.length === 0) return err({ kind: "notHolder", fence: null });
@@ -214,7 +306,7 @@ function settleHolders(draft: Draft, name: string): void {
     if (!isDue(leaseOf(draft, hold.leaseId), draft.meta.clusterTimeMs)) continue;
     endHold(draft, { name, hold, reason: "leaseEnded", leavesHoldings });
     // A hundred holders may be due, each with many keys on its lease.
-    leavesHoldings = draft.meta.clusterVersion >= handOverBoundsSinceVersion;
+    leavesHoldings = true;
   }
   const { delay } = readLock(draft.tables, name);
   if (delay !== undefined && isDue(delay, draft.meta.clusterTimeMs)) endDelay(draft, name);

@@ -1,16 +1,42 @@
-/**
- * This file stores the membership, and reports to watchers what a membership entry changed.
- */
 import { own } from "../../base/own.ts";
 import { ok } from "../../base/result.ts";
 import type { MemberAddress, Membership, NodeId } from "../../raft/types.ts";
 import type { Change } from "../change.ts";
-import type { CommandBody, OutcomeOf } from "../command.ts";
+import type { BodyOf, OutcomeOf } from "../command.ts";
 import { auditMemberChange, recordMembershipRequest } from "../identity/audit-trail.ts";
+import { all } from "../identity/permissions.ts";
+import { labelBytesMax } from "../limits.ts";
 import { addChange, begin, commit, type Draft } from "../state/draft.ts";
 import { membersKey } from "../state/keys.ts";
 import { beforeHello } from "../state/meta.ts";
+import type { Definitions } from "./definition.ts";
+import * as field from "./fields.ts";
 import { agreedQuota } from "./quota.ts";
+
+export const memberCommands: Definitions<"memberHello" | "membershipAsk"> = {
+  memberHello: {
+    tag: 9,
+    sinceVersion: 1,
+    fields: field.fields({
+      id: field.nodeId,
+      instanceId: field.identifier(labelBytesMax),
+      version: field.integer(1),
+      stateBytesMax: field.integer(1),
+    }),
+    permissions: () => all("cluster", "manage"),
+    sender: "id",
+    apply: memberHello,
+  },
+  membershipAsk: {
+    tag: 18,
+    sinceVersion: 5,
+    // A replacement names two members.
+    fields: field.fields({ ids: field.list(field.nodeId, 1, 2) }),
+    permissions: () => all("cluster", "manage"),
+    audited: true,
+    apply: membershipAsk,
+  },
+};
 
 type MemberChange = Extract<Change, { readonly kind: "memberAdded" | "memberPromoted" | "memberRemoved" }>;
 type Member = { readonly id: NodeId; readonly address: MemberAddress; readonly learner: boolean };
@@ -40,19 +66,13 @@ export function changeMembership(draft: Draft, membership: Membership): void {
 }
 
 /** Remembers who asks for a change, for the audit trail. */
-export function askForChange(
-  draft: Draft,
-  { ids }: Extract<CommandBody, { readonly kind: "membershipAsk" }>,
-): OutcomeOf<"membershipAsk"> {
+function membershipAsk(draft: Draft, { ids }: BodyOf<"membershipAsk">): OutcomeOf<"membershipAsk"> {
   recordMembershipRequest(draft, ids);
   return ok({ noted: true });
 }
 
 /** Notes what a member publishes of itself. An id belongs for ever to the first instance that publishes it. Watchers receive nothing. */
-export function memberHello(
-  draft: Draft,
-  { id, instanceId, version, stateBytesMax }: Extract<CommandBody, { readonly kind: "memberHello" }>,
-): OutcomeOf<"memberHello"> {
+function memberHello(draft: Draft, { id, instanceId, version, stateBytesMax }: BodyOf<"memberHello">): OutcomeOf<"memberHello"> {
   const published = draft.tables.get("nodes", id);
   if (published !== undefined && published.instanceId !== instanceId) return ok(published);
   const record = { instanceId, version, stateBytesMax };

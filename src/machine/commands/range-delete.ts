@@ -2,8 +2,15 @@ import { err, ok, type Result } from "../../base/result.ts";
 import type { Rights } from "../caller.ts";
 import type { OutcomeOf, RangeDelete, Refusal } from "../command.ts";
 import { policyRefusal } from "../config/policies.ts";
+import { rangeDeletePermissions } from "../identity/permissions.ts";
 import { liveLease } from "../leases/due.ts";
-import { rangeDeleteBytesMax, rangeDeleteKeyBytesMax, rangeDeleteKeysMax, transactionWritesMax } from "../limits.ts";
+import {
+  nameBytesMax,
+  rangeDeleteBytesMax,
+  rangeDeleteKeyBytesMax,
+  rangeDeleteKeysMax,
+  transactionWritesMax,
+} from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
 import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
 import type { MetaRecord } from "../state/records.ts";
@@ -12,6 +19,25 @@ import { compareKeys, type TableReader } from "../state/tables.ts";
 import { textBytes } from "../state/usage.ts";
 import { type ConfigRecord, type LeaseId, valueBytesOf } from "../types.ts";
 import { currentVersion, writeDelete } from "./config-commands.ts";
+import type { CommandDefinition } from "./definition.ts";
+import * as field from "./fields.ts";
+
+/** The ends of a range need not be valid keys: they may be empty, have control characters, and be one character longer. */
+const endBytesMax = nameBytesMax + 8;
+
+export const configDeleteRange: CommandDefinition<"configDeleteRange"> = {
+  tag: 29,
+  sinceVersion: 6,
+  fields: field.fields({
+    prefix: field.text(0, endBytesMax),
+    from: field.text(0, endBytesMax),
+    below: field.textOrNull(0, endBytesMax),
+    unchangedSince: field.nullable(field.revision),
+    guard: field.nullable(field.guard),
+  }),
+  permissions: rangeDeletePermissions,
+  apply: deleteRange,
+};
 
 type Deletion = { readonly key: string; readonly previous: ConfigRecord };
 
@@ -23,7 +49,7 @@ type State = { readonly tables: TableReader; readonly meta: MetaRecord; readonly
 const limits = { keysMax: rangeDeleteKeysMax, bytesMax: rangeDeleteBytesMax, keyBytesMax: rangeDeleteKeyBytesMax };
 
 /** Deletes all keys in a range in one revision, or none. An empty range succeeds without a new revision. */
-export function configDeleteRange(draft: Draft, command: RangeDelete): OutcomeOf<"configDeleteRange"> {
+function deleteRange(draft: Draft, command: RangeDelete): OutcomeOf<"configDeleteRange"> {
   const plan = planRangeDelete(draft, command, (bytes) => {
     draft.work += bytes / valueBytesPerRow;
   });

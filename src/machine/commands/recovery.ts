@@ -1,19 +1,31 @@
-/**
- * This file gives a cluster another admin when the tokens of all are lost. Whoever wants that must have the disks of most voters: each member
- * brings the approval that was written into its data folder.
- */
+// Admin recovery, for a cluster whose admin tokens are all lost. It requires access to the disks of a majority of the
+// voters: each member proposes the approval that was written into its data directory.
+
 import { ok } from "../../base/result.ts";
 import type { Membership, NodeId } from "../../raft/types.ts";
 import { adminRole } from "../caller.ts";
-import type { CommandBody, OutcomeOf, RecoveryApproval } from "../command.ts";
+import type { BodyOf, OutcomeOf, RecoveryApproval } from "../command.ts";
 import { audit } from "../identity/audit-trail.ts";
+import { all } from "../identity/permissions.ts";
 import type { Draft } from "../state/draft.ts";
 import { membersKey } from "../state/keys.ts";
+import type { CommandDefinition } from "./definition.ts";
+import * as field from "./fields.ts";
 
-type Body = Extract<CommandBody, { readonly kind: "identityRecover" }>;
+export const identityRecover: CommandDefinition<"identityRecover"> = {
+  tag: 20,
+  sinceVersion: 5,
+  fields: field.fields({ id: field.identityName, principal: field.identityName, digest: field.digest, member: field.nodeId }),
+  permissions: () => all("identity", "manage"),
+  audited: true,
+  sender: "member",
+  apply: approve,
+};
+
+type Body = BodyOf<"identityRecover">;
 
 /** Notes what a member approves; the token counts from the approval on that makes a majority. An approval is used up by that. */
-export function identityRecover(draft: Draft, { member, principal, id, digest }: Body): OutcomeOf<"identityRecover"> {
+function approve(draft: Draft, { member, principal, id, digest }: Body): OutcomeOf<"identityRecover"> {
   const { tables, meta, wallTimeMs } = draft;
   const membership = tables.get("members", membersKey);
   const approval: RecoveryApproval = { member, principal, id, digest };

@@ -1,23 +1,71 @@
-/**
- * This file starts rollouts, moves them on, and ends them. Each of these is an ordinary version of the key, so watches announce it, and the
- * history tells who did it.
- */
+// Each start, step and end of a rollout is an ordinary version of its key, so watches report it and the history records its
+// author.
+
 import { err, ok } from "../../base/result.ts";
-import type { CommandBody, OutcomeOf } from "../command.ts";
+import type { BodyOf, OutcomeOf } from "../command.ts";
 import { approvalRefusal } from "../config/approvals.ts";
 import type { ConfigVersion } from "../config/entries.ts";
 import { policyRefusal } from "../config/policies.ts";
 import { isHealthy } from "../config/rollouts.ts";
-import { rolloutsMax, rolloutsPerEntryMax } from "../limits.ts";
+import { one } from "../identity/permissions.ts";
+import {
+  labelBytesMax,
+  rolloutBytesMax,
+  rolloutLabelsMax,
+  rolloutStepMsMax,
+  rolloutStepsMax,
+  rolloutsMax,
+  rolloutsPerEntryMax,
+} from "../limits.ts";
+import { isReserved } from "../rule-keys.ts";
 import type { Draft } from "../state/draft.ts";
-import type { ConfigRecord, Rollout } from "../types.ts";
+import type { ConfigRecord, Rollout, RolloutPlan, RolloutStep } from "../types.ts";
 import { checkPrecondition, commitPut, currentVersion, putVersion } from "./config-commands.ts";
+import { type Definitions, itemBytes } from "./definition.ts";
+import * as field from "./fields.ts";
+
+const stepField = field.record<RolloutStep>({
+  percent: field.integer(0, 100),
+  forMs: field.nullable(field.integer(1, rolloutStepMsMax)),
+});
+const planField = field.record<RolloutPlan>({
+  value: field.bytes(rolloutBytesMax),
+  steps: field.list(stepField, 1, rolloutStepsMax),
+  labels: field.list(field.pair(field.text(0, labelBytesMax)), 0, rolloutLabelsMax),
+  healthKey: field.nullable(field.name),
+});
+
+export const rolloutCommands: Definitions<"rolloutStart" | "rolloutEnd"> = {
+  rolloutStart: {
+    tag: 25,
+    sinceVersion: 5,
+    fields: field.fields({
+      key: field.refined(field.name, (key) => !isReserved(key), "a key that can have a rollout"),
+      precondition: field.precondition,
+      comment: field.comment,
+      plan: planField,
+    }),
+    // The outcome of a rollout reveals the value of its health key.
+    permissions: ({ key, plan: { healthKey } }) => [
+      ...one("config", "write", key),
+      ...(healthKey === null ? [] : one("config", "read", healthKey)),
+    ],
+    size: ({ plan }) => itemBytes + plan.value.byteLength,
+    validated: true,
+    writes: ({ key, plan }) => [[{ key, value: plan.value }]],
+    apply: rolloutStart,
+  },
+  rolloutEnd: {
+    tag: 26,
+    sinceVersion: 5,
+    fields: field.fields({ key: field.name, precondition: field.precondition, outcome: field.oneOf(["promoted", "aborted"]) }),
+    permissions: ({ key }) => one("config", "write", key),
+    apply: rolloutEnd,
+  },
+};
 
 /** Starts a rollout on a key that exists. */
-export function rolloutStart(
-  draft: Draft,
-  { key, plan, precondition, comment }: Extract<CommandBody, { readonly kind: "rolloutStart" }>,
-): OutcomeOf<"rolloutStart"> {
+function rolloutStart(draft: Draft, { key, plan, precondition, comment }: BodyOf<"rolloutStart">): OutcomeOf<"rolloutStart"> {
   const previous = settledKey(draft, key);
   const mismatch = checkPrecondition(precondition, previous);
   if (mismatch !== undefined) return err(mismatch);
@@ -31,10 +79,7 @@ export function rolloutStart(
 }
 
 /** Promotes or aborts a rollout. Neither takes room, and nothing forbids an abort. */
-export function rolloutEnd(
-  draft: Draft,
-  { key, outcome, precondition }: Extract<CommandBody, { readonly kind: "rolloutEnd" }>,
-): OutcomeOf<"rolloutEnd"> {
+function rolloutEnd(draft: Draft, { key, outcome, precondition }: BodyOf<"rolloutEnd">): OutcomeOf<"rolloutEnd"> {
   const previous = settledKey(draft, key);
   const mismatch = checkPrecondition(precondition, previous);
   if (mismatch !== undefined) return err(mismatch);

@@ -1,24 +1,100 @@
-/**
- * This file runs transactions: conditions on keys and locks, and writes that happen together or not at all. A write under the condition that a
- * fence has its lock counts only while its author still holds that lock.
- */
-
 import { unreachable } from "../../base/assert.ts";
 import { err, ok } from "../../base/result.ts";
-import type { CommandBody, Condition, OutcomeOf, Refusal, Write } from "../command.ts";
+import type { Permission } from "../caller.ts";
+import type { BodyOf, Condition, OutcomeOf, Refusal, Write } from "../command.ts";
 import { isSameBytes } from "../config/key-change.ts";
 import { policyRefusal } from "../config/policies.ts";
+import { one, putPermissions } from "../identity/permissions.ts";
 import { liveLease } from "../leases/due.ts";
+import { conditionsMax, transactionWritesMax, valueBytesMax } from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
 import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
 import type { ConfigRecord, LeaseId } from "../types.ts";
 import { checkGrowth, checkTie, currentVersion, growthOf, holds, type Put, writeDelete, writePut } from "./config-commands.ts";
+import { type CommandDefinition, itemBytes } from "./definition.ts";
+import * as field from "./fields.ts";
+
+type Body = BodyOf<"transaction">;
+
+const conditionField = field.union<Condition>({
+  key: { key: field.name, precondition: field.precondition },
+  fence: { name: field.name, fence: field.integer() },
+  version: { key: field.name, version: field.integer() },
+  value: { key: field.name, value: field.value },
+});
+const writeField = field.union<Write>({
+  put: {
+    key: field.name,
+    contentType: field.contentType,
+    leaseId: field.leaseIdOrNull,
+    comment: field.comment,
+    value: field.value,
+  },
+  delete: { key: field.name },
+});
+// A key that is written twice would have two values at one revision.
+const writesField = field.refined(
+  field.list(writeField, 0, transactionWritesMax),
+  (writes) => new Set(writes.map(({ key }) => key)).size === writes.length,
+  "of different keys",
+);
+const lists = field.fields<Body>({
+  conditions: field.list(conditionField, 0, conditionsMax),
+  writes: writesField,
+  otherwise: writesField,
+});
+
+export const transaction: CommandDefinition<"transaction"> = {
+  tag: 17,
+  sinceVersion: 5,
+  fields: {
+    write(writer, body) {
+      checkValueBytes(body);
+      lists.write(writer, body);
+    },
+    readInto(reader, body) {
+      lists.readInto(reader, body);
+      checkValueBytes(body);
+    },
+  },
+  // Both branches count, so that the branch that is taken does not depend on the caller.
+  permissions: (body) => [
+    ...body.conditions.flatMap(conditionPermissions),
+    ...[...body.writes, ...body.otherwise].flatMap(writePermissions),
+  ],
+  size({ conditions, writes, otherwise }) {
+    const items = [...conditions, ...writes, ...otherwise];
+    return itemBytes * (1 + items.length) + valueBytesIn(items);
+  },
+  validated: true,
+  writes: ({ writes, otherwise }) =>
+    [writes, otherwise].map((list) =>
+      list.map((write) => ({ key: write.key, value: write.kind === "put" ? write.value : null })),
+    ),
+  apply: transact,
+};
+
+/** Together, the written values have the limit of a single one. */
+function checkValueBytes({ writes, otherwise }: Body): void {
+  if (valueBytesIn(writes) + valueBytesIn(otherwise) > valueBytesMax)
+    throw new field.MalformedCommand("writes", `at most ${valueBytesMax} bytes of values`);
+}
+
+function valueBytesIn(items: readonly (Condition | Write)[]): number {
+  return sum(items.map((item) => (item.kind === "put" || item.kind === "value" ? item.value.byteLength : 0)));
+}
+
+/** The result reveals whether a condition holds, so repeated attempts would reveal a version or a value. */
+function conditionPermissions(condition: Condition): readonly Permission[] {
+  return condition.kind === "fence" ? one("lock", "read", condition.name) : one("config", "read", condition.key);
+}
+
+function writePermissions({ kind, key }: Write): readonly Permission[] {
+  return kind === "put" ? putPermissions(key) : one("config", "delete", key);
+}
 
 /** Carries out one of the two lists of writes, in one revision; a write that is refused refuses them all. */
-export function transact(
-  draft: Draft,
-  { conditions, writes, otherwise }: Extract<CommandBody, { readonly kind: "transaction" }>,
-): OutcomeOf<"transaction"> {
+function transact(draft: Draft, { conditions, writes, otherwise }: Body): OutcomeOf<"transaction"> {
   const first = conditions.findIndex((condition) => !isMet(draft, condition));
   const unmet = first === -1 ? null : first;
   const changes = (unmet === null ? writes : otherwise).flatMap((write) => changeOf(draft, write) ?? []);
@@ -29,13 +105,13 @@ export function transact(
     policyRefusal(draft, changes, isConditional) ?? checkTies(draft, puts) ?? checkGrowth(draft, sum(puts.map(growthOf)));
   if (refusal !== undefined) return err(refusal);
   if (changes.length === 0) return ok({ unmet, revision: draft.meta.revision });
-  const transaction = begin(draft);
+  const open = begin(draft);
   for (const change of changes) {
-    if ("version" in change) writePut(draft, transaction, change);
-    else writeDelete(draft, transaction, change);
+    if ("version" in change) writePut(draft, open, change);
+    else writeDelete(draft, open, change);
   }
-  commit(draft, transaction);
-  return ok({ unmet, revision: transaction.revision });
+  commit(draft, open);
+  return ok({ unmet, revision: open.revision });
 }
 
 /** What is due counts as ended, and stays where it is. */

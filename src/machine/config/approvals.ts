@@ -6,7 +6,6 @@ import type { Rights } from "../caller.ts";
 import type { Refusal } from "../command.ts";
 import { deletionType, isReserved, stagedRoot } from "../rule-keys.ts";
 import type { MetaRecord } from "../state/records.ts";
-import { approvalsSinceVersion } from "../versions.ts";
 import { isSameBytes, type KeyChange } from "./key-change.ts";
 
 /** What a policy check needs to know: the policies, and who writes. */
@@ -14,8 +13,8 @@ export type Writer = { readonly meta: MetaRecord; readonly rights: Rights };
 
 /** Why changes that are made together lack an approval, or undefined. */
 export function approvalRefusal(draft: Writer, changes: readonly KeyChange[]): Refusal | undefined {
-  const { policies, clusterVersion } = draft.meta;
-  if (policies === undefined || clusterVersion < approvalsSinceVersion) return undefined;
+  const { policies } = draft.meta;
+  if (policies === undefined) return undefined;
   for (const change of changes) {
     const asking = policies.find(({ prefix, policy }) => policy.approvalRequired === true && change.key.startsWith(prefix));
     if (asking === undefined || isReserved(change.key) || isApproved(draft, change, changes)) continue;

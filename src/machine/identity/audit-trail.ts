@@ -8,7 +8,7 @@ import type { Draft } from "../state/draft.ts";
 import { type AuditPosition, askedKey, auditKey, auditRange, parseAuditKey } from "../state/keys.ts";
 import type { TableReader } from "../state/tables.ts";
 import type { LeaseRecord } from "../types.ts";
-import { auditSinceVersion, endingsAuditedSinceVersion } from "../versions.ts";
+import { auditSinceVersion } from "../versions.ts";
 
 /** Adds what the present command has done. Beyond `auditRecordsMax` the oldest record of the same ring goes. */
 export function audit(draft: Draft, deed: AuditEvent): void {
@@ -18,7 +18,7 @@ export function audit(draft: Draft, deed: AuditEvent): void {
 /** Adds that the present command ends a lease, or a hold or wait on it, unless the lease is its caller's own. */
 export function auditForeignEnding(draft: Draft, lease: LeaseRecord, { action, target }: Omit<AuditEvent, "about">): void {
   const { principal } = draft.rights;
-  if (principal === null || principal === lease.principal || draft.meta.clusterVersion < endingsAuditedSinceVersion) return;
+  if (principal === null || principal === lease.principal) return;
   const about = [lease.principal, action === "leaseRevoked" ? lease.ownedByLock : null];
   audit(draft, { action, target, about: about.filter((name) => name !== null) });
 }

@@ -3,8 +3,8 @@
  */
 import { err, ok, type Result } from "../../base/result.ts";
 import type { AccessRefusal } from "../../machine/caller.ts";
+import { commandSinceVersion } from "../../machine/commands/table.ts";
 import { readMeta } from "../../machine/state/meta.ts";
-import { commandSinceVersion } from "../../machine/versions.ts";
 import type { MembershipChange, NodeId } from "../../raft/types.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { LeadershipTransferResult } from "../../replica/leadership-transfers.ts";

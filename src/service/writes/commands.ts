@@ -2,11 +2,13 @@
  * This file stands between bytes and commands: it checks those that other nodes send before they come near the log, and opens entries
  * that are about to be applied. Each command is decoded once on each node: what was checked is kept with its bytes until it is applied.
  */
+
 import { decodeCommand } from "../../codec/command-codec.ts";
 import { decodeTableWrites } from "../../codec/table-writes-codec.ts";
 import type { AppliedEntry } from "../../machine/apply.ts";
 import type { Command } from "../../machine/command.ts";
 import { MalformedCommand } from "../../machine/commands/fields.ts";
+import { definitionOf } from "../../machine/commands/table.ts";
 import type { Entry, Message, NodeId } from "../../raft/types.ts";
 import type { VersionGate } from "../version-check.ts";
 
@@ -75,8 +77,9 @@ export class Commands {
 
   /** Only a member says on which data folder it runs, and what whoever has its disk wants. */
   #checkSpeaker({ body }: Command, from: NodeId): void {
-    if (body.kind === "memberHello" && body.id !== from) throw new MalformedCommand("body.id", "the sender's own id");
-    if ("member" in body && body.member !== from) throw new MalformedCommand("body.member", "the sender's own id");
+    const { sender } = definitionOf(body);
+    if (sender !== undefined && Reflect.get(body, sender) !== from)
+      throw new MalformedCommand(`body.${sender}`, "the sender's own id");
   }
 
   #checkEntry({ payload }: Entry): void {

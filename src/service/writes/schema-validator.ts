@@ -2,20 +2,13 @@
  * This file examines what is about to be written: values by the schemas of their keys, and schemas and policies by what they must be. It reads the
  * newest state of this node, and says by which revision the answer counts: apply compares that (`machine/config/schemas.ts`).
  */
+
 import type { Checked, CommandBody, SchemaViolation } from "../../machine/command.ts";
+import { changesRules, definitionOf, writesOf } from "../../machine/commands/table.ts";
 import { numberValue, sumOf } from "../../machine/config/counters.ts";
 import { policiesMax, schemaBytesMax, schemasMax } from "../../machine/limits.ts";
 import { policyBytesMax, policySchema } from "../../machine/policies.ts";
-import {
-  changesRules,
-  type KeyWrite,
-  mustFit,
-  policyRoot,
-  policyScope,
-  schemaRoot,
-  schemaScope,
-  writesOf,
-} from "../../machine/rule-keys.ts";
+import { type KeyWrite, mustFit, policyRoot, policyScope, schemaRoot, schemaScope } from "../../machine/rule-keys.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import { scanSelected } from "../../machine/state/scan.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
@@ -52,8 +45,7 @@ export class SchemaValidator {
 
   /** Whether a command must be examined: it writes values, and there are schemas, or will be. */
   concerns(body: CommandBody): boolean {
-    if (body.kind !== "configPut" && body.kind !== "configAdd" && body.kind !== "transaction" && body.kind !== "rolloutStart")
-      return false;
+    if (!definitionOf(body).validated) return false;
     return readMeta(this.#tables).schemasRevision !== undefined || changesRules(body);
   }
 

@@ -2,16 +2,18 @@
  * This file proposes commands, and those that write values once these were checked against their schemas: again when schemas or values have changed
  * before the command was applied.
  */
+
 import { extended } from "../../base/extended.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { Semaphore } from "../../flow/semaphore.ts";
 import type { CommandBody } from "../../machine/command.ts";
-import { keysPut, policyRoot, policyScope, schemaRoot, schemaScope, writesOf } from "../../machine/rule-keys.ts";
+import { commandSize, keysPut, writesOf } from "../../machine/commands/table.ts";
+import { policyRoot, policyScope, schemaRoot, schemaScope } from "../../machine/rule-keys.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { Clock, SchemaChecks, Timers } from "../../replica/ports.ts";
 import type { CommandResult, ProposalRequest } from "../../replica/proposals.ts";
 import type { ReadIndexResult } from "../../replica/read-index.ts";
-import { type Overloaded, weightOf } from "../pending-limits.ts";
+import type { Overloaded } from "../pending-limits.ts";
 import type { CallOptions, ServiceError, WriteOptions } from "../service.ts";
 import { type Examined, type Late, SchemaValidator } from "./schema-validator.ts";
 
@@ -61,7 +63,7 @@ export class ValidatingProposer {
 
   /** Only examines, by a state that holds all that was answered before. */
   async check(body: CommandBody, options: CallOptions): Promise<Result<null, ServiceError>> {
-    const permit = this.#ports.pendingWrites.tryAcquire({ weight: weightOf(body) });
+    const permit = this.#ports.pendingWrites.tryAcquire({ weight: commandSize(body) });
     return permit.ok ? this.#check(body, options).finally(permit.value) : permit;
   }
 

@@ -7,9 +7,9 @@ export const authorizationMutants: readonly Mutant[] = [
     caughtBy: "test/machine/access/oracle.test.ts",
     edits: [
       {
-        file: "src/machine/identity/permissions.ts",
-        find: 'return one("lock", "break", body.name);',
-        replace: "return nothing;",
+        file: "src/machine/commands/lock-commands.ts",
+        find: 'one("lock", "break", name)',
+        replace: "[]",
       },
     ],
   },
@@ -19,9 +19,9 @@ export const authorizationMutants: readonly Mutant[] = [
     caughtBy: "test/machine/access/oracle.test.ts",
     edits: [
       {
-        file: "src/machine/identity/permissions.ts",
-        find: "[...body.writes, ...body.otherwise].flatMap(writeTouches)",
-        replace: "body.writes.flatMap(writeTouches)",
+        file: "src/machine/commands/transaction.ts",
+        find: "[...body.writes, ...body.otherwise].flatMap(writePermissions)",
+        replace: "body.writes.flatMap(writePermissions)",
       },
     ],
   },
@@ -92,8 +92,8 @@ export const authorizationMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/identity/permissions.ts",
-        find: '[...touches, ...one("lock", "read", guard.name)]',
-        replace: "touches",
+        find: '[...required, ...one("lock", "read", guard.name)]',
+        replace: "required",
       },
     ],
   },

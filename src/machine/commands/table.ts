@@ -1,0 +1,93 @@
+// To add a command, declare its body and result in ../command.ts and write its definition in the file of its group.
+// Encoding, authorization, admission control, version checks and apply all read this table.
+import { assert } from "../../base/assert.ts";
+import type { Permission } from "../caller.ts";
+import type { CommandBody, CommandKind } from "../command.ts";
+import { isRule, type KeyWrite } from "../rule-keys.ts";
+import { optionalFieldsSinceVersion, schemasSinceVersion } from "../versions.ts";
+import { configCommands } from "./config-commands.ts";
+import { type CommandDefinition, type Definitions, itemBytes } from "./definition.ts";
+import { historyCommands } from "./history-commands.ts";
+import { identityCommands } from "./identity-commands.ts";
+import { leaseCommands } from "./lease-commands.ts";
+import { lockCommands } from "./lock-commands.ts";
+import { memberCommands } from "./members.ts";
+import { configDeleteRange } from "./range-delete.ts";
+import { identityRecover } from "./recovery.ts";
+import { rolloutCommands } from "./rollout-commands.ts";
+import { transaction } from "./transaction.ts";
+
+const definitions: Definitions<CommandKind> = {
+  ...configCommands,
+  configDeleteRange,
+  transaction,
+  ...rolloutCommands,
+  ...historyCommands,
+  ...leaseCommands,
+  ...lockCommands,
+  ...memberCommands,
+  ...identityCommands,
+  identityRecover,
+};
+
+/** A definition for a body of any kind. The compiler cannot tell that a body matches the definition that its `kind` selects. */
+type AnyDefinition = Omit<CommandDefinition<CommandKind>, "sender"> & { readonly sender?: string };
+
+const byKind = new Map(Object.entries(definitions)) as unknown as ReadonlyMap<CommandKind, AnyDefinition>;
+
+/** The kinds, each at the index of its tag. */
+export const kindsByTag: readonly CommandKind[] = [...byKind.keys()].sort((a, b) => definitions[a].tag - definitions[b].tag);
+for (const [tag, kind] of kindsByTag.entries())
+  assert(definitions[kind].tag === tag, `${kind} has tag ${definitions[kind].tag}, but tags must be unique and consecutive`);
+
+export function definitionOf({ kind }: Pick<CommandBody, "kind">): AnyDefinition {
+  return byKind.get(kind) as AnyDefinition;
+}
+
+/** The first cluster version of each kind of command. */
+export const commandSinceVersion = Object.fromEntries(
+  kindsByTag.map((kind) => [kind, definitions[kind].sinceVersion]),
+) as Readonly<Record<CommandKind, number>>;
+
+/** The cluster version that the content of a body requires, in addition to the version of its kind. */
+export function contentSinceVersion(body: CommandBody): number {
+  const { bodySinceVersion, optionalFields } = definitionOf(body);
+  const optional = optionalFields?.arePresent(body) === true ? optionalFieldsSinceVersion : 1;
+  return Math.max(optional, changesRules(body) ? schemasSinceVersion : 1, bodySinceVersion?.(body) ?? 1);
+}
+
+export function commandPermissions(body: CommandBody): readonly Permission[] {
+  return definitionOf(body).permissions(body);
+}
+
+/** The approximate bytes of memory that a command takes while it waits. */
+export function commandSize(body: CommandBody): number {
+  return definitionOf(body).size?.(body) ?? itemBytes;
+}
+
+export function isUrgent(body: CommandBody): boolean {
+  return definitionOf(body).urgent === true;
+}
+
+/** See `CommandDefinition.writes`. */
+export function writesOf(body: CommandBody): readonly (readonly KeyWrite[])[] {
+  return definitionOf(body).writes?.(body) ?? [];
+}
+
+/** See `CommandDefinition.computedKey`. */
+export function computedKeyOf(body: CommandBody): string | undefined {
+  return definitionOf(body).computedKey?.(body);
+}
+
+/** The keys to which a command may give a value. */
+export function keysPut(body: CommandBody): readonly string[] {
+  const computed = computedKeyOf(body);
+  const keys = computed === undefined ? [] : [computed];
+  for (const writes of writesOf(body)) for (const { key, value } of writes) if (value !== null) keys.push(key);
+  return keys;
+}
+
+/** Whether a command may set or delete a schema or a policy. */
+export function changesRules(body: CommandBody): boolean {
+  return isRule(computedKeyOf(body) ?? "") || writesOf(body).some((writes) => writes.some(({ key }) => isRule(key)));
+}
