@@ -1,9 +1,9 @@
 /**
- * This file reads and writes JSON as `JSON` does, but keeps numbers that JavaScript cannot hold: 12345678901234567890 stays what it is, and
- * does not come back as 12345678901234567000. Whoever reads values of others to write them again needs that.
+ * Parses and serializes JSON without rounding numbers: 12345678901234567890 does not become 12345678901234567000. Use it wherever
+ * a user's value is read and written back.
  */
 
-/** A number that JavaScript would change, as it was written. Only `exactJson` writes it as one. */
+/** The source text of a number that JavaScript would change. Only `exactJson` and `jsonAsWritten` serialize it as a number. */
 export class ExactNumber {
   readonly text: string;
 
@@ -16,7 +16,7 @@ export class ExactNumber {
   }
 }
 
-/** To be used in place of `JSON`, for values of others. Without such a number it takes hardly longer. */
+/** A replacement for `JSON`. It is almost as fast unless the text has an inexact number. */
 export const exactJson = { parse, stringify };
 
 /** Like `exactJson`, and also keeps the spelling of numbers such as 1.10 or 1e3. It is slower, so nodes use it only for small values. */
@@ -109,27 +109,30 @@ function compactIfSpelled(json: string): string | undefined {
 
 type Replace = (name: string, value: unknown) => unknown;
 
-/** Sixteen digits, or a power of three: all other numbers are exact. */
+/** Only a number with 16 or more digits, or with a three-digit exponent, can be inexact. */
 const mayBeInexact = /\d[\d.]{15}|\d[eE][+-]?\d{3}/;
-/** Characters of the shortest one, as 1e400. */
+/** The shortest inexact numbers look like 1e400. */
 const inexactLengthMin = 5;
-/** Stands before a number while that is a string, and twice where a string begins with it. JSON has one way to write it. */
+/**
+ * Prefixes a number while it is disguised as a string. A real string that starts with it gets a second one. JSON has only one
+ * spelling for it.
+ */
 const mark = "\u0001";
 const writtenMark = '"\\u0001';
 
-/** As `JSON.parse`, with an ExactNumber for each number that is another one in JavaScript. */
+/** Like `JSON.parse`, but returns an ExactNumber for each number that JavaScript would round. */
 function parse(text: string): unknown {
   return parseWithin(text, Number.POSITIVE_INFINITY);
 }
 
 /**
- * As `exactJson.parse`; undefined when `text` has such a number and more than `itemsMax` commas and opening brackets outside of strings. Each of
- * them then costs ten times what it costs `JSON`, here and when it is written again.
+ * Like `exactJson.parse`, but returns undefined if `text` has an inexact number and more than `itemsMax` commas and opening
+ * brackets outside strings. Each item of such a text costs ten times more than with `JSON`, both to parse and to serialize.
  */
 export function parseWithin(text: string, itemsMax: number): unknown {
   const parsed: unknown = JSON.parse(text);
   if (!mayBeInexact.test(text)) return parsed;
-  const marked = withMarks(text, itemsMax, isHeld);
+  const marked = withMarks(text, itemsMax, roundTrips);
   if (marked.kind === "tooMany") return undefined;
   return marked.kind === "exact" ? parsed : unmarked(JSON.parse(marked.text));
 }
@@ -137,8 +140,8 @@ export function parseWithin(text: string, itemsMax: number): unknown {
 type Marked = { readonly kind: "exact" } | { readonly kind: "tooMany" } | { readonly kind: "marked"; readonly text: string };
 
 /**
- * JSON `text` with a marked string for each such number. One pass over its characters: a client chooses them,
- * and a regular expression for each number of a MiB takes half an election timeout.
+ * Replaces each number that is not plain with a marked string. It scans the characters once, because the text is untrusted, and
+ * running a regular expression on every number of a MiB blocks the event loop for about 250 ms.
  */
 function withMarks(text: string, itemsMax: number, isPlain: (number: string) => boolean): Marked {
   let marked = "";
@@ -185,28 +188,28 @@ function isDigit(character: string): boolean {
   return character >= "0" && character <= "9";
 }
 
-/** As `JSON.stringify`: an ExactNumber is written as it was read, and what has no JSON form gives undefined. */
+/** Like `JSON.stringify`, but writes an ExactNumber as it was read. */
 function stringify(value: unknown, replace?: Replace, indent = 0): string {
   if (replace === undefined) {
-    // First: it throws for a value that contains itself.
+    // This comes first because it throws for a circular value.
     const text = JSON.stringify(value, undefined, indent);
     if (!containsExactNumber(value)) return text;
   }
-  const place = "exact number";
+  const placeholder = "exact number";
   const numbers: string[] = [];
   const put: Replace = (name, given) => {
     const next = replace === undefined ? given : replace(name, given);
-    if (!(next instanceof ExactNumber || next === place)) return next;
-    numbers.push(next === place ? JSON.stringify(place) : next.text);
-    return place;
+    if (!(next instanceof ExactNumber || next === placeholder)) return next;
+    numbers.push(next === placeholder ? JSON.stringify(placeholder) : next.text);
+    return placeholder;
   };
   const text = JSON.stringify(value, put, indent);
-  // What a colon follows is a name, and what follows a backslash is the end of a longer string.
+  // Skip property names, which a colon follows, and the ends of longer strings, which follow a backslash.
   numbers.reverse();
   return numbers.length === 0 ? text : text.replaceAll(/(?<!\\)"exact number"(?!:)/g, () => numbers.pop() ?? "");
 }
 
-/** Puts the numbers into `value`, and returns it. */
+/** Replaces the marked strings in place. */
 function unmarked(value: unknown): unknown {
   if (typeof value === "string" && value.startsWith(mark)) {
     const rest = value.slice(mark.length);
@@ -222,23 +225,24 @@ function unmarked(value: unknown): unknown {
   return value;
 }
 
-/** Whether `value` contains an ExactNumber at any depth. */
 export function containsExactNumber(value: unknown): boolean {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return false;
   return value instanceof ExactNumber || (Array.isArray(value) ? value : Object.values(value)).some(containsExactNumber);
 }
 
-/** Whether JavaScript writes the same number again. It is the nearest that it has, so the same digits mean the same power as well. */
-function isHeld(text: string): boolean {
+/**
+ * Whether the number survives a round trip through a double. That is the nearest double, so equal digits imply an equal exponent.
+ */
+function roundTrips(text: string): boolean {
   if (text.length < inexactLengthMin) return true;
   const digits = significantDigits(text);
   const size = Math.abs(Number(text));
   if (size === 0 || size === Number.POSITIVE_INFINITY) return digits === "";
-  // Smaller numbers have fewer bits.
+  // Subnormal doubles have fewer significant bits.
   return (digits.length <= 15 && size > 1e-307) || digits === significantDigits(size.toExponential());
 }
 
-/** The digits of a number before its power, without zeros around them. */
+/** The digits of the mantissa, without leading and trailing zeros. */
 function significantDigits(text: string): string {
   let [first, end] = [-1, -1];
   for (let at = 0; at < text.length && text.charAt(at) !== "e" && text.charAt(at) !== "E"; at++) {

@@ -1,16 +1,13 @@
-/**
- * This file reads with which members a data folder began, without opening its state, before a node is started on it.
- */
 import { own } from "../base/own.ts";
 import type { MemberAddress } from "../raft/types.ts";
 import { readIdentity } from "../storage/identity-file.ts";
 
-/** A folder that is bound to its first members. `address` is what its node began with, once it has taken part. */
+/** `nodes` is the number of initial members. `address` is this node's initial address, once the cluster has formed. */
 export type DirectorySummary = { readonly nodeId: string; readonly nodes: number; readonly address: MemberAddress | undefined };
 
 /**
- * The summary of `directory`; undefined when it is new, or was refused for good. Throws StorageError when it is damaged or of another
- * version.
+ * Reads `IDENTITY` without opening the state. Returns undefined for a new or permanently rejected directory. Throws StorageError
+ * if the file is corrupt or has an unsupported version.
  */
 export function readDirectorySummary(directory: string): DirectorySummary | undefined {
   const identity = readIdentity(directory);

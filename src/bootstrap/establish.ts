@@ -1,7 +1,3 @@
-/**
- * This file brings a node whose folder is owned to the point where it may take part: it records the run, and, on the first one, forms a
- * cluster with the other first members or joins one.
- */
 import { own } from "../base/own.ts";
 import { lacksSecret, leasePromiseMsOf, noSecret } from "../config/config.ts";
 import { type Membership, type NodeId, toNodeId } from "../raft/types.ts";
@@ -13,38 +9,44 @@ import { admissionError, clusterIdOf } from "./formation.ts";
 import { findCluster } from "./join.ts";
 import type { BootstrapConfig, BootstrapOptions } from "./ports.ts";
 
-/** A node that may take part: its identity, what earlier runs promised, and what it must report back. */
+/** The identity of a node that may start Raft, and callbacks that update its `IDENTITY` file. */
 export type Established = {
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** The membership that the cluster began with. */
+  /** The cluster's initial membership. */
   readonly genesis: Membership;
-  /** By node id: the data folders (instances) of those members. */
+  /** The instance id of each initial member, by node id. */
   readonly first: Readonly<Record<string, string>>;
-  /** The id of this data folder. */
+  /** The random id of this data directory. */
   readonly instanceId: string;
-  /** Sent to other nodes once `begin` was called (`transport/claim.ts` explains these). */
+  /** This incarnation, as peers see it after `begin`. See `transport/claim.ts`. */
   readonly start: number;
   readonly runId: string;
   readonly ancestors: readonly string[];
   readonly forgotten: number;
-  /** For how many ms from now a promise of an earlier run to elect no other leader may last; 0 without one. */
+  /**
+   * How much longer an earlier incarnation's promise not to vote may last; 0 if it made none. Example: B grants leader A a read
+   * lease and restarts at once. If B then voted for C, A would serve stale reads until its lease expired.
+   */
   readonly earlierPromiseMs: number;
-  /** For how many ms this run may promise that, each time; already durable. 0 without read leases. */
+  /** The duration of each promise that this incarnation makes; 0 without read leases. It is already durable. */
   readonly leasePromiseMs: number;
-  /** To be called once the state exists and before the node votes: from then on the folder is useless without its state. */
+  /** Call after the state exists and before the node votes. From then on, the node does not start without its state. */
   readonly begin: () => void;
   /** Call when the first peer has accepted this incarnation: the next one then gets a higher number. */
   readonly reachedPeer: () => void;
-  /** To be called when the promises of earlier runs have ended: the next run need only keep those of this one. */
+  /** Call when `earlierPromiseMs` has passed. The next incarnation then keeps only this one's promises. */
   readonly promiseEnded: () => void;
-  /** To be called when this folder was refused for good: each later start ends with `why`. */
+  /** Call when a peer rejects this data directory permanently. Every later start then fails with `why`. */
   readonly refuse: (why: string) => void;
 };
 
 /**
- * Resolves when this node may take part; a first start waits for the other members without a time limit. Rejects with NotAdmitted,
- * StorageError or SettingContradicted when it must not, and with the reason of `signal` when that is aborted.
+ * Records this incarnation and, on the first start, forms or joins a cluster. Forming waits for the other initial members without
+ * a timeout. The caller must hold the lock on the data directory.
+ *
+ * Rejects with NotAdmitted, StorageError or SettingContradicted if the node must not start, and with the signal's reason on
+ * abort.
  */
 export async function establish(config: BootstrapConfig, options: BootstrapOptions): Promise<Established> {
   const nodeId = toNodeId(config.nodeId);
@@ -60,9 +62,10 @@ export async function establish(config: BootstrapConfig, options: BootstrapOptio
   let identity: IdentityRecord = {
     nodeId,
     instanceId: earlier?.instanceId ?? newInstanceId(),
-    // Durable before another node is called; a folder that is not part of a cluster calls none as a run.
+    // The incarnation must be durable before a peer sees it. Otherwise B could record incarnation 5 of A, A could crash and lose
+    // it, and B would reject A's next start as a copy. Before the cluster exists, peers record no incarnations.
     line: standing.kind === "established" ? line : earlierLine,
-    // If this run ends before the earlier promise does, the next run must still keep it.
+    // If this incarnation exits before the earlier promise expires, the next one must still keep that promise.
     leasePromiseMs: Math.max(ownPromiseMs, earlierPromiseMs),
     standing,
   };
@@ -74,7 +77,7 @@ export async function establish(config: BootstrapConfig, options: BootstrapOptio
   const writeInBackground = (change: Partial<IdentityRecord>) => write(change, options.backgroundRecords?.writeIdentity);
   write({});
   const cluster = await clusterOf(config, { ...identity, standing }, { ...options, write });
-  const isBegun = identity.standing.kind === "established";
+  const isEstablished = identity.standing.kind === "established";
   return {
     ...cluster,
     nodeId,
@@ -83,7 +86,7 @@ export async function establish(config: BootstrapConfig, options: BootstrapOptio
     earlierPromiseMs,
     leasePromiseMs: ownPromiseMs,
     begin: () => {
-      if (!isBegun) write({ line, standing: { kind: "established", ...cluster } });
+      if (!isEstablished) write({ line, standing: { kind: "established", ...cluster } });
     },
     reachedPeer: () => writeInBackground({ line: withLastMet(identity.line) }),
     promiseEnded: () => {
@@ -115,7 +118,6 @@ async function clusterOf(
   return { clusterId: clusterIdOf(config.clusterName, first), genesis: initialMembership(config), first };
 }
 
-/** The members that the settings name. */
 function initialMembership(config: BootstrapConfig): Membership {
   const voters = config.members.map((member) => toNodeId(member.id));
   const addresses = Object.fromEntries(config.members.map(({ id, peerUrl, apiUrl }) => [id, { peerUrl, apiUrl }]));
@@ -123,8 +125,8 @@ function initialMembership(config: BootstrapConfig): Membership {
 }
 
 /**
- * Throws StorageError for a folder of another node or cluster, and SettingContradicted when the settings name other first members than it
- * began with. A folder that is part of a cluster knows them, so the setting may be left out then; one that waits for the others may not.
+ * Throws StorageError if the directory belongs to another node or cluster, and SettingContradicted if the settings name other
+ * initial members than it has recorded. `initialCluster` may be omitted once the cluster has formed, but not while it is forming.
  */
 function checkOwner({ nodeId, standing }: IdentityRecord, config: BootstrapConfig): void {
   const { dataDir, clusterName, members, initialCluster } = config;
@@ -134,19 +136,19 @@ function checkOwner({ nodeId, standing }: IdentityRecord, config: BootstrapConfi
   }
   if (standing.kind === "new" || standing.kind === "refused") return;
   const hasOthers = standing.kind === "established" && standing.genesis.voters.some((voter) => voter !== nodeId);
-  // Without the setting that names them, the check of the settings does not know of the others.
+  // If `initialCluster` is omitted, `loadConfig` cannot know that this node has peers.
   if (hasOthers && lacksSecret(config)) throw new SettingContradicted(noSecret);
   if (members.length === 0) return;
   const first = standing.kind === "locked" ? standing.set : standing.first;
-  // A node that joined is not bound to the first members.
+  // A node that joined later need not list the initial members.
   if (own(first, nodeId) === undefined) return;
-  const began = Object.keys(first).sort();
+  const recorded = Object.keys(first).sort();
   const named = members.map(({ id }) => id);
-  if (began.join() !== named.join() && (initialCluster !== "" || standing.kind === "locked")) {
-    const wayOut = standing.kind === "locked" ? "List the same members" : "List the same members or remove the setting";
+  if (recorded.join() !== named.join() && (initialCluster !== "" || standing.kind === "locked")) {
+    const hint = standing.kind === "locked" ? "List the same members" : "List the same members or remove the setting";
     const message =
-      `initialCluster (KEYHOLD_INITIAL_CLUSTER): ${dataDir} was initialized with the members ${began.join()}, but the setting lists ${named.join()}. ` +
-      `${wayOut}, and check that this is the node's own data directory`;
+      `initialCluster (KEYHOLD_INITIAL_CLUSTER): ${dataDir} was initialized with the members ${recorded.join()}, but the setting lists ${named.join()}. ` +
+      `${hint}, and check that this is the node's own data directory`;
     throw new SettingContradicted({ message, exitCode: 2 });
   }
   if (standing.kind === "established" && standing.clusterId !== clusterIdOf(clusterName, first)) {

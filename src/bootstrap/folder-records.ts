@@ -1,18 +1,14 @@
-/**
- * This file is what the bootstrap reads and writes in a data folder beside its state: whose folder it is (`IDENTITY`), and which starts of
- * other nodes were seen (`PEERS`).
- */
 import type { NodeId } from "../raft/types.ts";
 import { type IdentityRecord, readIdentity, writeIdentity } from "../storage/identity-file.ts";
 import { type PeerStart, readPeerStarts, writePeerStarts } from "../storage/peer-starts-file.ts";
 import type { BackgroundWriter } from "../storage/sealed-file.ts";
 
-/** The records of one folder, which must be owned. Each write is durable when it returns; a crash leaves the old record or the new one. */
+/** The `IDENTITY` and `PEERS` files of a locked data directory. Each write is atomic, and durable when it returns. */
 export interface FolderRecords {
-  /** Undefined in a new folder. Throws StorageError when it is damaged or of another version. */
+  /** Undefined in a new directory. Throws StorageError if the file is corrupt or has an unsupported version. */
   readIdentity(): IdentityRecord | undefined;
   writeIdentity(identity: IdentityRecord): void;
-  /** `damaged` says why nothing is remembered although there was something. Throws StorageError `unreadable`. */
+  /** If the file is corrupt, `starts` is empty and `damaged` says why. Throws StorageError `unreadable`. */
   readPeerStarts(): { readonly starts: ReadonlyMap<NodeId, PeerStart>; readonly damaged: string | undefined };
   writePeerStarts(starts: ReadonlyMap<NodeId, PeerStart>): void;
 }

@@ -22,13 +22,13 @@ import {
 } from "./formation.ts";
 import type { BootstrapConfig, BootstrapOptions, BootstrapPorts } from "./ports.ts";
 
-/** This node must not take part, and starting it again cannot help. */
+/** This node must not take part in the cluster. A restart does not help. */
 export class NotAdmitted extends Error {
   override readonly name = "NotAdmitted";
   readonly code = "notAdmitted";
 }
 
-/** The settings do not fit what the data folder has begun. `exitCode` as of a wrong setting. */
+/** The settings contradict what the data directory has recorded. The exit code is that of an invalid setting. */
 export class SettingContradicted extends Error {
   override readonly name = "SettingContradicted";
   readonly code = "settingContradicted";
@@ -40,18 +40,17 @@ export class SettingContradicted extends Error {
   }
 }
 
-/** Milliseconds between two questions: short, so that nodes that start together begin at once; longer when a node is started by hand. */
-const askMs = 50;
-const askMsLate = 250;
-const lateAfterMs = 10_000;
+/** Poll quickly at first, so that nodes that start together form at once. Slow down while an operator starts a missing node. */
+const pollMs = 50;
+const slowPollMs = 250;
+const slowAfterMs = 10_000;
 const waitingLogMs = 5000;
-/** Milliseconds before the first log line: longer than it takes to start a few processes. */
+/** Longer than it takes to start a few processes, so that a normal start logs no warning. */
 const firstLogMs = 3000;
 
 /**
- * The folders with which the cluster begins, once all of them are bound to it. Waits for them without a time limit; `options.write` has
- * been called with what was decided, and this node's peer port is free again. Rejects with NotAdmitted, or with the reason of the
- * signal.
+ * Resolves with the initial members' instance ids once every member has locked on them, and has closed the peer port by then. It
+ * has no timeout. Rejects with NotAdmitted, or with the signal's reason.
  */
 export async function formCluster(
   config: BootstrapConfig,
@@ -66,30 +65,30 @@ export async function formCluster(
     others.length === 0
       ? undefined
       : await ports.serveFormation(() => genesisResponseOf(formation), { instanceId, onCaller: (caller) => onCaller(caller) });
-  const ended = new AbortController();
-  const end = ended.signal;
+  const finished = new AbortController();
+  const end = finished.signal;
   const failures = new Map<NodeId, GenesisFailure>();
   try {
     return await new Promise<InstanceSet>((resolve, reject) => {
       const step = () => {
         for (;;) {
-          const order = decide(formation);
-          switch (order.kind) {
+          const action = decide(formation);
+          switch (action.kind) {
             case "wait":
               return;
             case "lock":
-              // Durable when it returns; only then is it sent to another node.
-              options.write({ standing: { kind: "locked", set: order.set } });
-              formation = lockedOn(formation, order.set);
+              // Persist before any peer sees it. If A reported S and lost it in a crash, B could open on S while A locks on T.
+              options.write({ standing: { kind: "locked", set: action.set } });
+              formation = lockedOn(formation, action.set);
               break;
             case "open":
-              resolve(order.set);
+              resolve(action.set);
               return;
             case "refuse":
-              reject(new NotAdmitted(order.message));
+              reject(new NotAdmitted(action.message));
               return;
             default:
-              unreachable(order);
+              unreachable(action);
           }
         }
       };
@@ -101,7 +100,7 @@ export async function formCluster(
         }
       };
       const abort = () => {
-        ended.abort();
+        finished.abort();
         reject(signal.reason);
       };
       signal.addEventListener("abort", abort, { once: true });
@@ -109,34 +108,34 @@ export async function formCluster(
       stepOrFail();
       for (const { id, peerUrl } of others) {
         const peer = toNodeId(id);
-        const ask = async () => {
-          const answer = await ports.queryPeer(peerUrl, peer);
+        const query = async () => {
+          const response = await ports.queryPeer(peerUrl, peer);
           if (end.aborted) return;
-          if (answer.ok) failures.delete(peer);
-          else failures.set(peer, answer.error);
-          formation = answer.ok ? withResponse(formation, peer, answer.value) : withoutResponse(formation, peer);
+          if (response.ok) failures.delete(peer);
+          else failures.set(peer, response.error);
+          formation = response.ok ? withResponse(formation, peer, response.value) : withoutResponse(formation, peer);
           stepOrFail();
         };
-        askAgainAndAgain(ask, { ports, end }).catch(reject);
+        poll(query, { ports, end }).catch(reject);
       }
       // If this node was down since it locked, the other initial members may all have been replaced. Their successors call it.
-      const asking = new Set<NodeId>();
+      const querying = new Set<NodeId>();
       onCaller = ({ id, clusterId, peerUrl }) => {
         const { standing } = formation;
-        if (standing.kind !== "locked" || clusterId !== clusterIdOf(config.clusterName, standing.set) || asking.has(id)) return;
-        asking.add(id);
-        ports.queryPeer(peerUrl, id).then((answer) => {
-          asking.delete(id);
-          if (end.aborted || !answer.ok || answer.value.kind !== "established") return;
-          formation = withResponse(formation, id, answer.value);
+        if (standing.kind !== "locked" || clusterId !== clusterIdOf(config.clusterName, standing.set) || querying.has(id)) return;
+        querying.add(id);
+        ports.queryPeer(peerUrl, id).then((response) => {
+          querying.delete(id);
+          if (end.aborted || !response.ok || response.value.kind !== "established") return;
+          formation = withResponse(formation, id, response.value);
           stepOrFail();
         }, reject);
       };
       logWhileWaiting(
         () => {
-          const order = decide(formation);
-          if (order.kind !== "wait") return;
-          const obstacles = order.obstacles.map((obstacle): Obstacle => {
+          const action = decide(formation);
+          if (action.kind !== "wait") return;
+          const obstacles = action.obstacles.map((obstacle): Obstacle => {
             return failures.get(obstacle.id)?.kind === "unauthorized" ? { ...obstacle, why: "otherSecret" } : obstacle;
           });
           const lastErrors = [...failures].map(([id, { detail }]) => `${id}: ${detail}`).join("; ");
@@ -148,7 +147,7 @@ export async function formCluster(
       ).catch(reject);
     });
   } finally {
-    ended.abort();
+    finished.abort();
     await closePort?.();
   }
 }
@@ -158,14 +157,13 @@ function planOf(config: BootstrapConfig, instanceId: string): FormationPlan {
   return { self: toNodeId(config.nodeId), instanceId, clusterName: config.clusterName, members };
 }
 
-/** What a loop needs that goes on until the end. */
 type Loop = { readonly ports: Pick<BootstrapPorts, "monotonicMs" | "pause">; readonly end: AbortSignal };
 
-async function askAgainAndAgain(ask: () => Promise<void>, { ports, end }: Loop): Promise<void> {
-  const beganMs = ports.monotonicMs();
+async function poll(query: () => Promise<void>, { ports, end }: Loop): Promise<void> {
+  const startedMs = ports.monotonicMs();
   while (!end.aborted) {
-    await ask();
-    await ports.pause(ports.monotonicMs() - beganMs < lateAfterMs ? askMs : askMsLate, end);
+    await query();
+    await ports.pause(ports.monotonicMs() - startedMs < slowAfterMs ? pollMs : slowPollMs, end);
   }
 }
 

@@ -1,27 +1,34 @@
 /**
- * This file decides when the first members of a cluster may begin: pure, synchronous, without I/O, so that the simulator and
- * a model checker can play it.
+ * Decides when the initial members of a cluster may start Raft. It is pure, so that the simulator and a model checker can run it.
  *
- *     new      the folder has a random instance and nothing else
- *     locked   the folder has chosen, durably and for ever, the set of all first folders (node id -> instance)
- *     open     the node takes part in Raft: it votes and acknowledges
+ * An instance is one data directory, identified by a random id. A set maps each initial member to an instance. A node has three
+ * phases:
  *
- * new -> locked: when every other first member has answered that it is new, or one has answered that it is locked on a set that holds this
- * folder. locked -> open: when every member of the set is known to be locked on that set (one that is open knows it).
+ *     new     The directory has only its instance id.
+ *     locked  The node has durably chosen one set, and never chooses another.
+ *     open    The node runs Raft: it votes and acknowledges entries.
  *
- *   Why two sets are never both open. Let all folders of S have locked on S, all of T on T, and let x, a folder of S, live; then no
- *   folder of T lives. They share none, because a folder locks once. The folder that T has for the id of x is older than x, else x
- *   were wiped; so it ended before some moment t, and x was made after t. The first to lock on T had heard all folders of T before
- *   that one locked, so before t: all of T were there before t. The first to lock on S had heard x, so after t, and the others of S
- *   locked after it: all of S were there after t. An id has one folder at a time, so each folder of T was replaced by that of S. This
- *   relies on one property of HTTP: only the run that asked receives the answer, after it asked.
+ * A new node locks when every other initial member reports that it is new, or when one reports a locked set that contains this
+ * instance. A locked node opens when every member reports that it is locked on the same set, or when any member of the cluster is
+ * open.
  *
- *   Why a wiped member is not let in. Its folder is in no set that is open: to be in one it would have to lock on it, and every
- *   living member of the open set is locked on another one for ever. A folder that is new and yet in an open set is an older copy
- *   of itself, and is refused, too.
+ * Why a majority is not enough: A and B form a cluster while C is down, and commit a write. B's disk is wiped. B and C, both new,
+ * would form a second cluster beside A, without that write. With unanimity, A and B cannot open until C has locked on their set.
+ * The wiped B then finds C locked on a set with B's old instance, and never opens.
  *
- *   Why it ends when no member is wiped. Then each id has one instance, so there is only one set to lock on. As soon
- *   as all have heard of each other all are locked on it, and as soon as they have heard of each other again all are open.
+ * Why a wiped member never returns: its new instance is in no open set, because all instances of that set locked before it
+ * opened. A new directory whose instance is in an open set must be a backup from before it locked. It has lost its votes, and is
+ * rejected too.
+ *
+ * Why two sets never run together: suppose that all instances of S locked on S, and all of T on T. They share no instance,
+ * because an instance locks once. Let x in S still exist. T's instance for the same node is then older, and was wiped at some
+ * time t before x was created. The first node to lock on T had responses from all of T, so all of T existed before t. The first
+ * to lock on S had a response from x, and the rest of S locked later, so all of S existed after t. A node has one instance at a
+ * time, so every instance of T has been replaced. This assumes that a response reaches only the process that sent the request,
+ * which HTTP guarantees.
+ *
+ * Why it terminates if no directory is wiped: each node has one instance, so there is only one possible set. All nodes lock on it
+ * after one round of responses, and open after a second.
  */
 import { createHash } from "node:crypto";
 import { unreachable } from "../base/assert.ts";
@@ -29,7 +36,6 @@ import { own } from "../base/own.ts";
 import type { NodeId } from "../raft/types.ts";
 import type { FirstMember, GenesisAnswer, InstanceSet } from "../transport/genesis.ts";
 
-/** The settings of a first member, and the instance of its folder. */
 export type FormationPlan = {
   readonly self: NodeId;
   readonly instanceId: string;
@@ -38,14 +44,14 @@ export type FormationPlan = {
   readonly members: readonly FirstMember[];
 };
 
-/** How far the folder has come, as it is recorded durably. */
+/** The durable phase of a node that has not opened yet. */
 export type FormationPhase = { readonly kind: "new" } | { readonly kind: "locked"; readonly set: InstanceSet };
 
-/** The whole state of one node's formation; every function here returns a new one. */
+/** One node's formation state. It is immutable. */
 export type Formation = {
   readonly plan: FormationPlan;
   readonly standing: FormationPhase;
-  /** The last answer of each other member to a question of this run. */
+  /** Each other member's latest response to this process. */
   readonly responses: ReadonlyMap<NodeId, GenesisAnswer>;
 };
 
@@ -53,55 +59,52 @@ export type Formation = {
 export type Obstacle = {
   readonly id: NodeId;
   /**
-   * `silent`: it does not answer. `notYet`: it answers, but still waits for other members itself. `otherFolder`: it came with another
-   * folder than the one in the set of this node. `otherSet`: it is locked on a set without this folder. `otherSecret`: it refuses calls
-   * of this node; only `form.ts`, which asked it, finds that out.
+   * - `silent`: it does not respond.
+   * - `notYet`: it is still waiting for other members.
+   * - `otherFolder`: its instance differs from the one in this node's set.
+   * - `otherSet`: it is locked on a different set.
+   * - `otherSecret`: it rejects this node's peer secret. Only `form-cluster.ts` can detect that.
    */
   readonly why: "silent" | "notYet" | "otherFolder" | "otherSet" | "otherSecret";
 };
 
-/** What the node must do now. */
 export type FormationAction =
   | { readonly kind: "wait"; readonly obstacles: readonly Obstacle[] }
-  /** Write `set` durably, then continue with `lockedOn`; only then may this node answer that it is locked. */
+  /** Persist `set`, then call `lockedOn`. The node must not report that it is locked before then. */
   | { readonly kind: "lock"; readonly set: InstanceSet }
   | { readonly kind: "open"; readonly set: InstanceSet }
-  /** This folder must never take part. `message` says why, and what to do. */
+  /** This data directory must never take part. `message` gives the cause and the fix. */
   | { readonly kind: "refuse"; readonly message: string };
 
-/** The formation at the start of a run, without any answers. */
 export function beginFormation(plan: FormationPlan, standing: FormationPhase): Formation {
   return { plan, standing, responses: new Map() };
 }
 
-/** The answer of this node to other members. */
 export function genesisResponseOf({ plan, standing }: Formation): GenesisAnswer {
   const { clusterName, members, instanceId } = plan;
   if (standing.kind === "new") return { kind: "new", instanceId, clusterName, members };
   return { kind: "locked", instanceId, clusterName, members, set: standing.set };
 }
 
-/** Notes the answer of another first member to a question of this run. */
-export function withResponse(formation: Formation, id: NodeId, answer: GenesisAnswer): Formation {
-  return { ...formation, responses: new Map(formation.responses).set(id, answer) };
+export function withResponse(formation: Formation, id: NodeId, response: GenesisAnswer): Formation {
+  return { ...formation, responses: new Map(formation.responses).set(id, response) };
 }
 
-/** Another first member did not answer: drops its last answer, which may be outdated. */
+/** Drops the last response of a member that has stopped responding, because it may be stale. */
 export function withoutResponse(formation: Formation, id: NodeId): Formation {
   const responses = new Map(formation.responses);
   responses.delete(id);
   return { ...formation, responses };
 }
 
-/** The set is durable. */
+/** Call once `set` is durable. */
 export function lockedOn(formation: Formation, set: InstanceSet): Formation {
   return { ...formation, standing: { kind: "locked", set } };
 }
 
-/** Decides what to do with the answers so far. */
 export function decide(formation: Formation): FormationAction {
-  const refusal = refusalIn(formation);
-  if (refusal !== undefined) return { kind: "refuse", message: refusal };
+  const rejection = rejectionIn(formation);
+  if (rejection !== undefined) return { kind: "refuse", message: rejection };
   const { standing } = formation;
   switch (standing.kind) {
     case "new":
@@ -114,20 +117,20 @@ export function decide(formation: Formation): FormationAction {
 }
 
 /**
- * The id of a cluster: a hash of its name and of the random instances of its first folders. So it is the same on all of
- * them without a choice, and a cluster that is made again from other folders has another one.
+ * Hashes the cluster name and the initial instances. All members compute the same id without agreeing on one, and a cluster that
+ * is recreated from new data directories gets a different id.
  */
 export function clusterIdOf(clusterName: string, set: InstanceSet): string {
-  const folders = Object.keys(set)
+  const instances = Object.keys(set)
     .sort()
     .map((id) => `${id}=${own(set, id)}`);
   return createHash("sha256")
-    .update(JSON.stringify([clusterName, folders]))
+    .update(JSON.stringify([clusterName, instances]))
     .digest("hex")
     .slice(0, 32);
 }
 
-/** The id of a cluster's store: every member knows it before it has any of the store's state, also of a store that was restored. */
+/** Derived from the cluster id, so that a member knows it before it has any state, even after a restore. */
 export function storeIdOf(clusterId: string): string {
   return createHash("sha256").update(`store of ${clusterId}`).digest("hex").slice(0, 16);
 }
@@ -136,45 +139,47 @@ function decideNew({ plan, responses }: Formation): FormationAction {
   const obstacles: Obstacle[] = [];
   const set: Record<string, string> = { [plan.self]: plan.instanceId };
   for (const { id } of othersOf(plan)) {
-    const answer = responses.get(id);
-    if (answer?.kind === "locked" && own(answer.set, plan.self) === plan.instanceId) return { kind: "lock", set: answer.set };
-    if (answer?.kind === "new") set[id] = answer.instanceId;
-    else obstacles.push({ id, why: answer?.kind === "locked" ? "otherSet" : "silent" });
+    const response = responses.get(id);
+    if (response?.kind === "locked" && own(response.set, plan.self) === plan.instanceId)
+      return { kind: "lock", set: response.set };
+    if (response?.kind === "new") set[id] = response.instanceId;
+    else obstacles.push({ id, why: response?.kind === "locked" ? "otherSet" : "silent" });
   }
   return obstacles.length === 0 ? { kind: "lock", set } : { kind: "wait", obstacles };
 }
 
 function decideLocked({ plan, responses }: Formation, set: InstanceSet): FormationAction {
-  // A member of the running cluster, whether an initial one or not, proves that all were locked.
+  // Any open member, initial or not, proves that all initial members have locked.
   if ([...responses.values()].some(({ kind }) => kind === "established")) return { kind: "open", set };
   const obstacles: Obstacle[] = [];
   for (const { id } of othersOf(plan)) {
-    const answer = responses.get(id);
-    if (answer === undefined || answer.kind === "established") obstacles.push({ id, why: "silent" });
-    else if (answer.instanceId !== own(set, id)) obstacles.push({ id, why: "otherFolder" });
-    else if (answer.kind === "new") obstacles.push({ id, why: "notYet" });
-    else if (!sameSet(answer.set, set)) obstacles.push({ id, why: "otherSet" });
+    const response = responses.get(id);
+    if (response === undefined || response.kind === "established") obstacles.push({ id, why: "silent" });
+    else if (response.instanceId !== own(set, id)) obstacles.push({ id, why: "otherFolder" });
+    else if (response.kind === "new") obstacles.push({ id, why: "notYet" });
+    else if (!sameSet(response.set, set)) obstacles.push({ id, why: "otherSet" });
   }
   return obstacles.length === 0 ? { kind: "open", set } : { kind: "wait", obstacles };
 }
 
-/** Why this folder must not take part; undefined when no answer speaks against it. */
-function refusalIn({ plan, standing, responses }: Formation): string | undefined {
-  const answers = [...responses].map(([id, answer]) => ({ id, answer })).sort((a, b) => (a.id < b.id ? -1 : 1));
-  for (const { id, answer } of answers) {
-    if (answer.kind === "established") {
-      const refusal = refusedBy({ plan, standing }, { id, answer });
-      if (refusal !== undefined) return refusal;
-    } else if (planText(answer) !== planText(plan)) {
+/** Why this data directory must not take part, or undefined if no response excludes it. */
+function rejectionIn({ plan, standing, responses }: Formation): string | undefined {
+  const sorted = [...responses].map(([id, response]) => ({ id, response })).sort((a, b) => (a.id < b.id ? -1 : 1));
+  for (const { id, response } of sorted) {
+    if (response.kind === "established") {
+      const rejection = rejectionBy({ plan, standing }, { id, response });
+      if (rejection !== undefined) return rejection;
+    } else if (planText(response) !== planText(plan)) {
       return (
-        `this node and ${id} are configured to form different clusters. This node: ${planText(plan)}. ${id}: ${planText(answer)}. ` +
+        `this node and ${id} are configured to form different clusters. This node: ${planText(plan)}. ${id}: ${planText(response)}. ` +
         "Give all initial members the same --cluster-name and the same --initial-cluster"
       );
     }
   }
-  const foreign = answers.filter(({ answer }) => answer.kind === "locked" && own(answer.set, plan.self) !== plan.instanceId);
-  // Until all have answered, one of them may know that the cluster has begun, and then the advice is another one.
-  if (standing.kind !== "new" || foreign.length === 0 || answers.length < plan.members.length - 1) return undefined;
+  const foreign = sorted.filter(({ response }) => response.kind === "locked" && own(response.set, plan.self) !== plan.instanceId);
+  // Wait for every response. Suppose that C is wiped, B is still locked, and A is open but slow to respond. Advice based on B
+  // alone would tell the operator to start over, although the cluster has formed.
+  if (standing.kind !== "new" || foreign.length === 0 || sorted.length < plan.members.length - 1) return undefined;
   const ids = foreign.map(({ id }) => id).join(", ");
   return (
     `${ids} agreed to form the cluster with an earlier data directory of ${plan.self}. No member has served requests yet. ` +
@@ -182,24 +187,24 @@ function refusalIn({ plan, standing, responses }: Formation): string | undefined
   );
 }
 
-/** Why a cluster that has begun does not accept this folder; undefined when it does. */
-function refusedBy(
+/** Why a running cluster does not accept this directory as an initial member, or undefined if it does. */
+function rejectionBy(
   { plan, standing }: Pick<Formation, "plan" | "standing">,
-  { id, answer }: { readonly id: NodeId; readonly answer: Extract<GenesisAnswer, { readonly kind: "established" }> },
+  { id, response }: { readonly id: NodeId; readonly response: Extract<GenesisAnswer, { readonly kind: "established" }> },
 ): string | undefined {
   const { self, instanceId } = plan;
-  const reason = admissionError(answer, self, instanceId);
+  const reason = admissionError(response, self, instanceId);
   if (reason !== undefined) return `${id} rejected this node: ${reason}`;
-  const first = own(answer.first, self);
+  const first = own(response.first, self);
   if (first === undefined) {
     return `${id} reports that the cluster was formed without ${self}: add it with keyhold member add, and start it with --join`;
   }
-  if (standing.kind === "locked" && sameSet(standing.set, answer.first)) {
-    const { addresses } = answer.membership;
+  if (standing.kind === "locked" && sameSet(standing.set, response.first)) {
+    const { addresses } = response.membership;
     const same = plan.members.every(
       ({ id: one, peerUrl, apiUrl }) => own(addresses, one)?.peerUrl === peerUrl && own(addresses, one)?.apiUrl === apiUrl,
     );
-    if (same && answer.clusterId === clusterIdOf(plan.clusterName, answer.first)) return undefined;
+    if (same && response.clusterId === clusterIdOf(plan.clusterName, response.first)) return undefined;
     return `${id} reports that the cluster's name or addresses differ from this node's settings: ${planText(plan)}`;
   }
   return (
@@ -208,7 +213,9 @@ function refusedBy(
   );
 }
 
-/** Why a cluster that has begun cannot accept `self` on this folder, whether it began with it or not; undefined when it can. */
+/**
+ * Why a running cluster rejects `self` with this instance, whether it is an initial member or joins; undefined if it does not.
+ */
 export function admissionError(
   { removed, first, instances }: Extract<GenesisAnswer, { readonly kind: "established" }>,
   self: NodeId,
@@ -221,7 +228,7 @@ export function admissionError(
   return known === undefined || known === instanceId ? undefined : lostDataAdvice(self);
 }
 
-/** Advice for the operator of a node whose id is known with another folder. */
+/** The error for a node whose id is registered with another data directory. */
 export function lostDataAdvice(self: string): string {
   return (
     `${self} is registered with a different data directory. This one lacks the votes and writes that ${self} acknowledged. ` +
@@ -229,22 +236,22 @@ export function lostDataAdvice(self: string): string {
   );
 }
 
-/** For the log, while a node waits: for which members, and what to do. No timeout ever decides this. */
+/** Names the members that this node is waiting for, and what to do. No timeout ends the wait; only an operator can. */
 export function waitingMessage({ plan, standing }: Pick<Formation, "plan" | "standing">, obstacles: readonly Obstacle[]): string {
-  const those = (why: Obstacle["why"]) =>
+  const idsWith = (why: Obstacle["why"]) =>
     obstacles
       .filter((obstacle) => obstacle.why === why)
       .map(({ id }) => id)
       .join(", ");
   const texts: string[] = [];
-  const [silent, replaced, elsewhere] = [those("silent"), those("otherFolder"), those("otherSet")];
-  const strange = those("otherSecret");
+  const [silent, replaced, elsewhere] = [idsWith("silent"), idsWith("otherFolder"), idsWith("otherSet")];
+  const unauthorized = idsWith("otherSecret");
   const startOver =
     `${plan.self} has never served requests. If no other member has either, stop all members, delete their data directories, ` +
     "and start them again";
-  if (strange !== "") {
+  if (unauthorized !== "") {
     texts.push(
-      `waiting for ${strange}: peer authentication failed, because ${strange} and ${plan.self} have different peer secrets. Give every node ` +
+      `waiting for ${unauthorized}: peer authentication failed, because ${unauthorized} and ${plan.self} have different peer secrets. Give every node ` +
         "the same KEYHOLD_PEER_SECRET (or KEYHOLD_PEER_SECRET_FILE), and restart the nodes that you changed",
     );
   }
@@ -265,7 +272,6 @@ export function waitingMessage({ plan, standing }: Pick<Formation, "plan" | "sta
   return texts.length === 0 ? "waiting for the other initial members to reach each other" : texts.join("; ");
 }
 
-/** Whether two sets name the same folder for each of the same ids. */
 export function sameSet(a: InstanceSet, b: InstanceSet): boolean {
   const ids = Object.keys(a);
   return ids.length === Object.keys(b).length && ids.every((id) => a[id] === own(b, id));

@@ -1,23 +1,20 @@
-/**
- * This file lets a node that is not a first member ask a member which cluster it joins.
- */
 import type { Genesis } from "../transport/genesis.ts";
 import { NotAdmitted } from "./form-cluster.ts";
 import type { BootstrapConfig, BootstrapOptions } from "./ports.ts";
 
 const retryMs = 250;
-/** Milliseconds: time to start a first member by hand; after it the process ends, and its supervisor may start it again. */
+/** Long enough to start a member by hand. After it the process exits, and its supervisor may restart it. */
 const joinMsMax = 60_000;
 
-/** No member answered for a minute; starting again helps once one does. */
+/** Unlike NotAdmitted, this is temporary: a restart helps once a member is reachable. */
 class NoMemberAnswered extends Error {
   override readonly name = "NoMemberAnswered";
   readonly code = "noMemberAnswered";
 }
 
 /**
- * A member's answer about its cluster. Rejects with NotAdmitted if all refuse, when none answers in a minute, or with the signal's
- * reason.
+ * Polls the `join` URLs until a member describes its cluster. Rejects with NotAdmitted if all of them reject this node, with
+ * NoMemberAnswered after a minute, and with the signal's reason on abort.
  */
 export async function findCluster(
   { joinUrls }: Pick<BootstrapConfig, "joinUrls">,
@@ -26,15 +23,16 @@ export async function findCluster(
   const deadlineMs = ports.monotonicMs() + joinMsMax;
   let last = "";
   while (ports.monotonicMs() < deadlineMs) {
-    let refusals = 0;
+    let rejections = 0;
     for (const url of joinUrls) {
       signal.throwIfAborted();
-      const answer = await ports.queryPeer(url, null);
-      if (answer.ok && answer.value.kind === "established") return answer.value;
-      const detail = answer.ok ? `${url}: its cluster has not formed yet` : answer.error.detail;
-      if (!answer.ok && answer.error.kind !== "unreachable") refusals += 1;
-      // An address may belong to another program by now; only when all refuse is it final.
-      if (refusals === joinUrls.length) throw new NotAdmitted(`cannot join, because every member rejected this node: ${detail}`);
+      const response = await ports.queryPeer(url, null);
+      if (response.ok && response.value.kind === "established") return response.value;
+      const detail = response.ok ? `${url}: its cluster has not formed yet` : response.error.detail;
+      if (!response.ok && response.error.kind !== "unreachable") rejections += 1;
+      // A stale URL may lead to another program, so a rejection is final only if every URL gives one.
+      if (rejections === joinUrls.length)
+        throw new NotAdmitted(`cannot join, because every member rejected this node: ${detail}`);
       if (last !== detail) {
         log.warn({ detail }, "waiting for a member to respond");
         onWaiting?.("waiting for a member to respond. Check KEYHOLD_JOIN, and this node's log for the last error");

@@ -1,6 +1,3 @@
-/**
- * This file gives a start the real world: files, clock and network.
- */
 import { randomBytes, randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Config } from "../config/config.ts";
@@ -13,7 +10,7 @@ import { accessOf } from "../transport/proof.ts";
 import { recordsIn } from "./folder-records.ts";
 import type { BootstrapPorts } from "./ports.ts";
 
-/** The world of a node with these settings. Its folder must be owned before the records are used. */
+/** Lock the data directory before using `records`. */
 export function realPorts(config: Config, credentials: PeerCredentials | undefined): BootstrapPorts {
   const { nodeId, tickMs, electionTicks } = config;
   const caller = {
@@ -30,23 +27,23 @@ export function realPorts(config: Config, credentials: PeerCredentials | undefin
     monotonicMs: () => performance.now(),
     pause: (delayMs, end) => delay(delayMs, undefined, { signal: end }).catch(() => undefined),
     queryPeer: (peerUrl, expected) => askGenesis(peerUrl, { ...caller, expected }),
-    serveFormation: async (genesisAnswer, options) => {
-      const server = await answerOthers(config, { ...options, genesisAnswer, credentials });
+    serveFormation: async (respond, options) => {
+      const server = await openFormationPort(config, { ...options, respond, credentials });
       return () => server.close();
     },
   };
 }
 
-/** The peer port while the cluster forms: only questions about it are answered. */
-function answerOthers(
+/** Opens the peer port for formation queries only. */
+function openFormationPort(
   config: Config,
   {
-    genesisAnswer,
+    respond,
     instanceId,
     onCaller,
     credentials,
   }: {
-    readonly genesisAnswer: () => GenesisAnswer;
+    readonly respond: () => GenesisAnswer;
     readonly instanceId: string;
     readonly onCaller: (caller: ForeignCaller) => void;
     readonly credentials: PeerCredentials | undefined;
@@ -54,7 +51,7 @@ function answerOthers(
 ): Promise<PeerServer> {
   return PeerServer.open({
     identity: {
-      // No cluster has this id, so every stream is refused for now.
+      // No cluster has this id, so every Raft stream is rejected with a retryable error.
       clusterId: "forming",
       nodeId: toNodeId(config.nodeId),
       access: accessOf(config),
@@ -68,7 +65,7 @@ function answerOthers(
     onSnapshotChunk: () => Promise.resolve({ kind: "refused", reason: "starting" }),
     isRemoved: () => false,
     admit: () => ({ kind: "refused", forGood: false, code: "starting", detail: "this node has no cluster yet" }),
-    onGenesis: genesisAnswer,
+    onGenesis: respond,
     onForeignCaller: onCaller,
     onOpened: () => undefined,
     onClosed: () => undefined,

@@ -1,6 +1,6 @@
 /**
- * This file compares where a node listens with the addresses that its cluster has for it: a member keeps the addresses that it began
- * with, so a node that is started at others is not reached, and receives nothing that would show why.
+ * Compares where a node listens with the addresses that its cluster has for it. A member's addresses never change, so a node that
+ * restarts on other ones is unreachable, and receives nothing that would show why.
  */
 import { isIP } from "node:net";
 import { own } from "../base/own.ts";
@@ -10,8 +10,8 @@ import { type Config, isLoopback, plaintextWarning } from "./config.ts";
 type Settings = Pick<Config, "nodeId" | "initialCluster" | "members" | "peerHost" | "peerPort" | "apiHost" | "apiPort">;
 
 /**
- * Advice for the operator: what differs, and what to do. Undefined when the addresses may fit. `known` is the node's
- * address in the membership. A wildcard or a host name may lead here from anywhere, so only what is certain or likely is reported.
+ * Describes how the settings differ from `known`, the node's address in the membership. A wildcard or a host name may be
+ * reachable from anywhere, so only certain or likely mismatches are reported.
  */
 export function addressMismatch(settings: Settings, known: MemberAddress): string | undefined {
   const { nodeId, initialCluster, members } = settings;
@@ -20,15 +20,15 @@ export function addressMismatch(settings: Settings, known: MemberAddress): strin
   if (differs === undefined) return undefined;
   const { what, text } = differs;
   return (
-    `the cluster knows ${nodeId} at the ${what} address ${text}: ${missing[what]}. A member's addresses cannot change. ` +
+    `the cluster knows ${nodeId} at the ${what} address ${text}: ${consequences[what]}. A member's addresses cannot change. ` +
     "Start this node with the old addresses, or replace it with a new member (keyhold member replace)"
   );
 }
 
-type Difference = { readonly what: keyof typeof missing; readonly text: string };
+type Difference = { readonly what: keyof typeof consequences; readonly text: string };
 
-/** What does not work while others call the wrong address. */
-const missing = {
+/** The consequence of each wrong address. */
+const consequences = {
   peer: "other nodes cannot reach it, and it may never find a leader",
   API: "other nodes cannot forward membership changes to it while it is the leader",
 } as const;
@@ -53,21 +53,21 @@ function listensElsewhere({ peerHost, peerPort, apiHost, apiPort }: Settings, kn
   return undefined;
 }
 
-/** Whether a call to `url` certainly or probably does not reach a listener on `host` and `port`. */
+/** Whether a connection to `url` certainly or probably misses a listener on `host` and `port`. */
 export function isUnreachable({ host, port }: { readonly host: string; readonly port: number }, url: string): boolean {
   if (!URL.canParse(url)) return false;
-  const called = new URL(url);
-  const calledHost = hostOf(url);
-  if (isLoopback(host) !== isLoopback(calledHost)) return isLoopback(host);
+  const target = new URL(url);
+  const targetHost = hostOf(url);
+  if (isLoopback(host) !== isLoopback(targetHost)) return isLoopback(host);
   // With port 0 the system chose the port.
-  const isSameHost = isLoopback(host) || host === calledHost;
-  if (isSameHost) return port !== 0 && port !== Number(called.port || (called.protocol === "https:" ? 443 : 80));
-  return isIP(host) !== 0 && isIP(calledHost) !== 0 && !wildcards.includes(host);
+  const isSameHost = isLoopback(host) || host === targetHost;
+  if (isSameHost) return port !== 0 && port !== Number(target.port || (target.protocol === "https:" ? 443 : 80));
+  return isIP(host) !== 0 && isIP(targetHost) !== 0 && !wildcards.includes(host);
 }
 
 const wildcards: readonly string[] = ["0.0.0.0", "::"];
 
-/** The host of a URL, an IPv6 address without its brackets. */
+/** Strips the brackets from an IPv6 address. */
 function hostOf(url: string): string {
   return URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, "") : "";
 }
@@ -77,8 +77,7 @@ function originOf(url: string): string {
 }
 
 /**
- * Advice on settings with which other nodes may not reach this one, before it is started; undefined when there is none. Not an error: a
- * proxy beside the node may forward calls.
+ * Warns before the start that other nodes may be unable to reach this one. It is not an error, because a proxy may forward them.
  */
 export function reachabilityWarning(settings: Settings & Pick<Config, "joinUrls">): string | undefined {
   const { nodeId, members, joinUrls, peerHost, peerPort, apiHost, apiPort } = settings;
@@ -103,10 +102,10 @@ export function reachabilityWarning(settings: Settings & Pick<Config, "joinUrls"
   return undefined;
 }
 
-/** As `addressAdvice`, with the node's address in a membership; undefined when it is the only member. */
+/** `addressMismatch` for the node's address in a membership. */
 export function membershipWarning(settings: Settings, { addresses }: Pick<Membership, "addresses">): string | undefined {
   const known = own(addresses, settings.nodeId);
-  // Nobody calls the only member.
+  // No peer connects to the only member.
   return known !== undefined && Object.keys(addresses).length > 1 ? addressMismatch(settings, known) : undefined;
 }
 

@@ -1,19 +1,17 @@
-/**
- * This file reads and writes rights as people type them: `read,write:config:billing/*`.
- */
+/** Parses and prints permissions in the syntax of the CLI and the web UI: `read,write:config:billing/*`. */
 import type { Deed, Grant } from "../../openapi/client/index.ts";
 import { err, ok, type Result } from "../base/result.ts";
 
 const verbs: readonly Grant["verbs"][number][] = ["read", "write", "delete", "acquire", "break", "manage"];
 const kinds: readonly Grant["kind"][] = ["config", "lock", "lease", "cluster", "identity", "audit"];
 
-/** One name, or all that begin alike: `billing/*`; nothing for everything. */
+/** An exact name, a prefix such as `billing/*`, or the empty string for all names. */
 export function scopeOf(text: string): { readonly exact?: string; readonly prefix?: string } {
   if (text === "") return {};
   return text.endsWith("*") ? { prefix: text.slice(0, -1) } : { exact: text };
 }
 
-/** A grant of `VERBS:KIND` or `VERBS:KIND:NAME`. The error is a sentence. */
+/** Parses `ACTIONS:KIND` or `ACTIONS:KIND:NAME`. */
 export function parseGrant(text: string): Result<Grant, string> {
   const [, listed = "", named = "", , name = ""] = /^([a-z,]+):([a-z]+)(:(.+))?$/.exec(text) ?? [];
   const kind = kinds.find((one) => one === named);
@@ -26,13 +24,13 @@ export function parseGrant(text: string): Result<Grant, string> {
   return ok({ kind, verbs: granted, ...scopeOf(name) });
 }
 
-/** As `parseGrant` takes it. */
+/** The inverse of `parseGrant`. */
 export function grantText({ kind, verbs: granted, exact, prefix = "" }: Grant): string {
   const name = exact ?? (prefix === "" ? "" : `${prefix}*`);
   return `${granted.join()}:${kind}${name === "" ? "" : `:${name}`}`;
 }
 
-/** What `keyhold can VERB KIND NAME` asks for. The error is a sentence. */
+/** Parses the arguments of `keyhold can ACTION KIND NAME`. */
 export function parseDeed(verb: string, kind: string, name = ""): Result<Deed, string> {
   const grant = parseGrant(`${verb}:${kind}${name === "" ? "" : `:${name}`}`);
   if (!grant.ok) return grant;

@@ -1,21 +1,21 @@
-/**
- * This file compares three versions of a value: the one that both sides began with, theirs and yours. So a conflict shows what each side
- * changed, and not two long texts. The page of a node bundles this file for browsers.
- */
+/** Three-way diff and merge of JSON values, for the CLI and the web UI. It must also run in a browser. */
 import { ExactNumber } from "../base/exact-json.ts";
 
-/** A place in the value that somebody changed; a version is undefined where it has nothing there. */
+/** A field that either side changed. A version is undefined if it lacks the field. */
 export type FieldChange = {
   /** `.size`, `.hosts["a b"]`; empty for the whole value. */
   readonly path: string;
   readonly base: unknown;
   readonly theirs: unknown;
   readonly yours: unknown;
-  /** Both sides changed it, and not to the same. */
+  /** Both sides changed it, to different values. */
   readonly isConflict: boolean;
 };
 
-/** All places where `theirs` or `yours` differs from `base`, as deep as all three are objects. Lists are compared as a whole. */
+/**
+ * The fields in which `theirs` or `yours` differs from `base`. It descends while all three are objects; arrays are compared
+ * whole.
+ */
 export function threeWay(
   versions: { readonly base: unknown; readonly theirs: unknown; readonly yours: unknown },
   path = "",
@@ -32,7 +32,7 @@ export function threeWay(
   return [{ path, base, theirs, yours, isConflict }];
 }
 
-/** Whether two values of JSON, or two pieces of bytes, are the same; the order of names in an object does not matter. */
+/** Deep equality of JSON values or bytes, ignoring the order of properties. */
 function isEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (a instanceof ExactNumber && b instanceof ExactNumber) return a.text === b.text;
@@ -43,7 +43,7 @@ function isEqual(a: unknown, b: unknown): boolean {
   return names.length === Object.keys(b).length && names.every((name) => Object.hasOwn(b, name) && isEqual(a[name], b[name]));
 }
 
-/** `theirs` with what `yours` changed since `base`; where both changed something, yours. */
+/** Applies the changes from `base` to `yours` onto `theirs`. In a conflict, `yours` wins. */
 export function merged(versions: { readonly base: unknown; readonly theirs: unknown; readonly yours: unknown }): unknown {
   const { base, theirs, yours } = versions;
   if (isEqual(base, yours)) return theirs;

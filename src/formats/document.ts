@@ -17,7 +17,6 @@ export type Document = {
   readonly ignoredFields?: readonly string[];
 };
 
-/** How to turn a file into keys. */
 export type DocumentOptions = {
   /** The file's name or path, which implies the format unless `format` is given. */
   readonly name: string;

@@ -10,10 +10,8 @@ import { parseYaml } from "./yaml.ts";
 
 /** The file syntaxes that Keyhold reads. */
 export const syntaxes = ["yaml", "json", "env", "toml", "ini", "properties"] as const;
-/** One of `syntaxes`. */
 export type Syntax = (typeof syntaxes)[number];
 
-/** How to read a file. */
 export type ParseOptions = {
   /** The file's name or path, which implies the syntax unless `syntax` is given. */
   readonly name: string;

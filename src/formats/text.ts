@@ -6,7 +6,7 @@ export type Decoded = { readonly text: string; readonly encoding: "UTF-8" | "UTF
 /** Windows-1252 for the bytes 0x80 to 0x9F. The TextDecoder of some Node.js versions decodes them as Latin-1. */
 const windows1252 = "€\0‚ƒ„…†‡ˆ‰Š‹Œ\0Ž\0\0‘’“”•–—˜™š›œ\0žŸ";
 
-/** Windows-1252 cannot be told from other 8-bit encodings with certainty, so users are told about the guess. */
+/** Windows-1252 cannot be reliably distinguished from other 8-bit encodings, so users get a warning about the guess. */
 export const guessedEncodingWarning = "is not UTF-8, so it was read as Windows-1252. Check the accented letters";
 
 /** Returns `bytes` as text, including any byte order mark, or undefined if they are not UTF-8. */

@@ -2,23 +2,22 @@
 import { textMax } from "./check.ts";
 
 /** Compiled schemas are dropped when the heap holds more than this, so that the rest of the memory is free for the next check. */
-const keptBytesMax = 64 * 1024 * 1024;
+const cacheBytesMax = 64 * 1024 * 1024;
 
-/** Milliseconds of a processor for one check, however many values it has: a value of a MiB takes some 20. */
+/** The CPU time limit of one check, however many values it has. A value of 1 MiB takes about 20 ms. */
 export const checkMsMax = 1_000;
-/** Milliseconds between two looks at how much a check has taken. */
-const lookMs = 100;
+const pollMs = 100;
 
 /**
- * A thread of the checker, which ends it when a check takes too much, also if the node is gone by then. `steps` is odd while one is under
- * way. It goes by the processor: on a busy machine a second may pass in which the check did not run at all.
+ * A thread that kills the checker when a check exceeds its limit, even if the node has exited. `steps` is odd during a check. It
+ * measures CPU time, because on a busy machine a check may not be scheduled for a whole second.
  */
 const watchdogProgram = `
 const steps = require("node:worker_threads").workerData;
 for (;;) {
   const step = Atomics.load(steps, 0);
   const began = process.cpuUsage();
-  while (Atomics.wait(steps, 0, step, step % 2 === 0 ? Infinity : ${lookMs}) === "timed-out") {
+  while (Atomics.wait(steps, 0, step, step % 2 === 0 ? Infinity : ${pollMs}) === "timed-out") {
     const { user, system } = process.cpuUsage(began);
     if (user + system > ${checkMsMax} * 1000) process.kill(process.pid, "SIGALRM");
   }
@@ -35,16 +34,16 @@ const { closeSync, existsSync, fstatSync, readdirSync, writeFileSync } = require
 const { fileURLToPath } = require("node:url");
 const { getHeapStatistics } = require("node:v8");
 const { Worker } = require("node:worker_threads");
-// LMDB lets programs inherit its file. Held here, that of a replaced state would keep its room on the disk.
+// LMDB does not set close-on-exec. An inherited descriptor would keep a replaced state file from freeing its disk space.
 for (const fd of existsSync("/dev/fd") ? readdirSync("/dev/fd") : []) {
   try {
     if (fstatSync(Number(fd)).isFile()) closeSync(Number(fd));
   } catch {
-    // The descriptor by which the list was read is in it, and closed by now.
+    // The list includes the descriptor that read it, which is closed by now.
   }
 }
 try {
-  // Who sends a schema can make this process abort, and its memory has the values of others.
+  // A client's schema can make this process abort, and a core dump would contain other clients' values.
   writeFileSync("/proc/self/coredump_filter", "0");
 } catch {
   // Only Linux has it.
@@ -53,12 +52,12 @@ const steps = new Int32Array(new SharedArrayBuffer(4));
 const watchdog = new Worker(${JSON.stringify(watchdogProgram)}, { eval: true, execArgv: [], workerData: steps });
 process.title = "keyhold schemas";
 let compileSchema;
-const kept = new Map();
+const cache = new Map();
 
-function answerTo({ schema, values }) {
+function handle({ schema, values }) {
   try {
-    const validate = kept.get(schema) ?? compileSchema(schema);
-    kept.set(schema, validate);
+    const validate = cache.get(schema) ?? compileSchema(schema);
+    cache.set(schema, validate);
     return { ok: true, value: values.map(validate) };
   } catch (error) {
     const why = error instanceof RangeError ? "the schema or the value is nested too deeply" : String(error.message);
@@ -66,11 +65,11 @@ function answerTo({ schema, values }) {
   }
 }
 
-function makeRoom() {
-  const isFull = () => getHeapStatistics().used_heap_size > ${keptBytesMax};
+function freeMemory() {
+  const isFull = () => getHeapStatistics().used_heap_size > ${cacheBytesMax};
   if (isFull()) gc();
   if (isFull()) {
-    kept.clear();
+    cache.clear();
     gc();
   }
 }
@@ -80,12 +79,12 @@ function step() {
   Atomics.notify(steps, 0);
 }
 
-process.on("message", (asked) => {
-  makeRoom();
+process.on("message", (request) => {
+  freeMemory();
   step();
-  const answer = answerTo(asked);
+  const response = handle(request);
   step();
-  process.send(answer);
+  process.send(response);
 });
 watchdog.once("online", async () => {
   const [, url, hook] = process.argv;

@@ -1,6 +1,6 @@
 /**
- * This file checks values against schemas in a process of their own, the checker, which ends when that takes too much time or memory. A
- * thread would not do: one that asks for much memory at once takes its whole process with it.
+ * Validates values in a child process, the checker, which is killed if it exceeds its CPU or memory limit. A worker thread would
+ * not do, because one large allocation in a thread can abort the whole process.
  */
 
 import { type ChildProcess, spawn } from "node:child_process";
@@ -10,23 +10,25 @@ import { err, type Result } from "../base/result.ts";
 import type { Violation } from "./check.ts";
 import { checkerProgram, checkMsMax } from "./checker-program.ts";
 
-/** Why values were not checked: the schema cannot be used for them, or nothing was tried, which may be repeated after `retryMs`. */
+/** `unusable`: the schema cannot validate these values. `putOff`: validation did not run; retry after `retryMs`. */
 export type Unchecked =
   | { readonly kind: "unusable"; readonly why: string }
   | { readonly kind: "putOff"; readonly retryMs: number };
-/** For each value what is wrong with it, null when nothing is; or why they were not checked. */
+/** The first violation of each value, or null for a valid one. */
 export type ValidationResult = Result<readonly (Violation | null)[], Unchecked>;
 
-/** MiB of memory that a check may take: a value of a MiB takes some 50 once it is parsed. */
+/** A value of 1 MiB takes about 50 MiB once it is parsed. */
 const memoryMiBMax = 256;
-/** Milliseconds for which a schema is not tried again after a check that was ended: writes under others wait for the same checker. */
-const restMs = 10_000;
-/** Milliseconds after which a checker that says nothing is given up, busy or not. */
-const silenceMsMax = 60_000;
-/** The signals by which a checker ends itself: that of its watchdog, and those of V8 when there is no memory. */
+/** A schema whose check was killed is not retried for this long, because writes under other schemas wait for the same checker. */
+const suspendMs = 10_000;
+/** The wall-clock timeout for a response, whether or not the checker is busy. */
+const responseTimeoutMs = 60_000;
+/**
+ * The signals with which a checker kills itself: SIGALRM from its watchdog, and the others from V8 when it runs out of memory.
+ */
 const ownSignals: ReadonlySet<NodeJS.Signals | null> = new Set(["SIGALRM", "SIGABRT", "SIGTRAP", "SIGILL"]);
 
-const tooMuch = err({
+const overLimit = err({
   kind: "unusable",
   why: `a check took more than ${checkMsMax} ms or ${memoryMiBMax} MiB of memory`,
 } as const);
@@ -37,57 +39,57 @@ const isSource = import.meta.url.endsWith(".ts");
 /** This module is two directories below the root of the source or of `dist`, also when it is bundled into `dist/bin/modules`. */
 const validatorUrl = new URL(`../../src/schemas/validator.${isSource ? "ts" : "js"}`, import.meta.url).href;
 
-/** The checker; it is started by the first check, and again by the one after it has ended. */
+/** Starts the checker on the first check, and restarts it on the next check after it exits. */
 export class SchemaProcess {
   readonly #onFailed: (why: string) => void;
   #checker: ChildProcess | undefined;
   #isClosed = false;
   #last: Promise<unknown> = Promise.resolve();
-  /** Schemas of which a check had to be ended, and until when they rest. */
-  readonly #resting = new Map<string, number>();
+  /** When each suspended schema may be tried again. */
+  readonly #suspendedUntil = new Map<string, number>();
 
-  /** `onFailed` is told why a checker did not start, or ended by no fault of a check. */
+  /** `onFailed` is called if the checker fails to start, or exits for a reason other than a check's limits. */
   constructor(onFailed: (why: string) => void = () => undefined) {
     this.#onFailed = onFailed;
   }
 
-  /** One check after the other, but for those that `isWanted` says no to when their turn comes. Never rejects. */
+  /** Checks run one at a time. A queued check is skipped if `isWanted` returns false when it is due. Never rejects. */
   check(schema: string, values: readonly Uint8Array[], isWanted = () => true): Promise<ValidationResult> {
-    const answer = this.#last.then(() => (isWanted() ? this.#check(schema, values) : putOff(0)));
-    this.#last = answer;
-    return answer;
+    const result = this.#last.then(() => (isWanted() ? this.#check(schema, values) : putOff(0)));
+    this.#last = result;
+    return result;
   }
 
-  /** Ends the checker for good: the check under way and later ones are put off. */
+  /** Kills the checker. The running check and all later ones return `putOff`. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#end();
+    this.#kill();
     await this.#last;
   }
 
-  #end(): void {
+  #kill(): void {
     this.#checker?.kill("SIGKILL");
     this.#checker = undefined;
   }
 
   async #check(schema: string, values: readonly Uint8Array[]): Promise<ValidationResult> {
     if (this.#isClosed) return putOff(0);
-    const restingMs = (this.#resting.get(schema) ?? 0) - performance.now();
-    if (restingMs > 0) return putOff(restingMs);
-    let asked: ChildProcess | undefined;
+    const suspendedMs = (this.#suspendedUntil.get(schema) ?? 0) - performance.now();
+    if (suspendedMs > 0) return putOff(suspendedMs);
+    let checker: ChildProcess | undefined;
     try {
-      asked = this.#checker ?? (await this.#start());
-      asked.send({ schema, values });
-      return await answerOf<ValidationResult>(asked);
+      checker = this.#checker ?? (await this.#start());
+      checker.send({ schema, values });
+      return await nextMessage<ValidationResult>(checker);
     } catch (error) {
-      this.#end();
+      this.#kill();
       const nowMs = performance.now();
-      for (const [rested, untilMs] of this.#resting) if (untilMs <= nowMs) this.#resting.delete(rested);
-      this.#resting.set(schema, nowMs + restMs);
-      if (ownSignals.has(asked?.signalCode ?? null)) return tooMuch;
-      // It did not even start, or somebody else ended it: that is not the fault of these values.
+      for (const [suspended, untilMs] of this.#suspendedUntil) if (untilMs <= nowMs) this.#suspendedUntil.delete(suspended);
+      this.#suspendedUntil.set(schema, nowMs + suspendMs);
+      if (ownSignals.has(checker?.signalCode ?? null)) return overLimit;
+      // The checker failed to start or was killed from outside, so these values are not to blame.
       if (!this.#isClosed) this.#onFailed(messageOf(error));
-      return putOff(restMs);
+      return putOff(suspendMs);
     }
   }
 
@@ -97,43 +99,43 @@ export class SchemaProcess {
     const loader = isSource ? [createRequire(import.meta.url).resolve("tsx/cjs")] : [];
     const flags = [...memory, "--input-type=commonjs", "--eval", checkerProgram];
     const checker = spawn(process.execPath, [...flags, validatorUrl, ...loader], {
-      // That of the node may have been deleted.
+      // The node's working directory may have been deleted.
       cwd: "/",
       stdio: ["ignore", "ignore", "ignore", "ipc"],
       serialization: "advanced",
-      // None of the node's secrets and options; some builds of Node.js find their libraries by this one.
+      // Pass none of the node's secrets and options. Some builds of Node.js need this variable to find their libraries.
       env: { LD_LIBRARY_PATH: process.env["LD_LIBRARY_PATH"] },
     });
     this.#checker = checker;
-    // An error that nobody hears would end the node.
+    // An unhandled error event would crash the node.
     checker.on("error", () => undefined);
     checker.once("exit", () => {
       if (this.#checker === checker) this.#checker = undefined;
     });
     checker.unref();
     checker.channel?.unref();
-    await answerOf<"ready">(checker);
+    await nextMessage<"ready">(checker);
     return checker;
   }
 }
 
-/** The next thing that the checker says. Rejects when it has ended, cannot be reached, or is silent for too long. */
-function answerOf<Answer>(checker: ChildProcess): Promise<Answer> {
-  return new Promise((settle, reject) => {
+/** The checker's next message. Rejects if it exits, cannot be reached, or times out. */
+function nextMessage<Message>(checker: ChildProcess): Promise<Message> {
+  return new Promise((resolve, reject) => {
     const stop = () => {
       clearTimeout(timer);
       checker.off("message", onMessage).off("exit", onExit).off("error", onError);
     };
-    const onMessage = (answer: Answer) => {
+    const onMessage = (message: Message) => {
       stop();
-      settle(answer);
+      resolve(message);
     };
     const onError = (error: Error) => {
       stop();
       reject(error);
     };
     const onExit = () => onError(new Error(`it ended with ${checker.signalCode ?? checker.exitCode}`));
-    const timer = setTimeout(() => onError(new Error(`it said nothing for ${silenceMsMax} ms`)), silenceMsMax);
+    const timer = setTimeout(() => onError(new Error(`it said nothing for ${responseTimeoutMs} ms`)), responseTimeoutMs);
     checker.on("message", onMessage).on("exit", onExit).on("error", onError);
   });
 }

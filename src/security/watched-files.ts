@@ -1,50 +1,44 @@
-/**
- * This file uses files while they may be replaced: it looks at them every few seconds, and when asked to, and takes what they hold now if
- * that is right. It compares contents: orchestrators replace folders by links, of which nobody is notified.
- */
-
 import { readFile } from "node:fs/promises";
 import { messageOf } from "../base/error-message.ts";
 import { err, type Result } from "../base/result.ts";
 
-/** Which files, and what they mean. */
 export type WatchedOptions<Value> = {
   readonly paths: readonly string[];
-  /** The meaning of their contents, in the order of `paths`, or a sentence about what is wrong. */
+  /** Receives the contents in the order of `paths`. */
   readonly parse: (texts: readonly string[]) => Result<Value, string> | Promise<Result<Value, string>>;
-  /** Why a value may not take the place of the one that is in use; undefined when it may. */
+  /** Returns an error if a reloaded value must not replace the current one. It is not called for the initial value. */
   readonly validate?: (value: Value) => string | undefined;
-  /** New contents are in use. */
   readonly onReplaced: (value: Value) => void;
-  /** New contents are wrong; the old value stays in use. Called once for the same contents. */
+  /** The new contents are invalid, and the old value stays in use. Polling reports the same contents only once. */
   readonly onRejected: (why: string) => void;
 };
 
-/** Milliseconds between two looks: certificates are replaced days before they end. */
-const lookMs = 5_000;
+/** Slow polling is enough, because certificates are replaced days before they expire. */
+const pollMs = 5_000;
 
-/** The value of some files, from `open` to `close`. */
+/**
+ * A value parsed from files, and reloaded when they change. It polls and compares contents, because orchestrators replace a
+ * directory by swapping a symbolic link, which `fs.watch` does not report.
+ */
 export class WatchedFiles<Value> {
   readonly #options: WatchedOptions<Value>;
   readonly #listeners: ((value: Value) => void)[] = [];
   readonly #timer: NodeJS.Timeout;
   #current: Value;
   #reloading = Promise.resolve();
-  /** The contents that are in use. */
-  #taken: string;
-  /** Contents that were wrong when they were last seen: perhaps only some of the files are written yet. */
-  #doubtful: string | undefined;
-  /** Contents that were reported as wrong. They may become right: a certificate may be valid from tomorrow on. */
-  #refused: string | undefined;
+  #currentText: string;
+  /** Invalid contents from the last poll. They are reported only if seen twice, because some files may not be written yet. */
+  #invalidText: string | undefined;
+  /** Invalid contents that were reported. They are still rechecked, because a certificate may become valid later. */
+  #reportedText: string | undefined;
 
   private constructor(options: WatchedOptions<Value>, { value, text }: { readonly value: Value; readonly text: string }) {
     this.#options = options;
     this.#current = value;
-    this.#taken = text;
-    this.#timer = setInterval(() => void this.#look(false), lookMs).unref();
+    this.#currentText = text;
+    this.#timer = setInterval(() => void this.#enqueue(false), pollMs).unref();
   }
 
-  /** Resolves with the files in use, or with why they cannot be used. */
   static async open<Value>(options: WatchedOptions<Value>): Promise<Result<WatchedFiles<Value>, string>> {
     const texts = await read(options.paths);
     if (!texts.ok) return texts;
@@ -57,14 +51,13 @@ export class WatchedFiles<Value> {
     return this.#current;
   }
 
-  /** Calls `listener` with each value that takes the place of another. */
   onChange(listener: (value: Value) => void): void {
     this.#listeners.push(listener);
   }
 
-  /** Looks at the files now. Settles when that is done; wrong ones are reported at once, for somebody waits for it. */
+  /** Reloads now. Invalid contents are reported immediately, because an operator is waiting for the result. */
   reload(): Promise<void> {
-    return this.#look(true);
+    return this.#enqueue(true);
   }
 
   close(): void {
@@ -72,27 +65,27 @@ export class WatchedFiles<Value> {
   }
 
   /** One at a time, so that a slow check of older contents cannot replace newer ones. */
-  #look(isAsked: boolean): Promise<void> {
-    const reload = () => this.#reload(isAsked);
+  #enqueue(isRequested: boolean): Promise<void> {
+    const reload = () => this.#check(isRequested);
     this.#reloading = this.#reloading.then(reload, reload);
     return this.#reloading;
   }
 
-  async #reload(isAsked: boolean): Promise<void> {
+  async #check(isRequested: boolean): Promise<void> {
     const texts = await read(this.#options.paths);
     const text = texts.ok ? textOf(texts.value) : texts.error;
-    if (text === this.#taken) return;
+    if (text === this.#currentText) return;
     const parsed = texts.ok ? await this.#acceptable(texts.value) : texts;
     if (!parsed.ok) {
-      const isToldNow = isAsked || (this.#doubtful === text && this.#refused !== text);
-      this.#doubtful = text;
-      if (isToldNow) {
-        this.#refused = text;
+      const shouldReport = isRequested || (this.#invalidText === text && this.#reportedText !== text);
+      this.#invalidText = text;
+      if (shouldReport) {
+        this.#reportedText = text;
         this.#options.onRejected(parsed.error);
       }
       return;
     }
-    this.#taken = text;
+    this.#currentText = text;
     this.#current = parsed.value;
     this.#options.onReplaced(parsed.value);
     for (const listener of this.#listeners) listener(parsed.value);

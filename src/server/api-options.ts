@@ -1,7 +1,3 @@
-/**
- * This file derives the options of a node's API from the node's options.
- */
-
 import type { ApiTls } from "../../api/http/tls-listener.ts";
 import { type ApiLimits, defaultApiLimits } from "../../api/limits/defaults.ts";
 import type { Logger } from "../../api/ports.ts";
@@ -11,19 +7,19 @@ import type { NodeCertificates } from "./certificates.ts";
 import { assertLimitsFit } from "./limit-relations.ts";
 
 /**
- * The host names that the API answers to. For a wildcard host that is the address of each connection, never `0.0.0.0` itself.
+ * The allowed `Host` values. For a wildcard listener, the API allows each connection's local address, and never `0.0.0.0` itself.
  */
 export function hostNamesOf({ apiHost, apiHosts, apiPort }: Config): readonly string[] {
   const named = apiHosts === "" ? [] : apiHosts.split(",").map((name) => name.trim());
   return apiHost === "0.0.0.0" || apiHost === "::" ? named : [`${urlHost(apiHost)}:${apiPort}`, ...named];
 }
 
-/** How clients come in by TLS; undefined when the API is plain HTTP. Where there is a CA for clients, each needs a certificate of it. */
+/** Undefined for plain HTTP. With a client CA, every client must present a certificate. */
 export function apiTlsOf({ apiClientCaFile }: Config, { api }: NodeCertificates): ApiTls | undefined {
   return api === undefined ? undefined : { credentials: api, certificates: apiClientCaFile === "" ? "unasked" : "required" };
 }
 
-/** The bounds of the API on this node. Logs a warning when the limit of open files allows fewer connections than wanted. */
+/** Logs a warning if the open file limit reduces the maximum number of connections. */
 export function apiLimits(config: Config, logger: Logger): ApiLimits {
   const limits = {
     ...defaultApiLimits,

@@ -1,13 +1,10 @@
-/**
- * This file is the world as the API of a real process has it.
- */
 import { randomBytes, randomUUID } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { type CallTls, httpNodeCall } from "../../api/http/node-call.ts";
 import type { ApiPorts } from "../../api/ports.ts";
 import { realTime } from "./real-time.ts";
 
-/** What the API of a node in a real process is given as `ports`; `tls` is for its calls to other nodes. */
+/** The API's clock, randomness and network in production. `tls` is for its requests to other nodes. */
 export function realApiPorts(tls: CallTls = createSecureContext): ApiPorts {
   return { ...realTime, newId: randomUUID, newSecret, callNode: httpNodeCall(realTime.timers, tls) };
 }

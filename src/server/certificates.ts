@@ -1,7 +1,4 @@
-/**
- * This file opens the certificates of a node, and logs what becomes of them: files that are replaced, files that are wrong, and the day on
- * which they end.
- */
+/** Loads a node's certificates, and logs their replacement, invalid files and approaching expiry. */
 
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
 import type { CallTls } from "../../api/http/node-call.ts";
@@ -13,26 +10,24 @@ import type { NodeLogger } from "./host.ts";
 import { type Reloadable, UnusableKeys } from "./key-source.ts";
 import type { NodeGauge } from "./node-gauges.ts";
 
-/** The certificates of a node. Those that are not configured are undefined. */
+/** A certificate that is not configured is undefined. */
 export type NodeCertificates = Reloadable & {
-  /** For other nodes, on the peer port and towards it. */
+  /** For incoming and outgoing peer connections. */
   readonly peers: WatchedFiles<Credentials> | undefined;
-  /** For clients. */
   readonly api: WatchedFiles<Credentials> | undefined;
-  /** What this node shows, and whom it trusts, when it calls the API of another one by TLS. */
+  /** The TLS context for requests to another node's API. */
   readonly calls: CallTls;
   /** Whole days until the first of them expires, negative when it has; null when there is none. */
   readonly daysLeft: () => number | null;
 };
 
-/** The metric of `daysLeft`. */
 export function daysLeftGauge({ daysLeft }: NodeCertificates): NodeGauge {
   return { name: "keyhold_certificate_days_left", value: () => daysLeft() ?? Number.NaN };
 }
 
 const dayMs = 86_400_000;
-/** From so many days on before its end a certificate is a warning, at each start and when it is replaced. */
-const fewDays = 14;
+/** A certificate that expires sooner than this is logged as a warning, at the start and on each reload. */
+const warningDays = 14;
 
 const replaceAdvice = "replace its files; no restart is needed";
 
@@ -41,7 +36,7 @@ type Settings = Pick<
   ("nodeId" | "clusterCaFile" | "peerCertFile" | "peerKeyFile") | ("apiCertFile" | "apiKeyFile" | "apiClientCaFile")
 >;
 
-/** Opens what the settings name. Rejects with UnusableKeys. */
+/** Rejects with UnusableKeys. */
 export async function openCertificates(config: Settings, logger: NodeLogger): Promise<NodeCertificates> {
   const { nodeId, clusterCaFile, peerCertFile, peerKeyFile, apiCertFile, apiKeyFile, apiClientCaFile } = config;
   const open = async (use: string, paths: readonly string[], ofNode?: string) => {
@@ -49,24 +44,26 @@ export async function openCertificates(config: Settings, logger: NodeLogger): Pr
       use,
       logger,
       parse: (texts) => credentialsIn(texts, ofNode),
-      // At a start even expired certificates are used: they can be replaced while the node runs.
-      refuse: (next) => validityError(next, Date.now()),
-      tell: tellEnd,
+      // An expired certificate is accepted at the start, because it can be replaced while the node runs.
+      validate: (next) => validityError(next, Date.now()),
+      onReplaced: logExpiry,
     });
-    tellEnd({ logger, use }, files.current);
+    logExpiry({ logger, use }, files.current);
     return files;
   };
   const peers = peerCertFile === "" ? undefined : await open("peers", [peerCertFile, peerKeyFile, clusterCaFile], nodeId);
-  // Nodes are clients, too, when they pass a request on.
+  // A node that forwards a request is a client too, and presents its peer certificate.
   const clientCas = apiClientCaFile === "" ? [] : [apiClientCaFile, clusterCaFile];
   const api = apiCertFile === "" ? undefined : await open("api", [apiCertFile, apiKeyFile, ...clientCas]);
   const ca =
-    clusterCaFile === "" ? undefined : await openFiles([clusterCaFile], { use: "cluster CA", logger, parse: caIn, tell: tellCa });
+    clusterCaFile === ""
+      ? undefined
+      : await openFiles([clusterCaFile], { use: "cluster CA", logger, parse: caIn, onReplaced: logCaReload });
   const opened = [peers, api, ca].filter((files) => files !== undefined);
   return {
     peers,
     api,
-    calls: callsWith(() => ({ own: peers?.current, ca: ca?.current })),
+    calls: cachedContext(() => ({ own: peers?.current, ca: ca?.current })),
     daysLeft: () => {
       const ends = [peers, api].flatMap((files) => (files === undefined ? [] : [daysUntil(files.current.endsAtMs)]));
       return ends.length === 0 ? null : Math.min(...ends);
@@ -82,43 +79,42 @@ export async function openCertificates(config: Settings, logger: NodeLogger): Pr
 
 type CallerFiles = { readonly own: Credentials | undefined; readonly ca: string | undefined };
 
-/** Makes the context anew only when a file was replaced: reading all certificates that everybody trusts takes milliseconds. */
-function callsWith(files: () => CallerFiles): CallTls {
-  let made: (CallerFiles & { readonly context: SecureContext }) | undefined;
+/** Rebuilds the context only after a reload, because parsing the public root certificates takes milliseconds. */
+function cachedContext(files: () => CallerFiles): CallTls {
+  let cached: (CallerFiles & { readonly context: SecureContext }) | undefined;
   return () => {
     const { own, ca } = files();
-    if (made === undefined || made.own !== own || made.ca !== ca) {
-      // The API of a node may have a certificate that everybody trusts.
+    if (cached === undefined || cached.own !== own || cached.ca !== ca) {
+      // Another node's API may have a certificate from a public CA.
       const trusted = { ca: [...(ca === undefined ? [] : [ca]), ...rootCertificates] };
       const context = createSecureContext(own === undefined ? trusted : { ...trusted, cert: own.cert, key: own.key });
-      made = { own, ca, context };
+      cached = { own, ca, context };
     }
-    return made.context;
+    return cached.context;
   };
 }
 
-/** Where something is told about the files of one use. */
-type Teller = { readonly use: string; readonly logger: NodeLogger };
+type LogContext = { readonly use: string; readonly logger: NodeLogger };
 
 async function openFiles<Value>(
   paths: readonly string[],
   {
     parse,
-    refuse = () => undefined,
-    tell,
-    ...teller
-  }: Teller & {
+    validate = () => undefined,
+    onReplaced,
+    ...context
+  }: LogContext & {
     readonly parse: WatchedOptions<Value>["parse"];
-    readonly refuse?: (value: Value) => string | undefined;
-    readonly tell: (teller: Teller, value: Value) => void;
+    readonly validate?: (value: Value) => string | undefined;
+    readonly onReplaced: (context: LogContext, value: Value) => void;
   },
 ): Promise<WatchedFiles<Value>> {
-  const { use, logger } = teller;
+  const { use, logger } = context;
   const opened = await WatchedFiles.open({
     paths,
     parse,
-    validate: refuse,
-    onReplaced: (value) => tell(teller, value),
+    validate,
+    onReplaced: (value) => onReplaced(context, value),
     onRejected: (why) =>
       logger.error({ use, files: paths, why }, "the new certificate files are invalid; the old ones stay in use"),
   });
@@ -137,22 +133,21 @@ function caIn([text = ""]: readonly string[]): Result<string, string> {
   return found.value.length === 0 ? err("no PEM certificate found") : ok(text);
 }
 
-function tellCa({ logger }: Teller): void {
+function logCaReload({ logger }: LogContext): void {
   logger.info({}, "reloaded the cluster CA");
 }
 
-function tellEnd({ use, logger }: Teller, credentials: Credentials): void {
+function logExpiry({ use, logger }: LogContext, credentials: Credentials): void {
   const { endsAtMs } = credentials;
   const daysLeft = daysUntil(endsAtMs);
   const fields = { use, ends: new Date(endsAtMs).toISOString(), daysLeft };
-  const fault = validityError(credentials, Date.now());
-  if (fault !== undefined)
-    logger.error({ ...fields, why: fault }, `the certificate is expired or not yet valid: ${replaceAdvice}`);
-  else if (daysLeft < fewDays) logger.warn(fields, `the certificate expires soon: ${replaceAdvice}`);
+  const why = validityError(credentials, Date.now());
+  if (why !== undefined) logger.error({ ...fields, why }, `the certificate is expired or not yet valid: ${replaceAdvice}`);
+  else if (daysLeft < warningDays) logger.warn(fields, `the certificate expires soon: ${replaceAdvice}`);
   else logger.info(fields, "certificate in use");
 }
 
-/** Whole days until a certificate ends; negative when it has. */
+/** Negative after the expiry. */
 function daysUntil(endsAtMs: number): number {
   return Math.floor((endsAtMs - Date.now()) / dayMs);
 }

@@ -1,7 +1,3 @@
-/**
- * This file writes the events of storage and transport to the log of the node. Ends of streams are logged by
- * `stream-log.ts`.
- */
 import { unreachable } from "../base/assert.ts";
 import type { StorageEvent } from "../storage/storage-event.ts";
 import type { TransportEvent } from "../transport/transport.ts";
@@ -14,7 +10,6 @@ const quarantineAdvice =
   "this node is in quarantine and does not vote until a leader has replicated the lost entries to it. The other nodes " +
   "must elect that leader. If they have no quorum, start an undamaged member, or restore a new cluster from a backup";
 
-/** Logs one event of the storage. */
 export function logStorage(logger: NodeLogger, event: StorageEvent): void {
   switch (event.kind) {
     case "quarantineBegan": {
@@ -36,7 +31,7 @@ export function logStorage(logger: NodeLogger, event: StorageEvent): void {
   }
 }
 
-/** Logs one event of the transport, except ends of streams (`transportLog`). */
+/** `transportLog` handles closed streams, which need rate limiting. */
 export function logTransport(logger: NodeLogger, { kind, ...fields }: Exclude<TransportEvent, StreamEnd>): void {
   switch (kind) {
     case "callerRefused":

@@ -1,6 +1,7 @@
 /**
- * This file makes the first admin of a cluster that asks for identity: a node writes a token into its data folder, and then proposes it. Of all
- * nodes that do so one wins; the others remove their files, and say where the winner's is. The token itself is in no log.
+ * Creates the first administrator of a cluster that requires authentication. Each node writes a token to its data directory and
+ * proposes it. The first proposal wins; the other nodes delete their files and log where the winner's is. No log contains the
+ * token.
  */
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
@@ -10,32 +11,32 @@ import { digestOf, type KeyholdService, labelFault, partsOfToken, thisNode, toke
 import { syncFolder, writePrivate } from "../storage/directory.ts";
 import { newSecret } from "./api-ports.ts";
 
-/** The name of the file in the data folder. */
+/** In the data directory. */
 export const adminTokenFile = "admin-token";
 
 const retryMs = 200;
 const timeoutMs = 5_000;
 
-/** What is needed of the node. */
 export type FirstAdminOptions = {
   readonly service: Pick<KeyholdService, "read" | "execute" | "identify">;
   readonly nodeId: string;
   readonly dataDir: string;
   readonly logger: { info(fields: object, message: string): void };
-  /** Ends the attempts: the node stops. */
+  /** Aborted when the node stops. */
   readonly signal: AbortSignal;
 };
 
-/** Settles when an admin can come in, or when the node stops. */
+/** Retries until an administrator exists, or the node stops. */
 export async function createFirstAdmin(options: FirstAdminOptions): Promise<void> {
   while (!options.signal.aborted && !(await tryOnce(options)))
     await delay(retryMs, undefined, { signal: options.signal }).catch(() => undefined);
 }
 
-/** Whether there is nothing left to do. Every step can be repeated, also by the next start. */
+/** Returns true when done. Every step is idempotent, so the next start can resume after a crash. */
 async function tryOnce({ service, nodeId, dataDir, logger }: FirstAdminOptions): Promise<boolean> {
   const path = resolve(join(dataDir, adminTokenFile));
-  // Under this name until it is certain that it counts: a start that ended before leaves it for the next one, since its proposal may still win.
+  // The token keeps this name until it is known to be valid. A crash leaves it for the next start, because its proposal may still
+  // commit.
   const proposedPath = `${path}.proposed`;
   if (!existsSync(proposedPath)) {
     const found = await service.read(
@@ -44,24 +45,24 @@ async function tryOnce({ service, nodeId, dataDir, logger }: FirstAdminOptions):
     );
     if (!found.ok) return false;
     if (found.value !== null) return true;
-    // Durable before it is proposed: a token that counts and that nobody has would lock everybody out.
+    // Persist before proposing. If the proposal committed and a crash lost the file, no one could ever authenticate.
     writePrivate(proposedPath, `${newToken()}\n`);
     syncFolder(dataDir);
   }
   const token = readFileSync(proposedPath, "utf8").trim();
   const parts = partsOfToken(token);
   if (parts === undefined) {
-    // The machine stopped while it was written, so it was never proposed.
+    // A crash interrupted the write, so the token was never proposed.
     rmSync(proposedPath);
     return false;
   }
-  const place = `${nodeId}: ${path}`;
-  const label = labelFault(place) === null ? place : nodeId;
+  const location = `${nodeId}: ${path}`;
+  const label = labelFault(location) === null ? location : nodeId;
   const body = { kind: "identityBegin", id: parts.id, digest: digestOf(parts.secret), label } as const;
   const begun = await service.execute<"identityBegin">(body, { caller: thisNode, requestId: null, timeoutMs });
   if (!begun.ok) return false;
-  const counts = await service.identify(token, { timeoutMs });
-  if (counts.ok) {
+  const identified = await service.identify(token, { timeoutMs });
+  if (identified.ok) {
     renameSync(proposedPath, path);
     syncFolder(dataDir);
     logger.info(
@@ -70,7 +71,7 @@ async function tryOnce({ service, nodeId, dataDir, logger }: FirstAdminOptions):
     );
     return true;
   }
-  if (counts.error.kind !== "unauthenticated") return false;
+  if (identified.error.kind !== "unauthenticated") return false;
   rmSync(proposedPath);
   logger.info({ at: begun.value.label }, "an administrator already exists; its token was written to the location in `at`");
   return true;

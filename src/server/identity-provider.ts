@@ -1,6 +1,4 @@
-/**
- * This file opens the keys of the identity provider, from a file or a URL, and logs why JWTs are refused: their senders are not told.
- */
+/** Loads the identity provider's keys from a file or a URL. Logs why a JWT is rejected, because its client gets no reason. */
 import type { Config } from "../config/config.ts";
 import { Repeats } from "../intake/repeats.ts";
 import { FetchedKeys } from "../security/jwt/fetched-keys.ts";
@@ -12,10 +10,9 @@ import type { Reloadable } from "./key-source.ts";
 import { UnusableKeys } from "./key-source.ts";
 import { realTime } from "./real-time.ts";
 
-/** The provider whose JWTs count. */
 export type IdentityProvider = Reloadable & Pick<JwtVerifier, "verify">;
 
-/** Rejects with UnusableKeys when the keys are a file that cannot be used; a URL that does not answer is logged and tried again. */
+/** Rejects with UnusableKeys if the key file is unusable. An unreachable URL is logged and retried. */
 export async function openIdentityProvider(config: Config, logger: NodeLogger): Promise<IdentityProvider> {
   const {
     jwtIssuer: issuer,

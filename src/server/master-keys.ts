@@ -1,7 +1,3 @@
-/**
- * This file follows the file of master keys, and moves the data folder to whichever key is the first in it.
- */
-
 import { statSync } from "node:fs";
 import { messageOf } from "../base/error-message.ts";
 import { err } from "../base/result.ts";
@@ -12,19 +8,23 @@ import type { NodeLogger } from "./host.ts";
 import type { Reloadable } from "./key-source.ts";
 import { UnusableKeys } from "./key-source.ts";
 
-/** The master keys of a node, of which it may have none. */
 export type MasterKeys = Reloadable & {
-  /** The cipher of a folder that the caller owns until `close`; undefined without keys. Rejects with StorageError `wrongKey`. */
+  /**
+   * The cipher of a data directory that stays locked until `close`; undefined without keys. Rejects with StorageError `wrongKey`.
+   */
   readonly unlock: (directory: string) => Promise<Cipher | undefined>;
 };
 
-/** Opens the keys in `path`, none when it is empty. Rejects with UnusableKeys. */
+/**
+ * Loads the master keys, or none if `path` is empty. When the file changes, the data directory is rotated to its first key.
+ * Rejects with UnusableKeys.
+ */
 export async function openMasterKeys(path: string, logger: NodeLogger): Promise<MasterKeys> {
   let dataKeys: DataKeys | undefined;
-  const tell = ({ keyId }: Keyring): void => {
+  const logKey = ({ keyId }: Keyring): void => {
     if (dataKeys !== undefined) logger.info({ keyId }, "encryption key in use; the data directory needs no older key");
   };
-  /** Why the folder stays with the key that it has. It is tried again at the next look. */
+  /** Returns the error if rotation fails. The next poll retries it. */
   const rotate = (keys: Keyring): string | undefined => {
     try {
       dataKeys?.rotate(keys);
@@ -41,7 +41,7 @@ export async function openMasterKeys(path: string, logger: NodeLogger): Promise<
           parse: ([text = ""]) =>
             isPublic(path) ? err(`the file is accessible to all users; run chmod o-rwx ${path}`) : parseKeyFile(text),
           validate: rotate,
-          onReplaced: tell,
+          onReplaced: logKey,
           onRejected: (why) =>
             logger.error({ file: path, why }, "the new encryption key cannot be used; keep the old key, which is still in use"),
         });
@@ -50,7 +50,7 @@ export async function openMasterKeys(path: string, logger: NodeLogger): Promise<
   return {
     async unlock(directory) {
       dataKeys = openDataKeys(directory, file?.current);
-      if (file !== undefined) tell(file.current);
+      if (file !== undefined) logKey(file.current);
       return dataKeys;
     },
     reload: async () => file?.reload(),

@@ -1,13 +1,9 @@
-/**
- * This file lists the gauges of a node that `/metrics` shows beside those of the API.
- */
 import type { MetricSource } from "../../api/metrics/registry.ts";
 import type { KeyholdNode } from "../service/node.ts";
 import type { LmdbStorage } from "../storage/lmdb-storage.ts";
 import type { HttpTransport, PeerStats } from "../transport/transport.ts";
 import type { ProtocolErrorLog } from "./protocol-errors.ts";
 
-/** A metric that the node adds to those of the API. */
 export type NodeGauge = MetricSource;
 
 type Gauged = {
@@ -17,7 +13,7 @@ type Gauged = {
   readonly faults: ProtocolErrorLog;
 };
 
-/** The gauges of a node; each is read when it is asked for. */
+/** The metrics that a node adds to those of the API. Each is computed at scrape time. */
 export function gaugesOf({ service, storage, transport, faults }: Gauged): readonly NodeGauge[] {
   const peers = () => [...transport.stats().values()];
   return [

@@ -1,6 +1,4 @@
-/**
- * This file derives the options of a node's service, storage and snapshot transfer from its settings.
- */
+/** Derives the options of the service, the storage and snapshot transfers from the settings. */
 import { randomInt, randomUUID } from "node:crypto";
 import type { Established } from "../bootstrap/establish.ts";
 import { storeIdOf } from "../bootstrap/formation.ts";
@@ -16,7 +14,6 @@ import { forwardBytesMax, messageBytesMax, sentChunkBytesMax } from "./limit-rel
 
 const MIB = 1024 * 1024;
 
-/** How snapshots are sent and received. */
 export function transferOptions({ mapBytesMax }: Config, peerTimeoutMs: number): SnapshotTransferOptions {
   return {
     chunkBytesMax: sentChunkBytesMax,
@@ -25,22 +22,22 @@ export function transferOptions({ mapBytesMax }: Config, peerTimeoutMs: number):
     attemptsMax: 10,
     retryDelayMs: 500,
     failureDelayMsMax: 30_000,
-    // At 4 MiB a second, which a full disk still reads, it is 3.5 GiB.
+    // Enough for 3.5 GiB at 4 MiB/s, which even a busy disk delivers.
     transferMsMax: 15 * 60_000,
     idleMsMax: 60_000,
-    // Rows take more room in the map than in chunks.
+    // Rows are larger in LMDB than in chunks, so a snapshot beyond this size cannot fit.
     receivedBytesMax: mapBytesMax,
     newTransferId: randomUUID,
   };
 }
 
-/** Settings, and beside them the bounds that only a measurement should change. */
+/** The constants here are not settings. Change them only after a measurement. */
 export function nodeOptions(config: Config, established: Established): NodeOptions {
   return {
     clusterId: established.clusterId,
     instanceId: established.instanceId,
     stateBytesMax: planBudget(config.mapBytesMax, { isEncrypted: config.encryptionKeyFile !== "" }).stateBytesMax,
-    // A watch that lags a little reads these from memory instead of the disk.
+    // A watch that lags slightly reads from memory instead of the disk.
     recentBatchesMax: 10_000,
     recentBytesMax: 16 * MIB,
     driver: {
@@ -54,10 +51,10 @@ export function nodeOptions(config: Config, established: Established): NodeOptio
         initialElapsedTicks: Math.floor(config.electionTicks / 2),
         messageBytesMax,
         inFlightMessagesMax: 256,
-        // Heartbeats follow what is on its way: a line of 100 Mbit/s carries it in a third of a second.
+        // Heartbeats queue behind this data. A 100 Mbit/s link carries it in a third of a second.
         inFlightBytesMax: 4 * MIB,
         uncommittedBytesMax: config.uncommittedBytesMax,
-        // One turn's worth of apply: at some 100,000 entries a second it is a few milliseconds.
+        // The limit for one Raft step. At about 100,000 entries a second, it takes a few milliseconds.
         applyBytesMax: MIB,
         applyLagEntriesMax: 100_000,
         promoteLagEntriesMax: 1000,
@@ -73,7 +70,7 @@ export function nodeOptions(config: Config, established: Established): NodeOptio
       pendingProposalsMax: config.pendingProposalsMax,
       pendingBytesMax: config.pendingBytesMax,
       pendingReadsMax: config.pendingReadsMax,
-      // Answers to an earlier run of this node must not match reads of this one.
+      // A response to an earlier incarnation must not match a read of this one.
       firstReadId: randomInt(2 ** 40),
       readTicksMax: Math.ceil(config.electionTicks / 3),
       logEntriesMax: config.logEntriesMax,
@@ -84,7 +81,7 @@ export function nodeOptions(config: Config, established: Established): NodeOptio
   };
 }
 
-/** The options of the storage that are known before the folder is opened. */
+/** The storage options that are known before the data directory is opened. */
 export function storageOptions(config: Config) {
   return {
     directory: config.dataDir,

@@ -1,14 +1,11 @@
-/**
- * This file reads the pages that the build has made.
- */
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { PageFile, Pages } from "../../api/http/pages.ts";
 
-/** Beside the compiled service; the sources have none. */
-const beside = fileURLToPath(new URL("../../ui", import.meta.url));
+/** `dist/ui`. It does not exist when the server runs from source. */
+const builtDirectory = fileURLToPath(new URL("../../ui", import.meta.url));
 
 const contentTypes: Readonly<Record<string, string>> = {
   ".html": "text/html; charset=utf-8",
@@ -17,16 +14,16 @@ const contentTypes: Readonly<Record<string, string>> = {
   ".svg": "image/svg+xml",
 };
 
-/** The files of the pages in `folder` by their path: `docs.html` is `/docs`, other files are under `/ui/`. Empty when the service was not built. */
-export function readPages(folder = beside): Pages {
-  if (!existsSync(folder)) return new Map();
-  return new Map(readdirSync(folder).flatMap((name) => pageOf(folder, name)));
+/** The web UI's files by URL path: `docs.html` is `/docs`, and assets are under `/ui/`. Empty if the UI was not built. */
+export function readPages(directory = builtDirectory): Pages {
+  if (!existsSync(directory)) return new Map();
+  return new Map(readdirSync(directory).flatMap((name) => pageOf(directory, name)));
 }
 
-function pageOf(folder: string, name: string): readonly (readonly [string, PageFile])[] {
+function pageOf(directory: string, name: string): readonly (readonly [string, PageFile])[] {
   const contentType = contentTypes[extname(name)];
   if (contentType === undefined) return [];
-  const bytes = readFileSync(`${folder}/${name}`);
+  const bytes = readFileSync(`${directory}/${name}`);
   const etag = `"${createHash("sha256").update(bytes).digest("base64url").slice(0, 16)}"`;
   const path = name.endsWith(".html") ? `/${name.slice(0, -".html".length)}` : `/ui/${name}`;
   return [[path, { contentType, bytes, etag }]];

@@ -1,6 +1,3 @@
-/**
- * This file tells the host of a node that it may never take part again, and the operator what to do.
- */
 import { unreachable } from "../base/assert.ts";
 import { lostDataAdvice } from "../bootstrap/formation.ts";
 import type { StartRefusalCode } from "../bootstrap/starts.ts";
@@ -8,10 +5,10 @@ import { memberRemovedCode } from "../transport/handshake.ts";
 import type { NodeHost, NodeRetired } from "./host.ts";
 import { foreignHistoryAdvice } from "./protocol-errors.ts";
 
-/** Ends the part of this node in the cluster; `advice` takes the place of the usual one. */
+/** Takes this node out of its cluster permanently. For `copied`, `advice` replaces the default message. */
 export type Retire = (kind: NodeRetired["kind"], advice?: string) => void;
 
-/** Reports to the host, once, that the node may not take part any more, with advice for the operator. */
+/** Returns a function that notifies the host on its first call only. */
 export function retirement(nodeId: string, host: Pick<NodeHost, "onRetired">): Retire {
   let isRetired = false;
   return (kind, advice) => {
@@ -36,7 +33,7 @@ function retiredText(nodeId: string, kind: NodeRetired["kind"], advice: string |
   }
 }
 
-/** The meaning of the code with which a member refused this node for good. */
+/** Classifies the error code with which a member rejected this node permanently. */
 export function retirementKindOf(code: string): NodeRetired["kind"] {
   if (code === memberRemovedCode) return "removed";
   return code === ("instance_mismatch" satisfies StartRefusalCode) ? "dataLost" : "copied";

@@ -1,6 +1,6 @@
 /**
- * This file decides which ends of streams are logged: a peer that is down is called several times a second, and must not fill the
- * log. The first end is logged, then each other reason, then the same one every half minute with a count.
+ * Rate-limits the log of closed streams, because a node reconnects to a dead peer several times a second. Each distinct reason is
+ * logged once, and then every 30 seconds with a count.
  */
 import { unreachable } from "../base/assert.ts";
 import { Repeats } from "../intake/repeats.ts";
@@ -8,22 +8,21 @@ import type { TransportEvent } from "../transport/transport.ts";
 import { logTransport, type StreamEnd } from "./event-log.ts";
 import type { NodeLogger } from "./host.ts";
 
-/** Milliseconds after which the same end is logged again: often enough to see that it lasts. */
 const quietMs = 30_000;
-/** A stream that was open ends an outage: the same reason is logged again then, unless that was less than this many ms ago. */
+/** An opened stream ends an outage and resets the rate limit, unless the reason was logged within this time. */
 const flapMs = 5000;
-/** Reasons of one peer within that time; they may contain what a stranger answered. */
+/** Distinct reasons logged for one peer within `quietMs`. They can contain text from an unauthenticated server. */
 const reasonsMax = 8;
-/** Peers that are remembered: members, and callers that have proven the secret. */
+/** Tracked peers: members, and other authenticated callers. */
 const peersMax = 256;
-/** Milliseconds after the start in which failures are not logged: nodes that start together do not reach each other at once. */
+/** Failures are not logged this soon after the start, because nodes that start together do not reach each other at once. */
 const startMs = 3000;
 
 const secretAdvice =
   "the peer rejected this node because they have different peer secrets: give every node the same KEYHOLD_PEER_SECRET " +
   "(or KEYHOLD_PEER_SECRET_FILE), and restart the nodes whose secret changes";
 
-/** Returns a listener for events of the transport that writes to `logger`; `nowMs` never falls. To be called when the node starts. */
+/** Returns a listener for transport events. Call it when the node starts. `nowMs` is a monotonic clock. */
 export function transportLog(logger: NodeLogger, nowMs: () => number = () => performance.now()): (event: TransportEvent) => void {
   const startedMs = nowMs();
   const streams = new Map<string, Repeats>();
@@ -70,7 +69,7 @@ export function transportLog(logger: NodeLogger, nowMs: () => number = () => per
   };
 }
 
-/** The logged reasons of one stream; beyond `peersMax` streams, the one that ended longest ago is forgotten. */
+/** Beyond `peersMax` streams, the least recently closed one is evicted. */
 function reasonsOf(streams: Map<string, Repeats>, stream: string): Repeats {
   const reasons = streams.get(stream) ?? new Repeats({ quietMs, keysMax: reasonsMax });
   streams.delete(stream);

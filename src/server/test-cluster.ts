@@ -45,15 +45,15 @@ const portsMax = 10;
  * ```
  */
 export async function createTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
-  const folder = await mkdtemp(join(options.parentFolder ?? tmpdir(), "keyhold-test-"));
+  const directory = await mkdtemp(join(options.parentFolder ?? tmpdir(), "keyhold-test-"));
   let node: RunningNode | undefined;
   let stopped: Promise<void> | undefined;
   const stop = () => {
-    stopped ??= Promise.resolve(node?.stop()).finally(() => rm(folder, { recursive: true, force: true }));
+    stopped ??= Promise.resolve(node?.stop()).finally(() => rm(directory, { recursive: true, force: true }));
     return stopped;
   };
   try {
-    node = await startOnFreePort(folder, options);
+    node = await startOnFreePort(directory, options);
     // The response comes once the node is the leader.
     await (await fetch(`${node.apiUrl}/v1/config?limit=1`)).arrayBuffer();
   } catch (error) {
@@ -90,7 +90,6 @@ async function startOnFreePort(dataDir: string, { log }: TestClusterOptions): Pr
   }
 }
 
-/** A port on which nobody listens now. */
 async function freePort(): Promise<number> {
   const server = createServer();
   await new Promise<void>((resolve, reject) => {

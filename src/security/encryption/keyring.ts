@@ -1,5 +1,5 @@
 /**
- * This file encrypts single records with AES-256-GCM. The layout of a record:
+ * Encrypts single records with AES-256-GCM. A record is laid out as:
  *
  *     key id (4 bytes) | nonce (12) | ciphertext | tag (16)
  */
@@ -21,29 +21,27 @@ const nonceBytes = 12;
 const tagBytes = 16;
 const counterBytes = 3;
 
-/** Bytes of a key. */
 export const keyBytes = 32;
-/** Bytes by which encryption lengthens a record. */
+/** The overhead of one encrypted record. */
 export const encryptionBytes = idBytes + nonceBytes + tagBytes;
 
-/** Why a record does not decrypt. `altered`: it, or its place, is not what was encrypted. */
+/** `altered`: authentication failed, because the record or its associated data differs from what was encrypted. */
 export type Undecryptable = { readonly kind: "unknownKey"; readonly keyId: string } | { readonly kind: "altered" };
 
-/** Encrypts and decrypts records. `place` is the associated data: it is not stored, and a record decrypts only with the same one. */
+/** `context` is the associated data. It is not stored, and decryption needs the same value. */
 export type Cipher = {
-  encrypt(plain: Uint8Array, place: string): Buffer;
-  decrypt(record: Uint8Array, place: string): Result<Buffer, Undecryptable>;
+  encrypt(plain: Uint8Array, context: string): Buffer;
+  decrypt(record: Uint8Array, context: string): Result<Buffer, Undecryptable>;
 };
 
-/** Keys of which the first encrypts, and all decrypt. `keyId` names the first in 8 hex digits, and is no secret; `keyIds` names all. */
+/** The first key encrypts, and any key decrypts. `keyId` identifies the first in 8 hex digits. Key ids are not secret. */
 export type Keyring = Cipher & { readonly keyId: string; readonly keyIds: readonly string[] };
 
-/** A new random key. */
 export function newKey(): Buffer {
   return randomBytes(keyBytes);
 }
 
-/** The keyring of `keys`: at least one, each of `keyBytes`. */
+/** Needs at least one key. Each has `keyBytes` bytes. */
 export function keyringOf(keys: readonly Uint8Array[]): Keyring {
   const named = keys.map((bytes) => [idOf(bytes), createSecretKey(bytes)] as const);
   const byId = new Map<string, KeyObject>(named.toReversed());
@@ -53,17 +51,17 @@ export function keyringOf(keys: readonly Uint8Array[]): Keyring {
   return {
     keyId,
     keyIds: named.map(([id]) => id),
-    encrypt(plain, place) {
+    encrypt(plain, context) {
       const nonce = nextNonce();
-      const cipher = createCipheriv(algorithm, first, nonce).setAAD(Buffer.from(place));
+      const cipher = createCipheriv(algorithm, first, nonce).setAAD(Buffer.from(context));
       return Buffer.concat([idOfFirst, nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
     },
-    decrypt(record, place) {
+    decrypt(record, context) {
       if (record.byteLength < encryptionBytes) return err({ kind: "altered" });
       const key = byId.get(keyIdIn(record));
       if (key === undefined) return err({ kind: "unknownKey", keyId: keyIdIn(record) });
       const decipher = createDecipheriv(algorithm, key, record.subarray(idBytes, idBytes + nonceBytes));
-      decipher.setAAD(Buffer.from(place)).setAuthTag(record.subarray(-tagBytes));
+      decipher.setAAD(Buffer.from(context)).setAuthTag(record.subarray(-tagBytes));
       const plain = decipher.update(record.subarray(idBytes + nonceBytes, -tagBytes));
       try {
         decipher.final();
@@ -80,7 +78,7 @@ export function keyIdIn(record: Uint8Array): string {
   return Buffer.from(record.subarray(0, idBytes)).toString("hex");
 }
 
-/** The keys in a file: 64 hex digits a line, and comments after `#`. The error is a sentence that shows nothing of the text. */
+/** Parses 64 hex digits per line, with comments after `#`. The error never quotes the file. */
 export function parseKeyFile(text: string): Result<Keyring, string> {
   const advice = "a key is a line of 64 hex digits (openssl rand -hex 32)";
   const lines = text.split("\n").map((line) => line.replace(/#.*/, "").trim());
@@ -95,8 +93,9 @@ function idOf(key: Uint8Array): string {
 }
 
 /**
- * Nonces of 72 random bits and a counter, each valid until the next is asked for. Purely random ones would allow 2^32 records for a key
- * (NIST SP 800-38D, 8.3), which a busy node writes in a week; these reach the same risk after 2^20 draws, or 2^44 records.
+ * Generates nonces of 72 random bits and a counter, in one reused buffer. Fully random nonces allow 2^32 records per key (NIST SP
+ * 800-38D §8.3), which a busy node writes in a week. These reach the same collision risk after 2^20 random prefixes, or 2^44
+ * records.
  */
 function nonces(): () => Buffer {
   const nonce = Buffer.alloc(nonceBytes);

@@ -1,24 +1,23 @@
-/**
- * This file keeps the keys that an identity provider publishes at a URL. While the provider does not answer, the last ones stay in use:
- * its outage must not cost every holder its lock.
- */
 import { err, ok, type Result } from "../../base/result.ts";
 import { type KeySet, type KeySource, parseKeySet } from "./key-set.ts";
 
-/** Milliseconds between two fetches: usually, and at least, however many tokens name unknown keys. */
-const periodMs = 300_000;
-const pauseMsMin = 5_000;
-const fetchMsMax = 2_000;
+/** The regular interval between fetches, and the minimum interval however many tokens name unknown keys. */
+const intervalMs = 300_000;
+const intervalMsMin = 5_000;
+const timeoutMs = 2_000;
 const bytesMax = 256 * 1024;
 
-/** Where the keys are, a monotonic clock in milliseconds, and who is told why a fetch failed. */
+/** `nowMs` is a monotonic clock. */
 export type FetchOptions = { readonly url: string; readonly nowMs: () => number; readonly onFailed: (why: string) => void };
 
-/** The keys at one URL, from `open` to `close`. */
+/**
+ * Caches the JWK Set at a URL. While the provider is down, the last keys stay in use, so that its outage does not cost every
+ * holder its lock. jose's `createRemoteJWKSet` would fail instead.
+ */
 export class FetchedKeys implements KeySource {
   readonly #options: FetchOptions;
-  readonly #timer = setInterval(() => void this.reload(), periodMs).unref();
-  #taken: { readonly text: string; readonly keys: KeySet } | undefined;
+  readonly #timer = setInterval(() => void this.reload(), intervalMs).unref();
+  #loaded: { readonly text: string; readonly keys: KeySet } | undefined;
   #fetching: Promise<void> | undefined;
   #fetchedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -26,7 +25,7 @@ export class FetchedKeys implements KeySource {
     this.#options = options;
   }
 
-  /** Begins the first fetch and does not wait for it: a node starts while its provider is down. */
+  /** Does not wait for the first fetch, so that a node can start while its provider is down. */
   static open(options: FetchOptions): FetchedKeys {
     const keys = new FetchedKeys(options);
     void keys.reload();
@@ -34,19 +33,19 @@ export class FetchedKeys implements KeySource {
   }
 
   get current(): KeySet | undefined {
-    return this.#taken?.keys;
+    return this.#loaded?.keys;
   }
 
   async refresh(): Promise<void> {
-    await (this.#options.nowMs() - this.#fetchedAtMs < pauseMsMin ? this.#fetching : this.reload());
+    await (this.#options.nowMs() - this.#fetchedAtMs < intervalMsMin ? this.#fetching : this.reload());
   }
 
-  /** Fetches now. Settles when that has ended; never rejects. */
+  /** Fetches now, or joins the fetch in flight. Never rejects. */
   reload(): Promise<void> {
     this.#fetching ??= fetchText(this.#options.url).then((text) => {
       this.#fetching = undefined;
       this.#fetchedAtMs = this.#options.nowMs();
-      if (text.ok) this.#take(text.value);
+      if (text.ok) this.#load(text.value);
       else this.#options.onFailed(text.error);
     });
     return this.#fetching;
@@ -56,10 +55,10 @@ export class FetchedKeys implements KeySource {
     clearInterval(this.#timer);
   }
 
-  #take(text: string): void {
-    if (text === this.#taken?.text) return;
+  #load(text: string): void {
+    if (text === this.#loaded?.text) return;
     const keys = parseKeySet(text);
-    if (keys.ok) this.#taken = { text, keys: keys.value };
+    if (keys.ok) this.#loaded = { text, keys: keys.value };
     else this.#options.onFailed(keys.error);
   }
 }
@@ -67,15 +66,15 @@ export class FetchedKeys implements KeySource {
 async function fetchText(url: string): Promise<Result<string, string>> {
   try {
     // A redirect could lead from https to http.
-    const response = await fetch(url, { redirect: "manual", signal: AbortSignal.timeout(fetchMsMax) });
-    const pieces: Uint8Array[] = [];
+    const response = await fetch(url, { redirect: "manual", signal: AbortSignal.timeout(timeoutMs) });
+    const chunks: Uint8Array[] = [];
     let bytes = 0;
-    for await (const piece of response.body ?? []) {
-      bytes += piece.byteLength;
+    for await (const chunk of response.body ?? []) {
+      bytes += chunk.byteLength;
       if (bytes > bytesMax) return err(`the response is larger than ${bytesMax} bytes`);
-      pieces.push(piece);
+      chunks.push(chunk);
     }
-    return response.status === 200 ? ok(Buffer.concat(pieces).toString()) : err(`the response has status ${response.status}`);
+    return response.status === 200 ? ok(Buffer.concat(chunks).toString()) : err(`the response has status ${response.status}`);
   } catch (error) {
     return err(String(error instanceof Error ? (error.cause ?? error) : error));
   }

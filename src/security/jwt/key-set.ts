@@ -1,21 +1,17 @@
-/**
- * This file reads the public keys of an identity provider: a JWK Set (RFC 7517).
- */
 import { createLocalJWKSet, type JSONWebKeySet, type JWTVerifyGetKey } from "jose";
 import { err, ok, type Result } from "../../base/result.ts";
 
 /** Finds the key for the header of a token. */
 export type KeySet = JWTVerifyGetKey;
 
-/** Where keys come from. */
 export type KeySource = {
-  /** Another object whenever the keys have changed; undefined while there have never been any. */
+  /** A new object whenever the keys change. Undefined until the first keys are loaded. */
   readonly current: KeySet | undefined;
-  /** A token names a key that is not known. Settles when `current` is as new as it gets now; never rejects. */
+  /** Call when a token names an unknown key. Resolves when `current` is as fresh as the rate limit allows. Never rejects. */
   readonly refresh?: () => Promise<void>;
 };
 
-/** The keys in `text`. The error is a sentence that shows nothing of it. */
+/** Parses a JWK Set (RFC 7517). The error never quotes the text. */
 export function parseKeySet(text: string): Result<KeySet, string> {
   try {
     // `createLocalJWKSet` checks the shape.

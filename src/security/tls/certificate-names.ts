@@ -1,33 +1,31 @@
 /**
- * This file is how certificates name whom they belong to: by a URI among the alternative names, never by the subject, which proxies and
- * tools fill as they like.
+ * A certificate identifies a node or a client by a URI among its subject alternative names. The subject is never used, because
+ * proxies and tools fill it in as they like.
  */
 
-/** The name of a node in its certificate. */
 export function nodeUri(nodeId: string): string {
   return nodePrefix + nodeId;
 }
 
 const nodePrefix = "keyhold:node/";
 
-/** The name of a principal in the certificate of a client. */
 export function clientUri(principal: string): string {
   return clientPrefix + principal;
 }
 
 const clientPrefix = "keyhold:client/";
 
-/** The principal that a URI names; undefined when it names something else. */
+/** The principal in a client URI, or undefined for any other URI. */
 export function clientIn(uri: string): string | undefined {
   return uri.startsWith(clientPrefix) ? uri.slice(clientPrefix.length) : undefined;
 }
 
-/** One alternative name as Node.js prints it, with what ends it. It puts a name with a comma or a quote in it between quotes. */
+/** One alternative name and its separator, as Node.js prints them. Node.js quotes a name that contains a comma or a quote. */
 const alternativeName = /([^:",]+):("(?:[^"\\]|\\.)*"|[^",]*)(?:, |$)/y;
 
 /**
- * The URIs among the alternative names of a certificate, as Node.js prints them (`subjectAltName`). None when any of the names cannot be
- * read: part of it may have been made to look like another name.
+ * The URIs in a certificate's `subjectAltName`. Returns none if any name cannot be parsed, because part of that name may have
+ * been crafted to look like another.
  */
 export function urisIn(subjectAltName: string | undefined): readonly string[] {
   const text = subjectAltName ?? "";
@@ -41,7 +39,7 @@ export function urisIn(subjectAltName: string | undefined): readonly string[] {
   return uris;
 }
 
-/** The id of the node that these URIs name; undefined when they name none, or several. */
+/** The node id in these URIs, or undefined unless there is exactly one. */
 export function nodeIn(uris: readonly string[]): string | undefined {
   const ids = uris.filter((uri) => uri.startsWith(nodePrefix)).map((uri) => uri.slice(nodePrefix.length));
   return ids.length === 1 ? ids[0] : undefined;

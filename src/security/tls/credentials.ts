@@ -1,6 +1,6 @@
 /**
- * This file checks a certificate, its key and a CA before a node uses them, so that a wrong file is reported by the one who has it, and not by all
- * who are called or call.
+ * Validates a certificate, its key and its CA before use, so that the node with the wrong file reports it, and not all of its
+ * peers.
  */
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
@@ -12,17 +12,17 @@ import { trialHandshake } from "./trial-handshake.ts";
 
 /** The contents of the files, in PEM. */
 export type CredentialTexts = {
-  /** The certificate, perhaps followed by those between it and the CA. */
+  /** The certificate, optionally followed by intermediate CAs. */
   readonly cert: string;
   readonly key: string;
-  /** Who signs the certificates that others show here; several may follow each other while one takes the place of another. */
+  /** The CAs that are trusted to sign the other side's certificate. There are several during a CA rotation. */
   readonly ca?: string;
 };
 
-/** What was checked and can be used, from one moment to the other: milliseconds since 1970. */
+/** Validated credentials, with their validity period in Unix milliseconds. */
 export type Credentials = CredentialTexts & {
   readonly startsAtMs: number;
-  /** When the certificate, or one that vouches for it, expires first. */
+  /** The earliest expiry in the certificate's chain. */
   readonly endsAtMs: number;
 };
 
@@ -46,8 +46,8 @@ const explanations: Readonly<Record<string, string>> = {
 };
 
 /**
- * Resolves with the credentials, or with what is wrong with them. With `nodeId`, the certificate must name this node and pass the mutual TLS
- * handshake between nodes. Credentials that are expired or not yet valid are returned; `timeFault` reports that.
+ * Resolves with the credentials, or with what is wrong with them. With `nodeId`, the certificate must name this node and pass the
+ * mutual TLS handshake between nodes. Credentials that are expired or not yet valid are returned; `validityError` reports that.
  */
 export async function checkCredentials(given: CredentialTexts, nodeId?: string): Promise<Result<Credentials, string>> {
   // OpenSSL silently skips a certificate after a byte order mark, which concatenated files have in the middle.
@@ -91,7 +91,7 @@ async function serverHandshake(texts: CredentialTexts): Promise<string | undefin
   return code === "INVALID_PURPOSE" || code?.startsWith("ERR_") === true ? code : undefined;
 }
 
-/** Why others refuse the credentials at this moment; undefined when they do not. */
+/** An error if the credentials are expired or not yet valid at `nowMs`. */
 export function validityError({ startsAtMs, endsAtMs }: Validity, nowMs: number): string | undefined {
   if (endsAtMs <= nowMs) return `the certificate or one of its issuers expired on ${new Date(endsAtMs).toISOString()}`;
   return startsAtMs > nowMs
@@ -115,7 +115,7 @@ function validityOf(own: X509Certificate, known: readonly X509Certificate[]): Va
   return { startsAtMs: Math.max(startsAtMs, best.startsAtMs), endsAtMs: Math.min(endsAtMs, best.endsAtMs) };
 }
 
-/** All certificates of a text in PEM; other text between them is left out. */
+/** Parses all PEM certificates, ignoring any text between them. */
 export function certificatesIn(text: string): Result<readonly X509Certificate[], string> {
   try {
     const parts = text.match(/-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----[^-]+-----END \1-----/g) ?? [];
