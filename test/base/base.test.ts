@@ -1,6 +1,3 @@
-/**
- * This file tests the four files that everything else stands on.
- */
 import { describe, expect, test } from "vitest";
 import { assert, InvariantViolation, unreachable } from "../../src/base/assert.ts";
 import { at } from "../../src/base/at.ts";
@@ -14,7 +11,7 @@ describe("base", () => {
     expect(() => assert(true, "unused")).not.toThrow();
   });
 
-  test("an unreachable case names what arrived", () => {
+  test("an unreachable case reports the value", () => {
     expect(() => unreachable({ kind: "surprise" } as never)).toThrow('unreachable case: {"kind":"surprise"}');
   });
 
@@ -24,11 +21,14 @@ describe("base", () => {
     expect(() => at(["a", "b"], -1)).toThrow("no item at -1 of 2");
   });
 
-  test.each([{ value: -1 }, { value: 0.5 }, { value: 2 ** 53 }, { value: Number.NaN }])("$value is no term", ({ value }) => {
-    expect(() => toTerm(value)).toThrow(`term ${value} is not a safe integer >= 0`);
-  });
+  test.each([{ value: -1 }, { value: 0.5 }, { value: 2 ** 53 }, { value: Number.NaN }])(
+    "$value is not a valid term",
+    ({ value }) => {
+      expect(() => toTerm(value)).toThrow(`term ${value} is not a safe integer >= 0`);
+    },
+  );
 
-  test("counts up to 2^53 - 1 are counts", () => {
+  test("toCount accepts integers up to 2^53 - 1", () => {
     expect(toCount(2 ** 53 - 1, "n")).toBe(9007199254740991);
   });
 

@@ -1,13 +1,10 @@
-/**
- * This file tests JSON whose numbers keep all of their digits, against `JSON` where that is exact.
- */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { ExactNumber, exactJson, jsonAsWritten, spelledValues } from "../../src/base/exact-json.ts";
 
 const inexact = ["12345678901234567890", "9007199254740993", "1e400", "-1e400", "0.12345678901234567890", "1e-400", "1.5e+999"];
 
-test("what JavaScript can hold is read and written as JSON does it", () => {
+test("values without inexact numbers parse and serialize as with JSON", () => {
   const isSame = (value: unknown) => {
     const text = JSON.stringify(value);
     expect(exactJson.parse(text)).toEqual(JSON.parse(text));
@@ -20,7 +17,7 @@ test("what JavaScript can hold is read and written as JSON does it", () => {
     expect(exactJson.parse(`[${text}]`), text).toEqual([Number(text)]);
 });
 
-test("a number that JavaScript would change comes back as it was written, whatever stands around it", () => {
+test("an inexact number survives a round trip in any surrounding JSON", () => {
   for (const text of inexact) expect(exactJson.parse(text), text).toEqual(new ExactNumber(text));
   const name = fc.constantFrom(
     "a",
@@ -61,11 +58,11 @@ test.each([
   ["many such numbers", `[${Array(170_000).fill("1e999")}]`],
   ["many escapes", `["${'\\"'.repeat(500_000)}",1e999]`],
   ["a string that ends as the place of a number does", '["\\"exact number",1e999]'],
-])("%s: it comes back as it was", (_, text) => {
+])("%s survives a round trip", (_, text) => {
   expect(exactJson.stringify(exactJson.parse(text)) === text).toBe(true);
 });
 
-test("what is no JSON is refused as by JSON", () => {
+test("invalid JSON is rejected as by JSON.parse", () => {
   for (const text of [
     "",
     "1.2.3456789012345678",
@@ -89,7 +86,7 @@ test("a value is found exactly if JavaScript would respell its number", () => {
   fc.assert(fc.property(number, isFound), { numRuns: 2_000, seed: 1 });
 });
 
-test("spelled values are found by their path, and the last of two members with one name counts", () => {
+test("spelled values are found by their path, and the last of two members with one name wins", () => {
   const items = [
     '{"value":"1.0 ","n":1.0}',
     '{"a":[{"value":1.0}], "v\\u0061lue" : { "a b,}": [ 1.10 ] } }',

@@ -1,6 +1,6 @@
 /**
- * This file is a small world for the formation of a cluster: folders that are wiped, restored from older copies and crash, and
- * questions whose answers come late, twice or never. It plays any schedule, and says when a rule was broken.
+ * A model of cluster formation. Nodes crash, data directories are wiped or restored from old copies, and responses are late,
+ * duplicated or lost. It runs any schedule, and throws if a safety rule is violated.
  */
 
 import type { Formation, FormationPhase, FormationPlan } from "../../src/bootstrap/formation.ts";
@@ -18,77 +18,74 @@ import {
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
 import type { GenesisAnswer, InstanceSet } from "../../src/transport/genesis.ts";
 
-/** The functions under test; a planted bug replaces one. */
+/** The functions under test. A mutant replaces one. */
 export type Rules = {
   readonly decide: (formation: Formation) => FormationAction;
   readonly genesisAnswerOf: (formation: Formation) => GenesisAnswer;
 };
-/** The production rules; tests replace one of them to see that the model notices. */
 export const realRules: Rules = { decide, genesisAnswerOf: genesisResponseOf };
 
-/** One step of the world. */
 export type Action =
-  /** `who` asks `whom`, whose answer is under way. */
+  /** `who` queries `whom`, and the response is then in flight. */
   | { readonly kind: "ask" | "deliver" | "lose"; readonly who: number; readonly whom: number }
   | { readonly kind: "act" | "crash" | "wipe" | "restore"; readonly who: number };
 
-/** One id: its present folder and the process on it. */
+/** One node id, with its current data directory and process. */
 type Node = {
   readonly instanceId: string;
   readonly standing: FormationPhase;
-  /** The set with which it takes part in Raft, durably. */
+  /** The set on which it has durably opened. */
   readonly open: InstanceSet | null;
-  /** The folder is an older copy of itself. */
+  /** The data directory was restored from an old copy. */
   readonly copy: boolean;
-  /** The set in which what it is a copy of took part, together with another node, so that it may have promised something there. */
+  /** The set on which the original ran Raft with another node. It may have voted there, which the copy has forgotten. */
   readonly forgot: InstanceSet | null;
   readonly refused: string | null;
-  /** Of this process. */
+  /** Lost in a crash. */
   readonly responses: ReadonlyMap<NodeId, GenesisAnswer>;
-  readonly underWay: ReadonlyMap<NodeId, GenesisAnswer>;
+  readonly inFlight: ReadonlyMap<NodeId, GenesisAnswer>;
 };
 
-/** All nodes at one moment; `made` counts the folders so far. */
+/** `made` counts the data directories created so far. */
 export type World = { readonly nodes: readonly Node[]; readonly made: number };
 
-/** A world of `size` nodes with empty folders. */
 export function firstWorld(size: number): World {
   const nodes = Array.from({ length: size }, (_, index) => emptyFolder(`f${index}`));
   return { nodes, made: size };
 }
 
-/** The world after `action`; the same world where it is not possible. Throws RuleBroken. */
-export function play(world: World, action: Action, rules: Rules): World {
+/** Returns the same world if the action is not enabled. Throws SafetyViolation. */
+export function step(world: World, action: Action, rules: Rules): World {
   const node = nodeAt(world, action.who);
   switch (action.kind) {
     case "ask": {
       const other = nodeAt(world, action.whom);
       if (action.who === action.whom || node.open !== null || !speaks(node) || !speaks(other)) return world;
-      const answer = answerOf(world, action.whom, rules);
-      return changed(world, action.who, { underWay: new Map(node.underWay).set(idAt(action.whom), answer) });
+      const response = answerOf(world, action.whom, rules);
+      return changed(world, action.who, { inFlight: new Map(node.inFlight).set(idAt(action.whom), response) });
     }
     case "deliver": {
-      const answer = node.underWay.get(idAt(action.whom));
-      // It stays under way: what comes twice must do no harm.
-      return answer === undefined ? world : changed(world, action.who, heardOf(world, action.who, action.whom, answer));
+      const response = node.inFlight.get(idAt(action.whom));
+      // The response stays in flight, because a duplicate must be harmless.
+      return response === undefined ? world : changed(world, action.who, afterResponse(world, action.who, action.whom, response));
     }
     case "lose": {
-      const underWay = new Map(node.underWay);
-      underWay.delete(idAt(action.whom));
+      const inFlight = new Map(node.inFlight);
+      inFlight.delete(idAt(action.whom));
       const { responses } = withoutResponse(formationOf(world, action.who), idAt(action.whom));
-      return changed(world, action.who, { underWay, responses });
+      return changed(world, action.who, { inFlight, responses });
     }
     case "act":
       return node.open !== null || !speaks(node) ? world : act(world, action.who, rules);
     case "crash":
-      return changed(world, action.who, { responses: new Map(), underWay: new Map(), refused: null });
+      return changed(world, action.who, { responses: new Map(), inFlight: new Map(), refused: null });
     case "wipe": {
       const fresh = emptyFolder(`f${world.made}`);
       return { ...changed(world, action.who, fresh), made: world.made + 1 };
     }
     case "restore": {
       const promised = node.open !== null && world.nodes.some((other) => other !== node && other.open !== null);
-      // The copy is from before it locked, the oldest there is.
+      // The oldest possible copy, from before the node locked.
       return changed(world, action.who, {
         ...emptyFolder(node.instanceId),
         copy: true,
@@ -98,26 +95,25 @@ export function play(world: World, action: Action, rules: Rules): World {
   }
 }
 
-/** Asks and acts, everybody in turn, until nothing changes any more. */
+/** Lets every node query and act until nothing changes. */
 export function settle(world: World, rules: Rules): World {
   let settled = world;
   for (let round = 0; round < 2 * world.nodes.length + 4; round += 1) {
     for (const who of world.nodes.keys()) {
       for (const whom of world.nodes.keys()) {
-        for (const kind of ["ask", "deliver"] as const) settled = play(settled, { kind, who, whom }, rules);
+        for (const kind of ["ask", "deliver"] as const) settled = step(settled, { kind, who, whom }, rules);
       }
-      for (let acts = 0; acts < 3; acts += 1) settled = play(settled, { kind: "act", who }, rules);
+      for (let acts = 0; acts < 3; acts += 1) settled = step(settled, { kind: "act", who }, rules);
     }
   }
   return settled;
 }
 
-/** The world reached a state that the rules exclude. */
-export class RuleBroken extends Error {
-  override readonly name = "RuleBroken";
+export class SafetyViolation extends Error {
+  override readonly name = "SafetyViolation";
 }
 
-/** One text for each world that differs in anything that matters. */
+/** A key that differs for any two distinguishable states. */
 export function textOf({ nodes }: World): string {
   return nodes.map(nodeText).join(" ");
 }
@@ -127,11 +123,11 @@ const nodeTexts = new WeakMap<Node, string>();
 function nodeText(node: Node): string {
   const known = nodeTexts.get(node);
   if (known !== undefined) return known;
-  const { instanceId, standing, open, copy, forgot, refused, responses, underWay } = node;
+  const { instanceId, standing, open, copy, forgot, refused, responses, inFlight } = node;
   const answers = (map: Node["responses"]) =>
     [...map]
       .sort(byId)
-      .map(([id, answer]) => id + answerText(answer))
+      .map(([id, response]) => id + answerText(response))
       .join();
   const own = [
     instanceId,
@@ -141,14 +137,14 @@ function nodeText(node: Node): string {
     forgot === null ? "" : setText(forgot),
     refused !== null,
   ];
-  const text = `${own.join()}|${answers(responses)}|${answers(underWay)}`;
+  const text = `${own.join()}|${answers(responses)}|${answers(inFlight)}`;
   nodeTexts.set(node, text);
   return text;
 }
 
-function answerText(answer: GenesisAnswer): string {
-  if (answer.kind === "established") return `e${setText(answer.first)}`;
-  return answer.kind === "new" ? `n${answer.instanceId}` : `l${answer.instanceId}${setText(answer.set)}`;
+function answerText(response: GenesisAnswer): string {
+  if (response.kind === "established") return `e${setText(response.first)}`;
+  return response.kind === "new" ? `n${response.instanceId}` : `l${response.instanceId}${setText(response.set)}`;
 }
 
 function setText(set: InstanceSet): string {
@@ -165,7 +161,7 @@ function act(world: World, who: number, rules: Rules): World {
     case "wait":
       return world;
     case "lock":
-      if (node.standing.kind === "locked") throw new RuleBroken(`n${who} locks a second time`);
+      if (node.standing.kind === "locked") throw new SafetyViolation(`n${who} locks a second time`);
       return changed(world, who, { standing: lockedOn(formationOf(world, who), order.set).standing });
     case "refuse":
       return changed(world, who, { refused: order.message });
@@ -176,15 +172,17 @@ function act(world: World, who: number, rules: Rules): World {
 
 function opened(world: World, who: number, set: InstanceSet): World {
   const node = nodeAt(world, who);
-  if (node.standing.kind !== "locked" || !sameSet(node.standing.set, set)) throw new RuleBroken(`n${who} opens without its lock`);
-  if (set[idAt(who)] !== node.instanceId) throw new RuleBroken(`n${who} opens on a set without its folder`);
+  if (node.standing.kind !== "locked" || !sameSet(node.standing.set, set))
+    throw new SafetyViolation(`n${who} opens without its lock`);
+  if (set[idAt(who)] !== node.instanceId) throw new SafetyViolation(`n${who} opens on a set without its instance`);
   if (node.forgot !== null && sameSet(node.forgot, set))
-    throw new RuleBroken(`n${who} took part with others, and takes part again on an older copy`);
+    throw new SafetyViolation(`n${who} took part with others, and takes part again on an older copy`);
   for (const [index, other] of world.nodes.entries()) {
-    if (other.open !== null && !sameSet(other.open, set)) throw new RuleBroken(`n${who} and n${index} open two different sets`);
-    // Whoever is in the set and lives must have given its word, or it can go another way while this one serves.
+    if (other.open !== null && !sameSet(other.open, set))
+      throw new SafetyViolation(`n${who} and n${index} open two different sets`);
+    // Every live instance in the set must be locked. Otherwise it could choose another set while this node serves.
     if (set[idAt(index)] !== other.instanceId || other.copy) continue;
-    if (other.standing.kind !== "locked") throw new RuleBroken(`n${who} opens while n${index} is not locked`);
+    if (other.standing.kind !== "locked") throw new SafetyViolation(`n${who} opens while n${index} is not locked`);
   }
   return changed(world, who, { open: set });
 }
@@ -204,8 +202,8 @@ function formationOf({ nodes }: World, who: number): Formation {
   return { ...beginFormation(planOf(nodes.length, who, node.instanceId), node.standing), responses: node.responses };
 }
 
-function heardOf(world: World, who: number, whom: number, answer: GenesisAnswer): Partial<Node> {
-  return { responses: withResponse(formationOf(world, who), idAt(whom), answer).responses };
+function afterResponse(world: World, who: number, whom: number, response: GenesisAnswer): Partial<Node> {
+  return { responses: withResponse(formationOf(world, who), idAt(whom), response).responses };
 }
 
 function planOf(size: number, who: number, instanceId: string): FormationPlan {
@@ -214,7 +212,7 @@ function planOf(size: number, who: number, instanceId: string): FormationPlan {
 }
 
 function emptyFolder(instanceId: string): Node {
-  const nothing = { responses: new Map(), underWay: new Map() };
+  const nothing = { responses: new Map(), inFlight: new Map() };
   return { instanceId, standing: { kind: "new" }, open: null, copy: false, forgot: null, refused: null, ...nothing };
 }
 
@@ -228,7 +226,7 @@ function nodeAt({ nodes }: World, who: number): Node {
   return node;
 }
 
-/** A refused process has ended. */
+/** A rejected process has exited. */
 function speaks(node: Node): boolean {
   return node.refused === null;
 }

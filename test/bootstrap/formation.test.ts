@@ -1,6 +1,6 @@
 /**
- * This file proves the rules by which a cluster begins: it plays every schedule of a small world and random ones of larger worlds, and
- * shows that the same search finds each of the bugs that it plants.
+ * Model-checks cluster formation: every schedule for small clusters, and random ones for larger clusters. Mutants of the rules
+ * show that the search can find bugs.
  */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -20,11 +20,11 @@ import { toNodeId } from "../../src/raft/types.ts";
 import {
   type Action,
   firstWorld,
-  play,
-  RuleBroken,
   type Rules,
   realRules,
+  SafetyViolation,
   settle,
+  step,
   textOf,
   type World,
 } from "./formation-model.ts";
@@ -34,7 +34,7 @@ type Bounds = {
   readonly wipes: number;
   readonly restores: number;
   readonly crashes: number;
-  /** Whether an answer may be under way while its asker acts; else it arrives at once. */
+  /** Whether a response can be in flight while its recipient acts. Otherwise it arrives immediately. */
   readonly late: boolean;
 };
 
@@ -43,8 +43,8 @@ const seed = process.env["SEED"] === undefined ? {} : { seed: Number(process.env
 
 type Visit = { readonly world: World; readonly left: Bounds };
 
-/** Plays every schedule. Answers with the number of worlds; throws RuleBroken. `look` sees each world once. */
-function explore(bounds: Bounds, rules: Rules, look: (visit: Visit) => void = () => undefined): number {
+/** Explores every schedule, calls `onVisit` once for each state, and returns the number of states. Throws SafetyViolation. */
+function explore(bounds: Bounds, rules: Rules, onVisit: (visit: Visit) => void = () => undefined): number {
   const first: Visit = { world: firstWorld(bounds.size), left: bounds };
   const seen = new Set<string>();
   const open = [first];
@@ -53,7 +53,7 @@ function explore(bounds: Bounds, rules: Rules, look: (visit: Visit) => void = ()
     const text = `${textOf(world)}${left.wipes}${left.restores}${left.crashes}`;
     if (seen.has(text)) continue;
     seen.add(text);
-    look(visit);
+    onVisit(visit);
     for (const next of nextVisits(visit, rules)) open.push(next);
   }
   return seen.size;
@@ -63,7 +63,7 @@ function nextVisits({ world, left }: Visit, rules: Rules): readonly Visit[] {
   const visits: Visit[] = [];
   const ids = [...world.nodes.keys()];
   const add = (action: Action, bounds: Bounds = left) => {
-    const next = play(world, action, rules);
+    const next = step(world, action, rules);
     if (next !== world) visits.push({ world: next, left: bounds });
   };
   for (const who of ids) {
@@ -76,19 +76,19 @@ function nextVisits({ world, left }: Visit, rules: Rules): readonly Visit[] {
       if (left.late) {
         for (const kind of ["ask", "deliver"] as const) add({ kind, who, whom });
       } else {
-        const asked = play(world, { kind: "ask", who, whom }, rules);
+        const asked = step(world, { kind: "ask", who, whom }, rules);
         if (asked === world) continue;
-        const delivered = play(asked, { kind: "deliver", who, whom }, rules);
-        // Nothing is under way any more; what was heard may be as old as one likes when it is acted on.
-        visits.push({ world: forgetUnderWay(delivered), left });
+        const delivered = step(asked, { kind: "deliver", who, whom }, rules);
+        // No response is in flight, but a received one may be arbitrarily stale when the node acts on it.
+        visits.push({ world: dropInFlight(delivered), left });
       }
     }
   }
   return visits;
 }
 
-function forgetUnderWay(world: World): World {
-  return { ...world, nodes: world.nodes.map((node) => ({ ...node, underWay: new Map() })) };
+function dropInFlight(world: World): World {
+  return { ...world, nodes: world.nodes.map((node) => ({ ...node, inFlight: new Map() })) };
 }
 
 const actions = (size: number): fc.Arbitrary<readonly Action[]> => {
@@ -110,16 +110,16 @@ const actions = (size: number): fc.Arbitrary<readonly Action[]> => {
 const everyOpen = ({ nodes }: World) => nodes.every(({ open }) => open !== null);
 
 describe("every schedule", () => {
-  test("of two nodes, with wiped and restored folders, crashes and late answers", () => {
+  test("of two nodes is safe with wipes, restores, crashes and late responses", () => {
     expect(explore({ size: 2, wipes: 1, restores: 1, crashes: 1, late: true }, realRules)).toBeGreaterThan(1000);
     expect(explore({ size: 2, wipes: 3, restores: 1, crashes: 0, late: false }, realRules)).toBeGreaterThan(1000);
   });
 
-  test("of three nodes, with a wiped folder", () => {
+  test("of three nodes is safe with a wiped data directory", () => {
     expect(explore({ size: 3, wipes: 1, restores: 0, crashes: 0, late: false }, realRules)).toBeGreaterThan(1000);
   });
 
-  test("without wiped folders ends with all open, whatever came before, and refuses nobody", () => {
+  test("without wipes ends with every node open and none rejected", () => {
     let looked = 0;
     for (const size of [1, 2, 3]) {
       explore({ size, wipes: 0, restores: 0, crashes: size < 3 ? 2 : 0, late: size < 3 }, realRules, ({ world }) => {
@@ -134,11 +134,11 @@ describe("every schedule", () => {
 
 describe("random schedules", () => {
   for (const size of [3, 5]) {
-    test(`of ${size} nodes, with everything that happens to folders and answers`, () => {
+    test(`of ${size} nodes are safe under every kind of fault`, () => {
       fc.assert(
         fc.property(actions(size), (schedule) => {
           let world = firstWorld(size);
-          for (const action of schedule) world = play(world, action, realRules);
+          for (const action of schedule) world = step(world, action, realRules);
           settle(world, realRules);
         }),
         { numRuns: 500, ...seed },
@@ -147,7 +147,7 @@ describe("random schedules", () => {
   }
 });
 
-/** Stands in for `decide` where `when` says so. */
+/** Replaces `decide` where `when` returns an action. */
 const insteadOf = (when: (formation: Formation) => FormationAction | undefined): Rules => ({
   ...realRules,
   decide: (formation) => when(formation) ?? decide(formation),
@@ -155,27 +155,29 @@ const insteadOf = (when: (formation: Formation) => FormationAction | undefined):
 
 const responsesIn = ({ responses }: Formation) => [...responses.values()];
 const ownSet = ({ plan, responses }: Formation) => {
-  const others = [...responses].flatMap(([id, answer]) => (answer.kind === "new" ? [[id, answer.instanceId] as const] : []));
+  const others = [...responses].flatMap(([id, response]) =>
+    response.kind === "new" ? [[id, response.instanceId] as const] : [],
+  );
   return Object.fromEntries([[plan.self, plan.instanceId] as const, ...others]);
 };
 
-const plantedBugs: readonly { readonly name: string; readonly rules: Rules; readonly bounds: Omit<Bounds, "late"> }[] = [
+const mutants: readonly { readonly name: string; readonly rules: Rules; readonly bounds: Omit<Bounds, "late"> }[] = [
   {
-    name: "a majority of the first members is enough to begin",
+    name: "a majority of the initial members is enough to open",
     rules: insteadOf((formation) => {
       const { plan, standing, responses } = formation;
       if (standing.kind === "new") {
         const set = ownSet(formation);
         return Object.keys(set).length > plan.members.length / 2 ? { kind: "lock", set } : undefined;
       }
-      const agrees = (id: string) => [...responses].some(([from, answer]) => from === id && answer.kind === "locked");
+      const agrees = (id: string) => [...responses].some(([from, response]) => from === id && response.kind === "locked");
       const all = Object.keys(standing.set).every((id) => id === plan.self || agrees(id));
       return all ? { kind: "open", set: standing.set } : undefined;
     }),
     bounds: { size: 3, wipes: 1, restores: 0, crashes: 0 },
   },
   {
-    name: "a lock is taken over that names another folder for this node",
+    name: "a node adopts a set that has another instance for it",
     rules: insteadOf((formation) => {
       const lock = responsesIn(formation).find(({ kind }) => kind === "locked");
       return formation.standing.kind === "new" && lock?.kind === "locked" ? { kind: "lock", set: lock.set } : undefined;
@@ -188,10 +190,10 @@ const plantedBugs: readonly { readonly name: string; readonly rules: Rules; read
     bounds: { size: 2, wipes: 0, restores: 0, crashes: 0 },
   },
   {
-    name: "a locked folder changes to the set that it hears of",
+    name: "a locked node switches to a peer's set",
     rules: insteadOf(({ plan, standing, responses }) => {
       const other = [...responses.values()].find(
-        (answer) => answer.kind === "locked" && answer.set[plan.self] === plan.instanceId,
+        (response) => response.kind === "locked" && response.set[plan.self] === plan.instanceId,
       );
       if (standing.kind === "new" || other?.kind !== "locked") return undefined;
       return JSON.stringify(other.set) === JSON.stringify(standing.set) ? undefined : { kind: "lock", set: other.set };
@@ -199,7 +201,7 @@ const plantedBugs: readonly { readonly name: string; readonly rules: Rules; read
     bounds: { size: 3, wipes: 1, restores: 0, crashes: 0 },
   },
   {
-    name: "a node says that it is locked before that is written down",
+    name: "a node reports its lock before it is durable",
     rules: {
       ...realRules,
       genesisAnswerOf: (formation) => {
@@ -210,16 +212,16 @@ const plantedBugs: readonly { readonly name: string; readonly rules: Rules; read
     bounds: { size: 2, wipes: 0, restores: 0, crashes: 1 },
   },
   {
-    name: "a new folder believes an open cluster that it belongs to it",
+    name: "a new data directory joins an open cluster that lists its instance",
     rules: insteadOf(({ plan, standing, responses }) => {
-      const cluster = [...responses.values()].find((answer) => answer.kind === "established");
+      const cluster = [...responses.values()].find((response) => response.kind === "established");
       const known = cluster?.kind === "established" && cluster.first[plan.self] === plan.instanceId;
       return standing.kind === "new" && known ? { kind: "lock", set: cluster.first } : undefined;
     }),
     bounds: { size: 2, wipes: 0, restores: 1, crashes: 0 },
   },
   {
-    name: "a locked node opens with a folder that came after the one it is locked on",
+    name: "a locked node opens with a peer whose data directory was replaced",
     rules: insteadOf(({ plan, standing, responses }) => {
       const allAnswer = plan.members.every(({ id }) => id === plan.self || responses.get(id) !== undefined);
       return standing.kind === "locked" && allAnswer ? { kind: "open", set: standing.set } : undefined;
@@ -228,15 +230,15 @@ const plantedBugs: readonly { readonly name: string; readonly rules: Rules; read
   },
 ];
 
-describe("the search finds", () => {
-  for (const { name, rules, bounds } of plantedBugs) {
+describe("the model checker finds the mutant", () => {
+  for (const { name, rules, bounds } of mutants) {
     test(name, () => {
-      expect(() => explore({ ...bounds, late: bounds.size === 2 }, rules)).toThrow(RuleBroken);
+      expect(() => explore({ ...bounds, late: bounds.size === 2 }, rules)).toThrow(SafetyViolation);
     });
   }
 });
 
-describe("what a person reads", () => {
+describe("the message for the operator", () => {
   const [n1, n2, n3] = [toNodeId("n1"), toNodeId("n2"), toNodeId("n3")];
   const members = [n1, n2, n3].map((id) => ({ id, peerUrl: `http://${id}:7101`, apiUrl: `http://${id}:7001` }));
   const plan: FormationPlan = { self: n1, instanceId: "a", clusterName: "c", members };
@@ -248,13 +250,13 @@ describe("what a person reads", () => {
     return order.kind === "wait" ? waitingMessage(formation, order.obstacles) : order.kind;
   };
 
-  test("who was given another secret, without the advice to go on without it", () => {
+  test("names a member with a different secret, and does not suggest removing it", () => {
     const text = waitingMessage(begin, [{ id: n3, why: "otherSecret" }]);
     expect(text).toMatch(/^waiting for n3: .*n3 and n1 have different peer secrets.*KEYHOLD_PEER_SECRET/);
     expect(text).not.toContain("remove n3");
   });
 
-  test("who is missing, and how to say that it will not come", () => {
+  test("names a missing member, and how to form without it", () => {
     const formation = withResponse(begin, n2, { kind: "new", instanceId: "b", clusterName: "c", members });
     expect(textOfOrder(formation)).toContain(
       "waiting for n3, because a new cluster needs all of its initial members to form. Start n3, or remove n3 from " +
@@ -269,14 +271,14 @@ describe("what a person reads", () => {
     expect(textOfOrder(replaced)).toContain("n3 changed its data directory");
   });
 
-  test("that two nodes were told to begin different clusters, with both", () => {
+  test("shows both configurations when two nodes disagree", () => {
     const other = withResponse(begin, n2, { kind: "new", instanceId: "b", clusterName: "d", members: members.slice(0, 2) });
     const message = textOfOrder(other);
     expect(message).toContain('This node: "c" of n1=http://n1:7101|http://n1:7001,n2=http://n2:7101|http://n2:7001,n3=');
     expect(message).toContain('n2: "d" of n1=http://n1:7101|http://n1:7001,n2=http://n2:7101|http://n2:7001. Give');
   });
 
-  test("that a folder came too late into a cluster that never served, once nobody can say otherwise", () => {
+  test("suggests starting over only after every member has responded", () => {
     const set = { n1: "before", n2: "b", n3: "c" };
     const one = withResponse(begin, n2, { ...locked, instanceId: "b", set });
     expect(decide(one).kind).toBe("wait");
@@ -285,7 +287,7 @@ describe("what a person reads", () => {
     );
   });
 
-  test("that a cluster has begun: with another folder, without this node, or with a folder that is newer than this copy", () => {
+  test("distinguishes a replaced directory, a non-member and an old copy once the cluster has formed", () => {
     const membership = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
     const cluster = { kind: "established", clusterId: "x", membership, removed: [] } as const;
     const told = (first: Record<string, string>, instances = first, removed: readonly string[] = []) =>
@@ -298,7 +300,7 @@ describe("what a person reads", () => {
   });
 });
 
-test("a node that is called what every plain object has is judged by what was said of it", () => {
+test("a node id that is also a property of Object.prototype is treated like any other", () => {
   const self = toNodeId("constructor");
   const plan: FormationPlan = {
     self,

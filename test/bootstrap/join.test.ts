@@ -1,6 +1,3 @@
-/**
- * This file tests whom a node believes that is told several addresses to join by.
- */
 import { afterEach, expect, test } from "vitest";
 import { findCluster } from "../../src/bootstrap/join.ts";
 import { realPorts } from "../../src/bootstrap/real-ports.ts";
@@ -23,9 +20,9 @@ afterEach(async () => {
   await Promise.all(opened.splice(0).map(({ transport }) => transport.close()));
 });
 
-/** Asks the addresses in their order, as the node n9. */
+/** Queries the URLs in order, as node n9. */
 function join(...joinUrls: string[]): Promise<Genesis> {
-  // A question may take an election timeout, and one that runs out of it would be asked once more than is counted here.
+  // A query times out after one election timeout, and a retry would upset the request counts.
   const config = { nodeId: "n9", joinUrls, peerSecret: secret, insecure: false, tickMs: 400, electionTicks: 25 };
   const log = { info: () => undefined, warn: () => undefined };
   return findCluster(config, {
@@ -37,13 +34,13 @@ function join(...joinUrls: string[]): Promise<Genesis> {
 
 const stranger = () => open("n8", { access: { kind: "secret", secret: "another-secret-that-nobody-here-knows" } });
 
-test("an address that refuses does not end the join when another is a member's, whichever comes first", async () => {
+test("a join succeeds if one URL rejects the node and another accepts it, in either order", async () => {
   const [refusing, member] = [await stranger(), await open("n1", { onGenesis: () => genesis })];
   expect(await join(refusing, member)).toEqual(genesis);
   expect(await join(member, refusing)).toEqual(genesis);
 });
 
-test("a member that is starting is asked again, beside an address that refuses", async () => {
+test("a starting member is retried although another URL rejects the node", async () => {
   let asked = 0;
   const member = await open("n1", {
     onGenesis: () => {
@@ -55,7 +52,7 @@ test("a member that is starting is asked again, beside an address that refuses",
   expect(asked).toBe(3);
 });
 
-test("it ends with the reason when all addresses refuse", async () => {
+test("a join fails with the reason if every URL rejects the node", async () => {
   await expect(join(await stranger(), await stranger())).rejects.toThrow(
     /^cannot join, because every member rejected this node: .*refused with 401: unauthorized: peer authentication failed/,
   );

@@ -1,7 +1,3 @@
-/**
- * This file checks that a node which is started at other addresses than its cluster knows says so, and that one that others may reach says
- * nothing.
- */
 import { expect, test } from "vitest";
 import { addressChecker, addressMismatch, isUnreachable, reachabilityWarning } from "../../src/config/address-warnings.ts";
 
@@ -11,22 +7,22 @@ const settings = {
   ...{ peerHost: "10.0.0.1", peerPort: 7101, apiHost: "10.0.0.1", apiPort: 7001 },
 };
 
-test("other addresses in the settings than in the membership are said with the way out", () => {
+test("addresses that differ from the membership's are reported with a fix", () => {
   const named = { ...settings, initialCluster: "given", members: [member(7101)] };
   expect(addressMismatch(named, member(7101))).toBe(undefined);
   expect(addressMismatch(named, member(8101))).toMatch(
     /knows n1 at the peer address http:\/\/10.0.0.1:8101, but initialCluster names .*:7101: .*member replace/,
   );
-  // A port that is forwarded: what the settings name is what counts.
+  // With a forwarded port, only the advertised address matters.
   expect(addressMismatch({ ...named, peerPort: 9, peerHost: "0.0.0.0" }, member(7101))).toBe(undefined);
 });
 
-test("a node that joined is compared by where it listens", () => {
+test("a joined node is checked by its listen addresses", () => {
   expect(addressMismatch(settings, member(7101))).toBe(undefined);
   expect(addressMismatch({ ...settings, peerPort: 7102 }, member(7101))).toContain("it listens on 10.0.0.1, port 7102");
 });
 
-test("each address is said with what does not work without it", () => {
+test("the warning names the consequence of each wrong address", () => {
   const noLeader = "may never find a leader";
   expect(addressMismatch({ ...settings, peerPort: 7102 }, member(7101))).toContain(noLeader);
   const api = addressMismatch({ ...settings, apiPort: 7009 }, member(7101));
@@ -46,7 +42,7 @@ for (const [host, port, url, missed] of [
   ["::2", 7101, "http://[::2]:7101", false],
   ["127.0.0.1", 0, "http://127.0.0.1:7001", false],
 ] as const) {
-  test(`who listens on ${host} ${port} ${missed ? "misses" : "may get"} what is sent to ${url}`, () => {
+  test(`a listener on ${host} ${port} ${missed ? "misses" : "may receive"} connections to ${url}`, () => {
     expect(isUnreachable({ host, port }, url)).toBe(missed);
   });
 }
@@ -65,14 +61,14 @@ for (const [name, changed, advice] of [
   ],
   ["loopback, to join loopback", { peerHost: "127.0.0.1", apiHost: "::1", joinUrls: ["http://[::1]:7101"] }, undefined],
 ] as const) {
-  test(`settings by which a node listens on ${name} ${advice === undefined ? "are well" : "get a warning"}`, () => {
+  test(`listening on ${name} ${advice === undefined ? "gives no warning" : "gives a warning"}`, () => {
     const text = reachabilityWarning({ ...settings, joinUrls: [], ...changed });
     if (advice === undefined) expect(text).toBe(undefined);
     else expect(text).toMatch(advice);
   });
 }
 
-test("it is said once, and not by the only member", () => {
+test("a mismatch is logged once, and never in a cluster of one", () => {
   const warnings: string[] = [];
   const check = addressChecker({ ...settings, peerCertFile: "" }, (advice) => warnings.push(advice));
   check({ addresses: { n1: member(9) } });

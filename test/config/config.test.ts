@@ -1,6 +1,3 @@
-/**
- * This file tests how settings become a configuration, and how wrong or unsafe ones are refused.
- */
 import { expect, test } from "vitest";
 import { type ConfigSources, loadConfig, spellingsOf } from "../../src/config/config.ts";
 import { type OptionName, options } from "../../src/config/options.ts";
@@ -38,7 +35,7 @@ test("a flag beats the environment, which beats the file, which beats the defaul
   expect(names.map((name) => optionSources[name])).toEqual(["flag", "environment", "file", "default"]);
 });
 
-test("read leases rest on clock rates: they are off unless asked for", () => {
+test("read leases are off by default", () => {
   const asked = load({ env: { KEYHOLD_READ_LEASES: "true" } });
   const silent = load({});
   expect([silent.ok && silent.value.readLeases, asked.ok && asked.value.readLeases]).toEqual([false, true]);
@@ -54,7 +51,7 @@ const secretAdvice = "peerSecret: a cluster of several nodes needs peer authenti
 const cluster =
   "n2=http://10.0.0.2:7101|http://10.0.0.2:7001,n1=http://10.0.0.1:7101|http://10.0.0.1:7001,n3=http://10.0.0.3:7101|http://10.0.0.3:7001";
 
-test("the first members are the same whatever their order", () => {
+test("the order of the initial members does not matter", () => {
   const membersOf = (env: Record<string, string>) => {
     const result = load({ env: { ...env, KEYHOLD_PEER_SECRET: secret } });
     if (!result.ok) throw new Error(result.error.message);
@@ -81,7 +78,7 @@ test("with certificates nodes need no secret, also beyond loopback", () => {
   });
 });
 
-test("an encrypted API that knows its callers may be reached from anywhere", () => {
+test("an API with TLS and authentication may listen beyond loopback", () => {
   const api = { KEYHOLD_API_HOST: "0.0.0.0", KEYHOLD_API_CERT_FILE: "n1.crt", KEYHOLD_API_KEY_FILE: "n1.key" };
   expect(load({ env: { ...api, KEYHOLD_AUTH: "required" } }).ok).toBe(true);
   expect(load({ env: { ...api, ...certified, KEYHOLD_API_CLIENT_CA_FILE: "clients.crt" } }).ok).toBe(true);
@@ -234,7 +231,7 @@ const refusals = [
   },
 ];
 for (const { name, env, exitCode, message } of refusals) {
-  test(`${name} is refused with the option, the value and the bound`, () => {
+  test(`${name} is rejected with the option, the value and the limit`, () => {
     expect(load({ env })).toEqual({
       ok: false,
       error: { option: expect.any(String), exitCode, message: expect.stringContaining(message) },
@@ -242,7 +239,7 @@ for (const { name, env, exitCode, message } of refusals) {
   });
 }
 
-test("a node that joins has no members of its own, and learns from those that it asks", () => {
+test("a joining node has join URLs and no initial members", () => {
   const join = { KEYHOLD_JOIN: "http://10.0.0.1:7101, http://10.0.0.2:7101", KEYHOLD_PEER_SECRET: secret };
   const result = load({ env: { KEYHOLD_NODE_ID: "n4", ...join } });
   expect(result.ok && [result.value.joinUrls, result.value.members]).toEqual([
@@ -251,14 +248,14 @@ test("a node that joins has no members of its own, and learns from those that it
   ]);
 });
 
-test("a secret that is too short is refused without being shown", () => {
+test("a secret that is too short is rejected without being shown", () => {
   const result = load({ env: { KEYHOLD_PEER_SECRET: "hunter2" } });
   expect(result.ok ? "" : result.error.message).toBe(
     "peerSecret: the value (from KEYHOLD_PEER_SECRET) is not empty, or 32 to 1024 printable characters without spaces",
   );
 });
 
-test("peers beyond loopback are allowed with a secret where no stranger can reach the network", () => {
+test("a peer port beyond loopback is allowed with a secret", () => {
   expect(load({ env: { KEYHOLD_PEER_HOST: "10.0.0.1", KEYHOLD_PEER_SECRET: secret, KEYHOLD_INSECURE: "true" } }).ok).toBe(true);
 });
 
@@ -274,7 +271,7 @@ test.each([
   expect(load({ env: { KEYHOLD_JWT_ISSUER: "i", KEYHOLD_JWT_AUDIENCE: "a", KEYHOLD_JWT_KEYS: keys } }).ok).toBe(isAllowed);
 });
 
-test("the secret may be in a file, with white space around it, and is not shown when it is wrong", () => {
+test("the secret may be in a file, with surrounding whitespace, and is not shown when it is invalid", () => {
   const env = { KEYHOLD_INITIAL_CLUSTER: cluster, KEYHOLD_PEER_SECRET_FILE: "/run/secrets/peer" };
   const result = load({ env, readText: () => `  ${secret}\n` });
   expect(result.ok && [result.value.peerSecret, result.value.optionSources.peerSecret]).toEqual([secret, "peerSecretFile"]);
@@ -297,12 +294,12 @@ test("the secret may be in a file, with white space around it, and is not shown 
   expect(missing.ok ? "" : missing.error.message).toBe("peerSecretFile: /run/secrets/peer cannot be read: no such file");
 });
 
-test("a node alone needs no secret, and insecure allows several nodes without one", () => {
+test("a single node needs no secret, and insecure allows several nodes without one", () => {
   expect(load({ env: {} }).ok).toBe(true);
   expect(load({ env: { KEYHOLD_INITIAL_CLUSTER: cluster, KEYHOLD_INSECURE: "true" } }).ok).toBe(true);
 });
 
-test("variables that Kubernetes makes for a service named keyhold are no settings", () => {
+test("the variables that Kubernetes sets for a service named keyhold are ignored", () => {
   const env = {
     KEYHOLD_SERVICE_HOST: "10.96.0.7",
     KEYHOLD_PORT: "tcp://10.96.0.7:7001",
@@ -311,14 +308,14 @@ test("variables that Kubernetes makes for a service named keyhold are no setting
   expect(load({ env }).ok).toBe(true);
 });
 
-test("a misspelt name in the file is refused by its name", () => {
+test("a misspelled setting in the file is rejected by name", () => {
   expect(load({ configFile: "k.yaml", readText: () => "apiProt: 7001\n" })).toEqual({
     ok: false,
     error: { option: "config", exitCode: 2, message: "config file k.yaml: unknown setting apiProt; did you mean apiPort?" },
   });
 });
 
-test("every default is inside its own bounds, and no two options share a variable", () => {
+test("every default is within its limits, and no two options share a variable", () => {
   expect(load({}).ok).toBe(true);
   const variables = Object.entries(options).flatMap(([name, spec]) => spellingsOf(name, spec).map(({ env }) => env));
   expect(new Set(variables).size).toBe(variables.length);

@@ -1,6 +1,3 @@
-/**
- * This file tests how three versions of a value are compared.
- */
 import { expect, test } from "vitest";
 import { type FieldChange, threeWay } from "../../src/editing/three-way.ts";
 

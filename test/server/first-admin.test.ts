@@ -1,6 +1,3 @@
-/**
- * This file tests how the first admin of a cluster is made: on a real node, and with a service that fails between any two steps.
- */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -32,11 +29,11 @@ function make(dataDir: string, nodeId: string, service: Pick<KeyholdService, "re
   return createFirstAdmin({ service, nodeId, dataDir, logger, signal: new AbortController().signal }).then(() => logged);
 }
 
-test("the token is in a file of its owner alone before it is proposed, and the next start finishes what a crash interrupted", async () => {
+test("the token is in a private file before it is proposed, and the next start finishes what a crash interrupted", async () => {
   const dataDir = folderOf("crash");
   const crash = new Error("crash");
   let proposed: string | undefined;
-  // Ends after the proposal has left and before its answer: it may win or not, and nobody here knows.
+  // Stops after the proposal is sent and before its result arrives, so the outcome is unknown.
   const dying: Pick<KeyholdService, "read" | "execute" | "identify"> = {
     read: (query, options) => real.node.read(query, options),
     identify: (token, options) => real.node.identify(token, options),
@@ -56,7 +53,7 @@ test("the token is in a file of its owner alone before it is proposed, and the n
   expect((await real.node.identify(tokenIn(dataDir), { timeoutMs })).ok).toBe(true);
 });
 
-test("of nodes that try together one wins, and the others keep no token", async () => {
+test("one of several concurrent nodes wins, and the others delete their tokens", async () => {
   const fresh = await startRealNode();
   await until(() => fresh.node.status().clusterVersion >= callerSinceVersion);
   const folders = ["a", "b", "c"].map(folderOf);
@@ -67,7 +64,7 @@ test("of nodes that try together one wins, and the others keep no token", async 
   await fresh.stop();
 });
 
-test("a start of a cluster that has an admin makes nothing", async () => {
+test("no token is created if the cluster has an administrator", async () => {
   const dataDir = folderOf("later");
   expect(await make(dataDir, "n1")).toEqual([]);
   expect(readdirSync(dataDir)).toEqual([]);

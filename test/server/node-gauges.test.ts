@@ -1,11 +1,8 @@
-/**
- * This file tests that the metrics of a real node show how much shares a write.
- */
 import { expect, test } from "vitest";
 import { metricSpecs } from "../../api/metrics/definitions.ts";
 import { createTestCluster } from "../../src/server/test-cluster.ts";
 
-test("the metrics show that the operations of a batch share writes of the log", async () => {
+test("the metrics show that the operations of a batch share log writes", async () => {
   await using cluster = await createTestCluster();
   const [url] = cluster.endpoints;
   const counts = async () => {

@@ -1,6 +1,3 @@
-/**
- * This file tests how refused messages are logged, and when the node ends.
- */
 import { expect, test } from "vitest";
 import { toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { foreignHistoryAdvice, protocolErrorLog } from "../../src/server/protocol-errors.ts";
@@ -23,7 +20,7 @@ function faults() {
 const refused = (from: string) =>
   ({ kind: "messageRefused", from: toNodeId(from), messageKind: "heartbeat", reason: "secondLeader" }) as const;
 
-test("a sender that repeats itself is logged once in ten seconds, and counted each time", () => {
+test("a repeated error is logged once in ten seconds, and counted each time", () => {
   const { record: note, rejectedCount: refusedCount, told } = faults();
   for (const atMs of [0, 1, 9999, 10_000]) note(refused("n2"), atMs);
   note(refused("n3"), 10_001);
@@ -35,7 +32,7 @@ test("a sender that repeats itself is logged once in ten seconds, and counted ea
   ]);
 });
 
-test("a log of another history ends the node, and says what to do", () => {
+test("a log conflict retires the node, with advice for the operator", () => {
   const { record: note, told, retired } = faults();
   note({ kind: "logConflict", index: toLogIndex(7), ownTerm: toTerm(2), leaderTerm: toTerm(3), leaderId: toNodeId("n2") }, 0);
   expect(retired()).toBe(1);
@@ -45,7 +42,7 @@ test("a log of another history ends the node, and says what to do", () => {
   expect(foreignHistoryAdvice("n3")).toContain("remove n3 from the cluster, and add a node with a new ID");
 });
 
-test("a ceiling is logged once in a while, and ends nothing", () => {
+test("a term or index at its maximum is logged with a rate limit, and does not retire the node", () => {
   const { record: note, told, retired } = faults();
   for (const atMs of [0, 500]) note({ kind: "ceilingReached", term: toTerm(2 ** 48), lastIndex: toLogIndex(3) }, atMs);
   expect([told.length, retired()]).toEqual([1, 0]);

@@ -1,6 +1,3 @@
-/**
- * This file tests how a node is put together: when a start fails half way, what was opened is given back, and the next start finds it free.
- */
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
@@ -24,20 +21,20 @@ function configOf(flags: Readonly<Record<string, unknown>>): Config {
   return config.value;
 }
 
-test("a start that is aborted ends, wherever it is, and gives ports and folder back", async () => {
+test("a start that is aborted at any step releases its ports and its data directory", async () => {
   const dataDir = await mkdtemp(join(tmpdir(), "keyhold-start-"));
   const peerPort = at(await freePorts(1), 0);
   const config = configOf({ dataDir, peerPort, apiPort: 0, tickMs: 5, mapBytesMax: 512 * 1024 * 1024 });
   try {
-    for (let looks = 0; ; looks++) {
-      assert(looks < 20, "a start does not look at its signal that often");
-      const { signal, looked } = abortedAfter(looks);
+    for (let checks = 0; ; checks++) {
+      assert(checks < 20, "a start does not look at its signal that often");
+      const { signal, looked } = abortedAfter(checks);
       const started = await startNode(config, { ...host, signal }).catch((error: unknown) => error);
-      if (looked() <= looks) {
-        // It was never aborted: each look at the signal has been tried. They are one per step, and one in the wait for other nodes.
+      if (looked() <= checks) {
+        // It was never aborted, so every check of the signal has been tried: one for each step, and one while waiting for peers.
         assert(!(started instanceof Error), String(started));
         await (started as RunningNode).stop();
-        expect(looks).toBeGreaterThanOrEqual(4);
+        expect(checks).toBeGreaterThanOrEqual(4);
         return;
       }
       expect(started).toBe("stop");
@@ -47,7 +44,7 @@ test("a start that is aborted ends, wherever it is, and gives ports and folder b
   }
 }, 60_000);
 
-/** A server on a port that the system gives to nobody else when it is closed. */
+/** A server on a port that the system will not assign to another process after it closes. */
 async function listening(): Promise<{ readonly server: Server; readonly port: number }> {
   const server = createServer();
   const port = at(await freePorts(1), 0);
@@ -55,14 +52,14 @@ async function listening(): Promise<{ readonly server: Server; readonly port: nu
   return { server, port };
 }
 
-/** A signal that is aborted when it is looked at once more than `looks` times. */
-function abortedAfter(looks: number): { readonly signal: AbortSignal; readonly looked: () => number } {
+/** A signal that reports an abort after it has been checked `checks` times. */
+function abortedAfter(checks: number): { readonly signal: AbortSignal; readonly looked: () => number } {
   const controller = new AbortController();
   const { signal } = controller;
   let count = 0;
   const look = () => {
     count++;
-    if (count > looks) controller.abort("stop");
+    if (count > checks) controller.abort("stop");
   };
   const isAborted = Object.getOwnPropertyDescriptor(AbortSignal.prototype, "aborted")?.get;
   Object.defineProperty(signal, "aborted", {
@@ -74,7 +71,7 @@ function abortedAfter(looks: number): { readonly signal: AbortSignal; readonly l
   return { signal, looked: () => count };
 }
 
-test("a node that cannot have its peer port gives its folder back, and starts when the port is free", async () => {
+test("a node whose peer port is taken releases its data directory, and starts once the port is free", async () => {
   const dataDir = await mkdtemp(join(tmpdir(), "keyhold-start-"));
   const { server: taken, port: peerPort } = await listening();
   const config = configOf({ dataDir, peerPort, apiPort: 0, tickMs: 5, mapBytesMax: 512 * 1024 * 1024 });

@@ -1,6 +1,3 @@
-/**
- * This file checks that a peer that is away, or has another secret, is logged without filling the log.
- */
 import { expect, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
 import { transportLog } from "../../src/server/stream-log.ts";
@@ -22,14 +19,14 @@ function recorded() {
   return { lines, clock, note, close, open };
 }
 
-test("a dead peer that is called five times a second is one line in half a minute, and the next one counts", () => {
+test("reconnects to a dead peer are logged every 30 seconds, with a count", () => {
   const { lines, clock, close, open } = recorded();
   open();
   for (; clock.ms < 60_000; clock.ms += 200) close(refused);
   expect(lines).toEqual([`info stream closed: ${refused} +0`, `info stream closed: ${refused} +149`]);
 });
 
-test("another reason is logged at once, and two that take turns are not logged again and again", () => {
+test("a new reason is logged at once, and two alternating reasons are rate-limited", () => {
   const { lines, clock, close, open } = recorded();
   open();
   for (; clock.ms < 10_000; clock.ms += 200) {
@@ -39,7 +36,7 @@ test("another reason is logged at once, and two that take turns are not logged a
   expect(lines).toEqual([`info stream closed: ${refused} +0`, "info stream closed: socket hang up +0"]);
 });
 
-test("the end of a stream that stood for long is logged, and one that breaks again and again is not logged each time", () => {
+test("the close of a long-lived stream is logged, and a flapping stream is rate-limited", () => {
   const { lines, clock, close, open } = recorded();
   open();
   close(refused);
@@ -54,20 +51,20 @@ test("the end of a stream that stood for long is logged, and one that breaks aga
   expect(lines.length).toBe(2);
 });
 
-test("answers that are never the same do not fill the log", () => {
+test("reasons that all differ do not fill the log", () => {
   const { lines, clock, close, open } = recorded();
   open();
   for (; clock.ms < 29_000; clock.ms += 100) close(`refused with 404: ${clock.ms}`);
   expect(lines.length).toBe(8);
 });
 
-test("nodes that start together and do not find each other are not logged for three seconds", () => {
+test("connection failures are not logged in the first three seconds", () => {
   const { lines, clock, close } = recorded();
   for (; clock.ms < 4000; clock.ms += 100) close(refused);
   expect(lines).toEqual([`info stream closed: ${refused} +0`]);
 });
 
-test("another peer secret is a warning with the way out, at once", () => {
+test("a mismatched peer secret is logged at once as a warning, with the fix", () => {
   const { lines, close } = recorded();
   close("refused with 401: the caller did not prove that it knows the peer secret");
   close("refused with 401: the caller did not prove that it knows the peer secret");

@@ -1,6 +1,3 @@
-/**
- * This file tests the cluster that other programs use in their unit tests: it serves, through the client, and leaves nothing behind.
- */
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -33,14 +30,14 @@ test("a test cluster serves config, locks and watches, beside another one, and l
   expect(lines.map((line) => JSON.parse(line).message)).toContain("started");
 });
 
-test("a test cluster takes every command from its first moment on", async () => {
+test("a test cluster accepts every command as soon as it has started", async () => {
   await using cluster = await createTestCluster();
-  // Without the client, which would ask again.
+  // Without the SDK, which would retry.
   const headers = { "content-type": "application/json" };
   const body = JSON.stringify({ writes: [{ key: "a", value: 1 }] });
   expect((await fetch(`${cluster.endpoints[0]}/v1/txn`, { method: "POST", headers, body })).status).toBe(200);
 });
 
-test("a folder that cannot be made is an error, and nothing runs", async () => {
+test("a test cluster fails to start if its directory cannot be created", async () => {
   await expect(createTestCluster({ parentFolder: "/nowhere/at-all" })).rejects.toThrow(/ENOENT/);
 });

@@ -1,6 +1,3 @@
-/**
- * This file tests that records and streams open with their key and in their place, and in no other way.
- */
 import { webcrypto } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
@@ -13,7 +10,7 @@ const keys = keyringOf([one]);
 const plain = Buffer.from("a value");
 const flipped = (bytes: Buffer, at: number) => Buffer.from(bytes.map((byte, i) => (i === at ? byte ^ 1 : byte)));
 
-test("a record is a key id, a nonce, and AES-256-GCM with its place as associated data", async () => {
+test("a record is a key id, a nonce, and AES-256-GCM with its context as associated data", async () => {
   const record = keys.encrypt(plain, "config/k");
   const key = await webcrypto.subtle.importKey("raw", one, "AES-GCM", false, ["decrypt"]);
   const algorithm = { name: "AES-GCM", iv: record.subarray(4, 16), additionalData: Buffer.from("config/k") };
@@ -21,7 +18,7 @@ test("a record is a key id, a nonce, and AES-256-GCM with its place as associate
   expect(record.toString("hex", 0, 4)).toBe("b00c16e7");
 });
 
-test("a record that was changed, cut or moved does not decrypt", () => {
+test("a record that was changed, truncated or moved does not decrypt", () => {
   const record = keys.encrypt(plain, "here");
   expect(keys.decrypt(record, "here")).toEqual({ ok: true, value: plain });
   expect(keys.decrypt(record, "there")).toEqual({ ok: false, error: { kind: "altered" } });
@@ -32,14 +29,14 @@ test("a record that was changed, cut or moved does not decrypt", () => {
     ]);
 });
 
-test("no nonce is used twice, also not after a restart with the same key", () => {
+test("no nonce is reused, even after a restart with the same key", () => {
   const nonces = [keyringOf([one]), keyringOf([one])].flatMap((run) =>
     Array.from({ length: 300 }, () => run.encrypt(plain, "").toString("hex", 4, 16)),
   );
   expect(new Set(nonces).size).toBe(600);
 });
 
-test("the first key of a file encrypts and all decrypt; what is wrong with a file is said without its text", () => {
+test("the first key of a file encrypts and all decrypt; errors do not quote the file", () => {
   const parsed = parseKeyFile(`\ufeff# rotated\r\n${two.toString("hex")}\r\n\r\n${one.toString("hex")} # old`);
   const both = parsed.ok ? parsed.value : expect.unreachable();
   expect([both.decrypt(keys.encrypt(plain, ""), "").ok, keys.decrypt(both.encrypt(plain, ""), "").ok]).toEqual([true, false]);
@@ -53,7 +50,7 @@ test("the first key of a file encrypts and all decrypt; what is wrong with a fil
 const encrypted = (pieces: readonly Buffer[]) => buffer(encryptStream(Readable.from(pieces), keys));
 const decrypted = (pieces: readonly Buffer[], by = keys) => buffer(decryptStream(Readable.from(pieces), by));
 
-test("a stream comes back in whatever pieces it is read", async () => {
+test("a stream decrypts in any chunking", async () => {
   const large = Buffer.alloc(2_500_000, "xyz");
   expect(large.equals(await decrypted([await encrypted([large])]))).toBe(true);
   const bytes = await encrypted([plain, Buffer.alloc(0), plain]);
@@ -61,7 +58,7 @@ test("a stream comes back in whatever pieces it is read", async () => {
   await expect(decrypted([bytes], keyringOf([two]))).rejects.toThrow("is encrypted with key b00c16e7");
 });
 
-test("a stream that was changed, cut, lengthened or reordered is refused", async () => {
+test("a stream that was changed, truncated, extended or reordered is rejected", async () => {
   const bytes = await encrypted([plain, plain]);
   const swapped = [bytes.subarray(0, 88), bytes.subarray(131, 174), bytes.subarray(88, 131), bytes.subarray(174)];
   const wrong = [

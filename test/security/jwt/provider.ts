@@ -1,12 +1,10 @@
-/**
- * This file is an identity provider for tests. It signs with Node's own functions, and not with the library that verifies.
- */
+/** An identity provider for tests. It signs with `node:crypto`, independently of the library that verifies. */
 import { generateKeyPairSync, sign } from "node:crypto";
 import { assert } from "../../../src/base/assert.ts";
 import { type KeySet, parseKeySet } from "../../../src/security/jwt/key-set.ts";
 import { type JwtPorts, type JwtRules, JwtVerifier } from "../../../src/security/jwt/verifier.ts";
 
-/** What the tokens of all providers here satisfy, unless a test says otherwise. */
+/** The rules that test tokens satisfy by default. */
 export const rules: JwtRules = {
   issuer: "https://id.example.org",
   audience: "keyhold",
@@ -14,10 +12,10 @@ export const rules: JwtRules = {
   principalPrefix: "jwt:",
 };
 
-/** One part of a token. */
+/** Encodes a JWT's header or payload. */
 export const encoded = (part: object): string => Buffer.from(JSON.stringify(part)).toString("base64url");
 
-/** A provider with one new key. Its tokens are of `ann`, until the year 2100. */
+/** A provider with one new key. By default its tokens have the subject `ann` and expire in 2100. */
 export function newProvider(kid: string, alg: "ES256" | "RS256" | "EdDSA" = "ES256") {
   const pairs = {
     ES256: () => generateKeyPairSync("ec", { namedCurve: "P-256" }),
@@ -34,10 +32,10 @@ export function newProvider(kid: string, alg: "ES256" | "RS256" | "EdDSA" = "ES2
   return { jwk, jwks, keys: keysIn(jwks), tokenOf };
 }
 
-/** The provider that APIs of tests trust. */
+/** The provider that test APIs trust. */
 export const provider = newProvider("one");
 
-/** A verifier that trusts `provider`, by the real clock. */
+/** A verifier that trusts `provider` and uses the real clock. */
 export function newVerifier(ports: Partial<JwtPorts> = {}, other: Partial<JwtRules> = {}): JwtVerifier {
   return new JwtVerifier(
     { ...rules, ...other },

@@ -1,6 +1,3 @@
-/**
- * This file tests which JWTs count, and what becomes of them when keys change or their provider is down.
- */
 import { createHmac } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -40,7 +37,7 @@ test.each([
     "algorithm",
   ],
   ["nothing but dots", "..", "malformed"],
-])("a token with %s is refused, and the log is told why", async (_, token, why) => {
+])("a token with %s is rejected, and the reason is logged", async (_, token, why) => {
   const told: string[] = [];
   expect(await newVerifier({ onRefused: (reason) => told.push(reason) }).verify(token)).toEqual(nobody);
   expect(told).toEqual([expect.stringContaining(why)]);
@@ -54,7 +51,7 @@ test.each([
   expect(await newVerifier().verify(provider.tokenOf({ sub }))).toMatchObject({ value: { vouched } });
 });
 
-test("a key that cannot be used is asked for again", async () => {
+test("an unusable key triggers a refresh", async () => {
   const broken = parseKeySet(JSON.stringify({ keys: [{ ...provider.jwk, x: "AA" }] }));
   const keys = {
     current: broken.ok ? broken.value : expect.unreachable(),
@@ -65,13 +62,13 @@ test("a key that cannot be used is asked for again", async () => {
   expect(await newVerifier({ keys }).verify(provider.tokenOf())).toEqual(ann);
 });
 
-test("an address counts only when the provider has verified it", async () => {
+test("an email address is accepted only if the provider has verified it", async () => {
   const verifier = newVerifier({}, { principalClaim: "email" });
   expect(await verifier.verify(provider.tokenOf({ email: "ann" }))).toEqual(nobody);
   expect(await verifier.verify(provider.tokenOf({ email: "ann", email_verified: true }))).toEqual(ann);
 });
 
-test("a token that is remembered ends at its time, and with its key", async () => {
+test("a cached token becomes invalid when it expires or its key is removed", async () => {
   let nowMs = 99_999;
   const keys = { current: provider.keys };
   const verifier = newVerifier({ keys, wallTimeMs: () => nowMs });
@@ -95,7 +92,7 @@ test("a flood of forged tokens is bounded, and does not delay one that is known,
   expect(kinds).toEqual([...Array(256).fill("unauthenticated"), ...Array(44).fill("overloaded")]);
 });
 
-test.each(["", "null", '{"keys":1}', '{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}'])("%j is no set of public keys", (text) => {
+test.each(["", "null", '{"keys":1}', '{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}'])("%j is not a set of public keys", (text) => {
   expect(parseKeySet(text).ok).toBe(false);
 });
 
