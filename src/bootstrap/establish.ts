@@ -2,8 +2,8 @@ import { own } from "../base/own.ts";
 import { lacksSecret, leasePromiseMsOf, noSecret } from "../config/config.ts";
 import { type Membership, type NodeId, toNodeId } from "../raft/types.ts";
 import { StorageError } from "../storage/errors.ts";
-import { noRuns, presentRun, withLastMet, withRun } from "../storage/folder-runs.ts";
 import type { IdentityRecord, IdentityStanding } from "../storage/identity-file.ts";
+import { currentIncarnation, emptyHistory, withIncarnation, withPeerContact } from "../storage/incarnation-history.ts";
 import { formCluster, NotAdmitted, SettingContradicted } from "./form-cluster.ts";
 import { admissionError, clusterIdOf } from "./formation.ts";
 import { findCluster } from "./join.ts";
@@ -19,7 +19,7 @@ export type Established = {
   readonly first: Readonly<Record<string, string>>;
   /** The random id of this data directory. */
   readonly instanceId: string;
-  /** This incarnation, as peers see it after `begin`. See `transport/claim.ts`. */
+  /** This incarnation, as peers see it after `begin`. See `transport/incarnation.ts`. */
   readonly start: number;
   readonly runId: string;
   readonly ancestors: readonly string[];
@@ -57,8 +57,8 @@ export async function establish(config: BootstrapConfig, options: BootstrapOptio
   if (standing.kind === "refused") throw new NotAdmitted(standing.why);
   const ownPromiseMs = leasePromiseMsOf(config);
   const earlierPromiseMs = earlier?.leasePromiseMs ?? 0;
-  const earlierLine = earlier?.line ?? noRuns;
-  const line = withRun(earlierLine, newRunId());
+  const earlierLine = earlier?.line ?? emptyHistory;
+  const line = withIncarnation(earlierLine, newRunId());
   let identity: IdentityRecord = {
     nodeId,
     instanceId: earlier?.instanceId ?? newInstanceId(),
@@ -82,13 +82,13 @@ export async function establish(config: BootstrapConfig, options: BootstrapOptio
     ...cluster,
     nodeId,
     instanceId: identity.instanceId,
-    ...presentRun(line),
+    ...currentIncarnation(line),
     earlierPromiseMs,
     leasePromiseMs: ownPromiseMs,
     begin: () => {
       if (!isEstablished) write({ line, standing: { kind: "established", ...cluster } });
     },
-    reachedPeer: () => writeInBackground({ line: withLastMet(identity.line) }),
+    reachedPeer: () => writeInBackground({ line: withPeerContact(identity.line) }),
     promiseEnded: () => {
       if (identity.leasePromiseMs !== ownPromiseMs) writeInBackground({ leasePromiseMs: ownPromiseMs });
     },

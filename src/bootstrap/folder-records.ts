@@ -1,7 +1,7 @@
 import type { NodeId } from "../raft/types.ts";
+import type { BackgroundWriter } from "../storage/checksummed-file.ts";
 import { type IdentityRecord, readIdentity, writeIdentity } from "../storage/identity-file.ts";
-import { type PeerStart, readPeerStarts, writePeerStarts } from "../storage/peer-starts-file.ts";
-import type { BackgroundWriter } from "../storage/sealed-file.ts";
+import { type PeerRecord, readPeersFile, writePeersFile } from "../storage/peers-file.ts";
 
 /** The `IDENTITY` and `PEERS` files of a locked data directory. Each write is atomic, and durable when it returns. */
 export interface FolderRecords {
@@ -9,8 +9,8 @@ export interface FolderRecords {
   readIdentity(): IdentityRecord | undefined;
   writeIdentity(identity: IdentityRecord): void;
   /** If the file is corrupt, `starts` is empty and `damaged` says why. Throws StorageError `unreadable`. */
-  readPeerStarts(): { readonly starts: ReadonlyMap<NodeId, PeerStart>; readonly damaged: string | undefined };
-  writePeerStarts(starts: ReadonlyMap<NodeId, PeerStart>): void;
+  readPeers(): { readonly starts: ReadonlyMap<NodeId, PeerRecord>; readonly damaged: string | undefined };
+  writePeers(starts: ReadonlyMap<NodeId, PeerRecord>): void;
 }
 
 /** The records in `directory`. With `writer`, writes do not block, and are durable only when its pending write resolves. */
@@ -18,7 +18,7 @@ export function recordsIn(directory: string, writer?: BackgroundWriter): FolderR
   return {
     readIdentity: () => readIdentity(directory),
     writeIdentity: (identity) => writeIdentity(directory, identity, writer?.write),
-    readPeerStarts: () => readPeerStarts(directory),
-    writePeerStarts: (starts) => writePeerStarts(directory, starts, writer?.write),
+    readPeers: () => readPeersFile(directory),
+    writePeers: (starts) => writePeersFile(directory, starts, writer?.write),
   };
 }

@@ -34,7 +34,7 @@ import { createHash } from "node:crypto";
 import { unreachable } from "../base/assert.ts";
 import { own } from "../base/own.ts";
 import type { NodeId } from "../raft/types.ts";
-import type { FirstMember, GenesisAnswer, InstanceSet } from "../transport/genesis.ts";
+import type { FirstMember, GenesisResponse, InstanceSet } from "../transport/genesis.ts";
 
 export type FormationPlan = {
   readonly self: NodeId;
@@ -52,7 +52,7 @@ export type Formation = {
   readonly plan: FormationPlan;
   readonly standing: FormationPhase;
   /** Each other member's latest response to this process. */
-  readonly responses: ReadonlyMap<NodeId, GenesisAnswer>;
+  readonly responses: ReadonlyMap<NodeId, GenesisResponse>;
 };
 
 /** Why a node still waits for member `id`. */
@@ -80,13 +80,13 @@ export function beginFormation(plan: FormationPlan, standing: FormationPhase): F
   return { plan, standing, responses: new Map() };
 }
 
-export function genesisResponseOf({ plan, standing }: Formation): GenesisAnswer {
+export function genesisResponseOf({ plan, standing }: Formation): GenesisResponse {
   const { clusterName, members, instanceId } = plan;
   if (standing.kind === "new") return { kind: "new", instanceId, clusterName, members };
   return { kind: "locked", instanceId, clusterName, members, set: standing.set };
 }
 
-export function withResponse(formation: Formation, id: NodeId, response: GenesisAnswer): Formation {
+export function withResponse(formation: Formation, id: NodeId, response: GenesisResponse): Formation {
   return { ...formation, responses: new Map(formation.responses).set(id, response) };
 }
 
@@ -190,7 +190,7 @@ function rejectionIn({ plan, standing, responses }: Formation): string | undefin
 /** Why a running cluster does not accept this directory as an initial member, or undefined if it does. */
 function rejectionBy(
   { plan, standing }: Pick<Formation, "plan" | "standing">,
-  { id, response }: { readonly id: NodeId; readonly response: Extract<GenesisAnswer, { readonly kind: "established" }> },
+  { id, response }: { readonly id: NodeId; readonly response: Extract<GenesisResponse, { readonly kind: "established" }> },
 ): string | undefined {
   const { self, instanceId } = plan;
   const reason = admissionError(response, self, instanceId);
@@ -217,7 +217,7 @@ function rejectionBy(
  * Why a running cluster rejects `self` with this instance, whether it is an initial member or joins; undefined if it does not.
  */
 export function admissionError(
-  { removed, first, instances }: Extract<GenesisAnswer, { readonly kind: "established" }>,
+  { removed, first, instances }: Extract<GenesisResponse, { readonly kind: "established" }>,
   self: NodeId,
   instanceId: string,
 ): string | undefined {

@@ -2,7 +2,7 @@
 import type { Result } from "../base/result.ts";
 import type { Config } from "../config/config.ts";
 import type { NodeId } from "../raft/types.ts";
-import type { GenesisAnswer, GenesisFailure } from "../transport/genesis.ts";
+import type { GenesisFailure, GenesisResponse } from "../transport/genesis.ts";
 import type { ForeignCaller } from "../transport/handshake.ts";
 import type { FolderRecords } from "./folder-records.ts";
 
@@ -29,13 +29,13 @@ export type BootstrapPorts = {
    * Requests the formation state of the node at `peerUrl`, whose id must be `expected` unless that is null. Times out; never
    * rejects.
    */
-  readonly queryPeer: (peerUrl: string, expected: NodeId | null) => Promise<Result<GenesisAnswer, GenesisFailure>>;
+  readonly queryPeer: (peerUrl: string, expected: NodeId | null) => Promise<Result<GenesisResponse, GenesisFailure>>;
   /**
    * Opens the peer port for formation only: it responds with `respond()`, and reports each authenticated node that tries to open a stream.
    * The returned function closes the port, and resolves when it is free.
    */
   readonly serveFormation: (
-    respond: () => GenesisAnswer,
+    respond: () => GenesisResponse,
     options: { readonly instanceId: string; readonly onCaller: (caller: ForeignCaller) => void },
   ) => Promise<() => Promise<void>>;
 };

@@ -2,11 +2,11 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Config } from "../config/config.ts";
 import { toNodeId } from "../raft/types.ts";
-import { askGenesis, type GenesisAnswer } from "../transport/genesis.ts";
+import { accessOf } from "../transport/authentication.ts";
+import { type GenesisResponse, requestGenesis } from "../transport/genesis.ts";
 import type { ForeignCaller } from "../transport/handshake.ts";
 import { PeerAgents, type PeerCredentials } from "../transport/peer-connection.ts";
 import { PeerServer } from "../transport/peer-server.ts";
-import { accessOf } from "../transport/proof.ts";
 import { recordsIn } from "./folder-records.ts";
 import type { BootstrapPorts } from "./ports.ts";
 
@@ -26,7 +26,7 @@ export function realPorts(config: Config, credentials: PeerCredentials | undefin
     newRunId: () => randomBytes(16).toString("base64url"),
     monotonicMs: () => performance.now(),
     pause: (delayMs, end) => delay(delayMs, undefined, { signal: end }).catch(() => undefined),
-    queryPeer: (peerUrl, expected) => askGenesis(peerUrl, { ...caller, expected }),
+    queryPeer: (peerUrl, expected) => requestGenesis(peerUrl, { ...caller, expected }),
     serveFormation: async (respond, options) => {
       const server = await openFormationPort(config, { ...options, respond, credentials });
       return () => server.close();
@@ -43,7 +43,7 @@ function openFormationPort(
     onCaller,
     credentials,
   }: {
-    readonly respond: () => GenesisAnswer;
+    readonly respond: () => GenesisResponse;
     readonly instanceId: string;
     readonly onCaller: (caller: ForeignCaller) => void;
     readonly credentials: PeerCredentials | undefined;

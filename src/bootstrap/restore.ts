@@ -11,8 +11,8 @@ import { type Membership, type NodeId, toNodeId } from "../raft/types.ts";
 import type { Keyring } from "../security/encryption/keyring.ts";
 import { openDataKeys } from "../storage/data-keys.ts";
 import { ensureDirectory } from "../storage/directory.ts";
-import { noRuns } from "../storage/folder-runs.ts";
 import { writeIdentity } from "../storage/identity-file.ts";
+import { emptyHistory } from "../storage/incarnation-history.ts";
 import { RestoredStore, type SavedCounters, type SavedEntry } from "../storage/restored-store.ts";
 import { clusterIdOf, storeIdOf } from "./formation.ts";
 
@@ -106,7 +106,7 @@ async function fill(
       const standing = { kind: "established", clusterId, genesis: membership, first: instances } as const;
       const instanceId = instances[nodeId] ?? "";
       // Last: a folder without it is refused.
-      writeIdentity(directory, { nodeId, instanceId, line: noRuns, leasePromiseMs: 0, standing });
+      writeIdentity(directory, { nodeId, instanceId, line: emptyHistory, leasePromiseMs: 0, standing });
     }
     return { clusterId, storeId, revision: store.revision, folders: owners.map(({ directory }) => directory) };
   } finally {

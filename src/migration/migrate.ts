@@ -12,8 +12,8 @@ import {
   syncFolder,
 } from "../storage/directory.ts";
 import { isDamage, StorageError } from "../storage/errors.ts";
-import { noRuns } from "../storage/folder-runs.ts";
 import { writeIdentity } from "../storage/identity-file.ts";
+import { emptyHistory } from "../storage/incarnation-history.ts";
 import { takeOwnership } from "../storage/ownership.ts";
 import { makePrivate } from "../storage/permissions.ts";
 import { convertState, type Target } from "./convert-state.ts";
@@ -112,7 +112,7 @@ async function stage(state: StateFolder, options: MigrationOptions): Promise<voi
     });
     // `first` is empty because format 2 did not derive the cluster id from instance ids. The replicated state has them.
     const standing = { kind: "established", clusterId, genesis, first: {} } as const;
-    writeIdentity(staging, { nodeId, instanceId, line: noRuns, leasePromiseMs: options.leasePromiseMs, standing });
+    writeIdentity(staging, { nodeId, instanceId, line: emptyHistory, leasePromiseMs: options.leasePromiseMs, standing });
     syncFolder(directory);
   } catch (error) {
     rmSync(staging, { recursive: true, force: true });

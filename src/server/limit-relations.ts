@@ -13,13 +13,13 @@ import { rowsPerPageMax } from "../machine/reads/page.ts";
 import { waitersLookedAtMax, waitersShownMax } from "../machine/reads/views.ts";
 import { addressLengthMax, memberIdsMax, membersHeardMax, membersMax } from "../raft/ceilings.ts";
 import { proposalsPerMessageMax } from "../service/writes/commands.ts";
-import { folderRunsMax } from "../storage/folder-runs.ts";
+import { historyLengthMax } from "../storage/incarnation-history.ts";
 import { keyBytesMax } from "../storage/writes.ts";
 import { chunkBytesMax } from "../transport/chunk.ts";
-import { ancestorsLengthMax, ancestorsMax } from "../transport/claim.ts";
 import { frameBytesMax } from "../transport/frame.ts";
-import { answerBytesMax as genesisBytesMax } from "../transport/genesis.ts";
-import { startsMax } from "../transport/starts-frame.ts";
+import { genesisBytesMax } from "../transport/genesis.ts";
+import { ancestorsLengthMax, ancestorsMax } from "../transport/incarnation.ts";
+import { reportedMax } from "../transport/incarnation-frame.ts";
 
 const MIB = 1024 * 1024;
 
@@ -73,14 +73,14 @@ function betweenNodes(): readonly Relation[] {
     ],
     [
       ["members", membersMax],
-      ["a report of starts", startsMax],
+      ["a report of starts", reportedMax],
     ],
     [
-      ["runs that a folder keeps", folderRunsMax],
+      ["runs that a folder keeps", historyLengthMax],
       ["ancestors in a handshake", ancestorsMax],
     ],
     [
-      ["characters of these runs", folderRunsMax * idBytes],
+      ["characters of these runs", historyLengthMax * idBytes],
       ["their header", ancestorsLengthMax],
     ],
     // Of each id that ever was: its folder, and that it was removed.

@@ -1,6 +1,6 @@
 /**
- * This file measures how late the event loop is, by the ticks that a node has anyway. The monitor of Node.js has a timer of its own, which
- * woke an idle node twice as often as its ticks.
+ * Measures event-loop delay on the ticks that a node has anyway. `monitorEventLoopDelay` has a timer of its own, which would
+ * wake an idle node twice as often.
  */
 import { createHistogram } from "node:perf_hooks";
 import type { Clock, Timers } from "../replica/ports.ts";
@@ -15,7 +15,7 @@ const percentiles = [
   ["max", 100],
 ] as const;
 
-/** Timers that note how late each periodic call is, and gauges of that, named as usual for Node.js. Each covers the time since it was last read. */
+/** Returns timers that record how late each periodic call is, and the usual Node.js lag gauges. Reading a gauge resets it. */
 export function withLoopDelay({ clock, timers }: Time): { readonly timers: Timers; readonly gauges: readonly NodeGauge[] } {
   const kinds = percentiles.map(([name, percent]) => ({
     name,
@@ -26,7 +26,7 @@ export function withLoopDelay({ clock, timers }: Time): { readonly timers: Timer
     let lastMs = clock.monotonicMs();
     return timers.every(periodMs, () => {
       const nowMs = clock.monotonicMs();
-      // A histogram takes nothing below 1.
+      // A histogram rejects values below 1.
       for (const { micros } of kinds) micros.record(Math.max(1, Math.round((nowMs - lastMs - periodMs) * 1000)));
       lastMs = nowMs;
       run();

@@ -1,6 +1,6 @@
 import { unreachable } from "../base/assert.ts";
 import { lostDataAdvice } from "../bootstrap/formation.ts";
-import type { StartRefusalCode } from "../bootstrap/starts.ts";
+import type { IncarnationErrorCode } from "../bootstrap/incarnations.ts";
 import { memberRemovedCode } from "../transport/handshake.ts";
 import type { NodeHost, NodeRetired } from "./host.ts";
 import { foreignHistoryAdvice } from "./protocol-errors.ts";
@@ -36,5 +36,5 @@ function retiredText(nodeId: string, kind: NodeRetired["kind"], advice: string |
 /** Classifies the error code with which a member rejected this node permanently. */
 export function retirementKindOf(code: string): NodeRetired["kind"] {
   if (code === memberRemovedCode) return "removed";
-  return code === ("instance_mismatch" satisfies StartRefusalCode) ? "dataLost" : "copied";
+  return code === ("instance_mismatch" satisfies IncarnationErrorCode) ? "dataLost" : "copied";
 }

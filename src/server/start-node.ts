@@ -11,8 +11,8 @@ import { document } from "../../openapi/generated/document.ts";
 import { type Bootstrapped, bootstrap } from "../bootstrap/bootstrap.ts";
 import type { Established } from "../bootstrap/establish.ts";
 import { recordsIn } from "../bootstrap/folder-records.ts";
-import { createStartKeeper } from "../bootstrap/start-keeper.ts";
-import { refusedStartAdvice, type StartRefusalCode } from "../bootstrap/starts.ts";
+import { type IncarnationErrorCode, rejectedIncarnationAdvice } from "../bootstrap/incarnations.ts";
+import { createPeerChecker } from "../bootstrap/peer-checker.ts";
 import { addressChecker, membershipWarning, reachabilityWarning } from "../config/address-warnings.ts";
 import type { Config } from "../config/config.ts";
 import { migrateDataDirectory } from "../migration/migrate.ts";
@@ -22,9 +22,9 @@ import { type SnapshotChannel, SnapshotTransfer } from "../replica/snapshots/sna
 import { SchemaProcess } from "../schemas/schema-process.ts";
 import { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
+import { BackgroundWriter } from "../storage/checksummed-file.ts";
 import { LmdbStorage } from "../storage/lmdb-storage.ts";
-import { BackgroundWriter } from "../storage/sealed-file.ts";
-import { accessOf } from "../transport/proof.ts";
+import { accessOf } from "../transport/authentication.ts";
 import { HttpTransport } from "../transport/transport.ts";
 import { apiLimits, apiTlsOf, hostNamesOf } from "./api-options.ts";
 import { realApiPorts } from "./api-ports.ts";
@@ -271,7 +271,7 @@ async function openTransport(
   const peerTimeoutMs = config.tickMs * config.electionTicks;
   established.begin();
   const refusedForGood = (by: string, code: string, detail: string) =>
-    retire(retirementKindOf(code), refusedStartAdvice(nodeId, by, detail));
+    retire(retirementKindOf(code), rejectedIncarnationAdvice(nodeId, by, detail));
   return HttpTransport.open({
     clusterId,
     nodeId,
@@ -288,7 +288,7 @@ async function openTransport(
     onEvent: transportLog(logger),
     ownUrl: () => service.ownAddress()?.peerUrl ?? null,
     isRemoved: (caller) => service.isRemoved(caller),
-    ...createStartKeeper({
+    ...createPeerChecker({
       nodeId,
       self: established,
       records: recordsIn(config.dataDir, writer),
@@ -297,7 +297,7 @@ async function openTransport(
       instanceOf: (id) => service.instanceOf(id),
       memberIds: service.memberIds,
       warn: (fields, message) => logger.warn(fields, message),
-      onOutdated: (by, detail) => refusedForGood(by, "start_outdated" satisfies StartRefusalCode, detail),
+      onOutdated: (by, detail) => refusedForGood(by, "start_outdated" satisfies IncarnationErrorCode, detail),
     }),
     onFirstContact: established.reachedPeer,
     onRefusedForGood: refusedForGood,

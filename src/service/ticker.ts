@@ -1,5 +1,5 @@
 /**
- * This file gives a node its ticks. One that is at rest takes several at a time, so that it wakes about as often as heartbeats are due.
+ * Drives a node's ticks. An idle node takes several at once, so that it wakes up about once per heartbeat.
  */
 import { leaseTtlMsMin } from "../machine/limits.ts";
 import { nextDeadline } from "../machine/reads/lookups.ts";
@@ -8,7 +8,6 @@ import type { RaftOptions, RaftView } from "../raft/index.ts";
 import { toClusterTimeMs } from "../raft/types.ts";
 import type { Clock, Timers } from "../replica/ports.ts";
 
-/** The node that gets the ticks. */
 export type Ticked = {
   readonly raft: Pick<RaftView, "options" | "status" | "clusterTimeMs">;
   readonly tables: TableReader;
@@ -18,16 +17,19 @@ export type Ticked = {
   readonly tick: (ticks: number) => void;
 };
 
-/** A client that begins to wait for a lock during a rest has its lease renewed only after it, so a rest is a small part of any TTL. */
+/**
+ * A client that starts to wait for a lock during an idle period has its lease renewed only after it, so the period is a fraction
+ * of any TTL.
+ */
 const restMsMax = leaseTtlMsMin / 4;
 
-/** Ticks that come together may be counted after a heartbeat that they came before, so they are a small part of an election timeout. */
+/** Batched ticks may be counted after a heartbeat that they preceded, so a batch is a fraction of the election timeout. */
 export function restingTicks(timing: Pick<RaftOptions, "tickMs" | "heartbeatTicks" | "electionTicks">): number {
   const { tickMs, heartbeatTicks, electionTicks } = timing;
   return Math.max(1, Math.min(heartbeatTicks, Math.floor(electionTicks / 4), Math.floor(restMsMax / tickMs)));
 }
 
-/** Gives ticks until the function that it returns is called. */
+/** Returns a function that stops the ticks. */
 export function startTicks(node: Ticked, { timers, clock }: { readonly timers: Timers; readonly clock: Clock }): () => void {
   const { options } = node.raft;
   let seenIndex = node.raft.status.lastIndex;
@@ -50,14 +52,14 @@ export function startTicks(node: Ticked, { timers, clock }: { readonly timers: T
   };
 }
 
-/** Whether nothing is known that needs a tick before the next heartbeat. */
+/** Whether nothing needs a tick before the next heartbeat. */
 function isAtRest({ raft, tables, isAwaited }: Ticked, nowMs: number): boolean {
   const { leaderId, leaderHeardMs, appliedIndex, lastIndex, transferTo } = raft.status;
   if (leaderId === null || appliedIndex !== lastIndex || transferTo !== null || isAwaited()) return false;
   const { heartbeatTicks, tickMs } = raft.options;
   const heartbeatMs = heartbeatTicks * tickMs;
   const clusterTimeMs = raft.clusterTimeMs(nowMs);
-  // Followers that miss their leader need single ticks, or their timeouts would end together.
+  // Followers that miss their leader need single ticks, or their timeouts would expire together.
   if (clusterTimeMs === null) return leaderHeardMs !== null && nowMs - leaderHeardMs < 2 * heartbeatMs;
   return nextDeadline(tables, toClusterTimeMs(Math.ceil(clusterTimeMs + heartbeatMs))) === undefined;
 }

@@ -3,9 +3,9 @@
  */
 import { join } from "node:path";
 import { type Cipher, type Keyring, keyBytes, keyIdIn, keyringOf, newKey } from "../security/encryption/keyring.ts";
+import { readChecksummed, writeChecksummed } from "./checksummed-file.ts";
 import { presentState } from "./directory.ts";
 import { StorageError } from "./errors.ts";
-import { readSealed, writeSealed } from "./sealed-file.ts";
 
 const fileName = "KEYS";
 const place = "data keys";
@@ -64,7 +64,7 @@ export function openDataKeys(directory: string, masterKeys: Keyring | undefined)
 }
 
 function recordIn(path: string): Buffer | undefined {
-  const content = readSealed(path);
+  const content = readChecksummed(path);
   if (content.kind === "absent") return undefined;
   const body = content.kind === "present" ? content.body : undefined;
   if (typeof body === "object" && body !== null && "keys" in body && typeof body.keys === "string")
@@ -83,7 +83,7 @@ function decrypted(path: string, record: Buffer, masterKeys: Keyring): Stored {
 function rotated(path: string, stored: Stored, masterKeys: Keyring): Stored {
   if (stored.masterKeyId === masterKeys.keyId) return stored;
   const keys = Buffer.concat([newKey(), stored.keys]);
-  writeSealed(path, { keys: masterKeys.encrypt(keys, place).toString("base64") });
+  writeChecksummed(path, { keys: masterKeys.encrypt(keys, place).toString("base64") });
   return { keys, masterKeyId: masterKeys.keyId };
 }
 

@@ -6,11 +6,11 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { unreachable } from "../base/assert.ts";
 import { type MemberAddress, type Membership, type NodeId, toNodeId } from "../raft/types.ts";
+import { readChecksummed, writeChecksummed } from "./checksummed-file.ts";
 import { presentState, tracesOfState } from "./directory.ts";
 import { StorageError } from "./errors.ts";
-import { type FolderRuns, folderRunsMax } from "./folder-runs.ts";
-import { peerStartsName } from "./peer-starts-file.ts";
-import { readSealed, writeSealed } from "./sealed-file.ts";
+import { historyLengthMax, type IncarnationHistory } from "./incarnation-history.ts";
+import { peersFileName } from "./peers-file.ts";
 
 /** How far a directory has come. A directory goes through these in order and never back. */
 export type IdentityStanding =
@@ -35,7 +35,7 @@ export type IdentityRecord = {
   /** Random; no other directory has it, except copies of this one. */
   readonly instanceId: string;
   /** The present run is the last one, written before it contacts another node. Empty while the folder is not part of a cluster. */
-  readonly line: FolderRuns;
+  readonly line: IncarnationHistory;
   /** For how long after its end that run may have promised a leader to elect nobody else. */
   readonly leasePromiseMs: number;
   readonly standing: IdentityStanding;
@@ -50,7 +50,7 @@ const replaceAdvice = "remove this node from the cluster, and add one with a new
  */
 export function readIdentity(directory: string): IdentityRecord | undefined {
   const path = join(directory, fileName);
-  const content = readSealed(path);
+  const content = readChecksummed(path);
   switch (content.kind) {
     case "absent":
       refuseUnlessNew(directory);
@@ -77,7 +77,7 @@ export function readIdentity(directory: string): IdentityRecord | undefined {
 /** The file is the first one that is written to a directory: if there are others, it was lost. */
 function refuseUnlessNew(directory: string): void {
   const traces = tracesOfState(directory);
-  if (existsSync(join(directory, peerStartsName))) traces.push(peerStartsName);
+  if (existsSync(join(directory, peersFileName))) traces.push(peersFileName);
   const [trace] = traces;
   if (trace === undefined) return;
   const path = join(directory, fileName);
@@ -86,7 +86,7 @@ function refuseUnlessNew(directory: string): void {
 }
 
 /** Writes `IDENTITY`, by default durably when it returns. The directory must be owned. */
-export function writeIdentity(directory: string, record: IdentityRecord, write = writeSealed): void {
+export function writeIdentity(directory: string, record: IdentityRecord, write = writeChecksummed): void {
   write(join(directory, fileName), record);
 }
 
@@ -105,8 +105,8 @@ function parseOr(path: string, body: unknown): IdentityRecord {
   }
 }
 
-function lineOf({ runs, forgotten }: Readonly<Record<string, unknown>>): FolderRuns {
-  if (!Array.isArray(runs) || runs.length > folderRunsMax) throw new TypeError("no list of runs");
+function lineOf({ runs, forgotten }: Readonly<Record<string, unknown>>): IncarnationHistory {
+  if (!Array.isArray(runs) || runs.length > historyLengthMax) throw new TypeError("no list of runs");
   const taken = runs.map((run: unknown) => {
     const { runId, start, isMet } = fieldsOf(run);
     if (typeof isMet !== "boolean") throw new TypeError("no flag");

@@ -3,8 +3,8 @@
  */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { readChecksummed, writeChecksummed } from "./checksummed-file.ts";
 import { syncFolder } from "./directory.ts";
-import { readSealed, writeSealed } from "./sealed-file.ts";
 
 /** The token that is to be one of an admin; of its secret there is only the digest. */
 export type WantedToken = { readonly principal: string; readonly id: string; readonly digest: string };
@@ -13,7 +13,7 @@ const fileName = "RECOVERY";
 
 /** What is wanted in `directory`; undefined when nothing is, `damaged` when that cannot be read. Throws StorageError `unreadable`. */
 export function readRecovery(directory: string): WantedToken | "damaged" | undefined {
-  const content = readSealed(join(directory, fileName));
+  const content = readChecksummed(join(directory, fileName));
   if (content.kind === "absent") return undefined;
   if (content.kind !== "present" || typeof content.body !== "object" || content.body === null) return "damaged";
   const { principal, id, digest } = content.body as Readonly<Record<string, unknown>>;
@@ -23,7 +23,7 @@ export function readRecovery(directory: string): WantedToken | "damaged" | undef
 
 /** Durable when it returns. The directory must be owned. */
 export function writeRecovery(directory: string, wanted: WantedToken): void {
-  writeSealed(join(directory, fileName), wanted);
+  writeChecksummed(join(directory, fileName), wanted);
 }
 
 /** Durable when it returns; does nothing where nothing is wanted. */

@@ -1,70 +1,69 @@
 /**
- * This file takes chunks of snapshots on the peer port: it reads each completely, within bounds of size, number and silence, hands
- * it over, and sends the answer.
+ * Receives snapshot chunks on the peer port, with limits on their size, their number and the sender's silence.
  */
+
 import { Buffer } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { messageOf } from "../base/error-message.ts";
 import { err, type Result } from "../base/result.ts";
 import type { NodeId } from "../raft/types.ts";
-import { type AnnouncedChunk, type ChunkHeader, type ChunkResponse, formatAnswer, parseChunkHeaders } from "./chunk.ts";
+import { type AnnouncedChunk, type ChunkHeader, type ChunkResponse, formatChunkResponse, parseChunkHeaders } from "./chunk.ts";
 
-/** Takes a chunk and resolves with the answer. Rejects when the chunk could not be handled; the sender may repeat it then. */
+/** Rejects if the chunk could not be stored. The sender may then retry it. */
 export type OnSnapshotChunk = (from: NodeId, header: ChunkHeader, chunk: Uint8Array) => Promise<ChunkResponse>;
 
-/** Why a chunk is refused, ready to be answered as a problem document. */
+/** Sent as a problem document. */
 export type ChunkRefused = { readonly status: number; readonly code: string; readonly detail: string };
 
-/** One request, with the nonce for which its answer is proven. */
+/** The response is signed for `nonce`. */
 export type ChunkRequest = { readonly request: IncomingMessage; readonly response: ServerResponse; readonly nonce: string };
 
-/** Bounds and callbacks of the route. */
 export type ChunkRouteOptions = {
-  /** A caller that sends nothing for this long in the middle of a chunk is cut off. */
+  /** A sender that is silent for this long within a chunk is disconnected. */
   readonly silenceMsMax: number;
   readonly onChunk: OnSnapshotChunk;
-  /** Sends an answer, with `body` as JSON. */
+  /** Sends `body` as a JSON response. */
   readonly answer: (call: ChunkRequest, body: string) => void;
-  readonly refuse: (call: ChunkRequest, refusal: ChunkRefused) => void;
+  readonly refuse: (call: ChunkRequest, rejection: ChunkRefused) => void;
 };
 
 /**
- * Chunks that are read or handled at a time: one leader sends one, a deposed one another, and each may repeat it before
- * its first attempt is over. With the size of a chunk this bounds the memory that all callers together can take.
+ * The limit on chunks in flight: one from the leader, one from a deposed leader, and a retry of each. Together with the chunk
+ * size it limits the memory that all senders can take.
  */
 const chunksMax = 4;
 
-/** One route for all callers. */
 export class ChunkRoute {
   readonly #options: ChunkRouteOptions;
-  #underWay = 0;
+  #inFlight = 0;
   #closed = false;
 
   constructor(options: ChunkRouteOptions) {
     this.#options = options;
   }
 
-  /** Nothing is handed over any more. */
+  /** No chunk is delivered after this. */
   close(): void {
     this.#closed = true;
   }
 
-  /** Takes one request of `sender`, whose identity was checked. */
+  /** `sender` must be authenticated. */
   take(call: ChunkRequest & { readonly sender: NodeId }): void {
     const admitted = this.#admit(call.request);
     if (!admitted.ok) {
       this.#options.refuse(call, admitted.error);
       return;
     }
-    this.#underWay += 1;
+    this.#inFlight += 1;
     void this.#serve(call, admitted.value)
       .catch((error: unknown) => this.#failed(call, error))
       .finally(() => {
-        this.#underWay -= 1;
+        this.#inFlight -= 1;
       });
   }
 
   #admit(request: IncomingMessage): Result<AnnouncedChunk, ChunkRefused> {
-    if (this.#underWay < chunksMax) return parseChunkHeaders(request.headers);
+    if (this.#inFlight < chunksMax) return parseChunkHeaders(request.headers);
     return err({ status: 503, code: "busy", detail: `${chunksMax} snapshot chunks are already in flight` });
   }
 
@@ -76,19 +75,19 @@ export class ChunkRoute {
       return;
     }
     const answer = await this.#options.onChunk(sender, header, chunk);
-    // The caller may be gone; it will ask again.
+    // The sender may have disconnected, and will then retry.
     response.on("error", () => undefined);
-    this.#options.answer(call, formatAnswer(answer));
+    this.#options.answer(call, formatChunkResponse(answer));
   }
 
   #failed(call: Parameters<ChunkRoute["take"]>[0], error: unknown): void {
     call.response.on("error", () => undefined);
-    const detail = `failed to store the snapshot chunk: ${error instanceof Error ? error.message : String(error)}`;
+    const detail = `failed to store the snapshot chunk: ${messageOf(error)}`;
     this.#options.refuse(call, { status: 500, code: "chunk_failed", detail });
   }
 }
 
-/** The whole body; undefined when its sender went silent or away before the end. */
+/** Resolves with the body, or with undefined if the sender went silent or disconnected. */
 function readChunk(
   request: IncomingMessage,
   { bytes, silenceMsMax }: { readonly bytes: number; readonly silenceMsMax: number },
@@ -101,7 +100,7 @@ function readChunk(
       clearTimeout(timer);
       resolve(chunk);
     };
-    // Parts are kept as they arrive: memory grows with bytes received, not with bytes announced.
+    // Memory grows with the bytes received, not with the announced length.
     request.on("data", (part: Buffer) => {
       timer.refresh();
       parts.push(part);

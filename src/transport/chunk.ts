@@ -1,31 +1,27 @@
 /**
- * This file defines one chunk of a snapshot on the wire: a POST of its own, with the chunk as body and its name in
- * headers; the receiver answers JSON. Both directions are parsed and checked here.
+ * The wire format of a snapshot chunk: one POST with the chunk as its body and its position in headers. The response is JSON.
  */
 import type { IncomingHttpHeaders } from "node:http";
 import { err, ok, type Result } from "../base/result.ts";
 import { type Term, toTerm } from "../raft/types.ts";
 
-/** Where chunks are posted. */
 export const snapshotPath = "/raft/v1/snapshot";
 
 /**
- * The longest chunk. A chunk ends with the row that takes it past its target; both are a fraction of it
- * (`composition/limit-relations.ts`).
+ * A chunk ends with the row that takes it past its target size. Both are far smaller than this (`server/limit-relations.ts`).
  */
 export const chunkBytesMax = 16 * 1024 * 1024;
 
-/** Bytes of the longest answer that is read. */
-export const answerBytesMax = 4096;
+export const responseBytesMax = 4096;
 const reasonLengthMax = 500;
 
-/** Names a chunk: `transferId` is 1 to 64 of `A-Z a-z 0-9 _ -`, one for each time that a sender reads through a state. */
+/** `transferId` is 1 to 64 of `A-Z a-z 0-9 _ -`, and is new for each pass of a sender over its state. */
 export type ChunkHeader = { readonly transferId: string; readonly term: Term; readonly sequence: number };
 
-/** A chunk whose body is on its way. */
+/** A chunk whose body has not been read yet. */
 export type AnnouncedChunk = ChunkHeader & { readonly bytes: number };
 
-/** The receiver's answer to a chunk: which one it wants next, or that it refuses the transfer. */
+/** The receiver requests the next chunk, or rejects the transfer. */
 export type ChunkResponse =
   | { readonly kind: "next"; readonly sequence: number; readonly complete: boolean }
   | { readonly kind: "refused"; readonly reason: string };
@@ -37,7 +33,6 @@ const header = {
   length: "content-length",
 } as const;
 
-/** The headers of a request that carries `chunk`. */
 export function chunkHeaders({ transferId, term, sequence }: ChunkHeader, chunk: Uint8Array): Record<string, string> {
   return {
     "content-type": "application/octet-stream",
@@ -48,15 +43,15 @@ export function chunkHeaders({ transferId, term, sequence }: ChunkHeader, chunk:
   };
 }
 
-/** Why the headers of a chunk are refused, ready to be answered as a problem document. */
-export type ChunkRefusal = {
+/** Sent as a problem document. */
+export type ChunkHeaderError = {
   readonly status: number;
   readonly code: "chunk_invalid" | "length_required" | "chunk_too_large";
   readonly detail: string;
 };
 
-/** The chunk that a request announces, or why it is refused before a byte of it is read. */
-export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<AnnouncedChunk, ChunkRefusal> {
+/** Validates the headers before any of the body is read. */
+export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<AnnouncedChunk, ChunkHeaderError> {
   const invalid = (name: string) =>
     err({ status: 400, code: "chunk_invalid", detail: `header ${name} is missing or invalid` } as const);
   const transferId = headers[header.transfer];
@@ -65,7 +60,7 @@ export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<Announce
   if (term === undefined) return invalid(header.term);
   const sequence = countIn(headers[header.sequence]);
   if (sequence === undefined) return invalid(header.sequence);
-  // Node has checked that it is a number; without the header the length of the body is unknown.
+  // Without this header the length of the body is unknown.
   const bytes = countIn(headers[header.length]);
   if (bytes === undefined)
     return err({ status: 411, code: "length_required", detail: "a snapshot chunk requires Content-Length" });
@@ -75,14 +70,13 @@ export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<Announce
   return ok({ transferId, term: toTerm(term), sequence, bytes });
 }
 
-/** The body of an answer. */
-export function formatAnswer(answer: ChunkResponse): string {
+export function formatChunkResponse(answer: ChunkResponse): string {
   if (answer.kind === "next") return JSON.stringify(answer);
   return JSON.stringify({ kind: "refused", reason: answer.reason.slice(0, reasonLengthMax) } satisfies ChunkResponse);
 }
 
-/** The answer in a body; undefined when there is none. */
-export function parseAnswer(body: string): ChunkResponse | undefined {
+/** Returns undefined if the body is malformed. */
+export function parseChunkResponse(body: string): ChunkResponse | undefined {
   const found = fieldsIn(body);
   if (found === undefined) return undefined;
   const { kind, sequence, complete, reason } = found;

@@ -1,43 +1,41 @@
 /**
- * This file cuts a byte stream into frames: 4 bytes payload length, 4 bytes CRC-32 of the payload, payload. A frame of
- * length 0 is a ping. The checksum is needed because TCP's 16 bits let an error through now and then, and an entry damaged
- * on the way would get a valid checksum on the follower's disk, and the replicas would differ for ever. It costs 4 us for
- * a batch of 64 entries.
+ * Framing: 4 bytes of payload length, 4 bytes of the payload's CRC-32, then the payload. An empty frame is a ping.
+ *
+ * TCP's 16-bit checksum misses some errors. An entry that is damaged in transit would get a valid checksum on the follower's
+ * disk, and the replicas would diverge permanently. The CRC costs 4 us for a batch of 64 entries.
  */
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
 import { MalformedBytes } from "../base/byte-cursor.ts";
 
-/** Bytes of a frame's header: the length of the payload and its checksum. */
 export const frameHeaderBytes = 8;
 
 /**
- * Longest frame, header included: all that a peer can make us hold. What nodes send each other is a fraction of it
- * (`composition/limit-relations.ts`).
+ * Includes the header, and limits what a peer can make this node buffer. Real frames are far smaller
+ * (`server/limit-relations.ts`).
  */
 export const frameBytesMax = 16 * 1024 * 1024;
 
-/** A frame without payload: asks the receiver to prove that it reads. */
+/** Asks the receiver for a keepalive byte. */
 export const pingFrame: Buffer = Buffer.alloc(frameHeaderBytes);
 
-/** Fills in the header of a frame whose payload follows `frameHeaderBytes`; returns the frame. */
-export function sealFrame(frame: Buffer): Buffer {
+/** Fills in the header of a frame whose payload starts at `frameHeaderBytes`. */
+export function finishFrame(frame: Buffer): Buffer {
   frame.writeUInt32BE(frame.byteLength - frameHeaderBytes, 0);
   frame.writeUInt32BE(crc32(frame.subarray(frameHeaderBytes)), 4);
   return frame;
 }
 
-/** The part of an incomplete frame that has arrived; `bytes` grows with what arrived, not with what was announced. */
+/** An incomplete frame. `bytes` grows with the data received, not with the announced length. */
 export type FrameReader = { bytes: Buffer; byteLength: number };
 
-/** A reader at the beginning of a stream. */
 export function createFrameReader(): FrameReader {
   return { bytes: Buffer.alloc(0), byteLength: 0 };
 }
 
 /**
- * Takes the next `chunk` of the stream and hands each complete payload to `onPayload`, in order; the payload is the
- * receiver's to keep. Throws MalformedBytes on an oversize or damaged frame; the stream cannot be read on after that.
+ * Passes each complete payload to `onPayload`, which may keep it. Throws MalformedBytes for an oversized or damaged frame, after
+ * which the stream cannot be read further.
  */
 export function readFrames(reader: FrameReader, chunk: Buffer, onPayload: (payload: Buffer) => void): void {
   let offset = 0;
@@ -45,7 +43,7 @@ export function readFrames(reader: FrameReader, chunk: Buffer, onPayload: (paylo
     const whole = reader.byteLength === 0 ? wholeFrameAt(chunk, offset) : null;
     if (whole !== null) {
       offset += whole;
-      // A copy, so that a small command kept for long does not keep the 64 KiB it arrived in.
+      // Copy, so that a small long-lived command does not retain the 64 KiB chunk that it arrived in.
       if (whole > frameHeaderBytes) onPayload(checked(Buffer.from(chunk.subarray(offset - whole, offset))));
       continue;
     }
@@ -71,7 +69,7 @@ function frameLength(bytes: Buffer, offset: number): number {
   return length;
 }
 
-/** Adds what belongs to the frame under way, at most up to its end; returns how much that was. */
+/** Appends bytes up to the end of the current frame, and returns how many. */
 function collect(reader: FrameReader, chunk: Buffer, offset: number): number {
   const wanted = reader.byteLength < frameHeaderBytes ? frameHeaderBytes : frameLength(reader.bytes, 0);
   const taken = Math.min(wanted - reader.byteLength, chunk.byteLength - offset);

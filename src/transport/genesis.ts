@@ -1,28 +1,28 @@
 /**
- * This file is how a new node joins: it asks a member, on the peer port, which cluster this is, with which
- * members it began, which data folder each id belongs to, and which ids are used up. Secret and protocol are checked as for
- * streams; the caller does not know the cluster id yet.
+ * The request with which a node forms or joins a cluster. It returns the cluster id, the initial members, the instance id of
+ * each node, and the removed ids. It is authenticated like a stream, but the client need not know the cluster id.
  */
+
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
+import { messageOf } from "../base/error-message.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import { isNodeId, type MemberAddress, type Membership, type NodeId } from "../raft/types.ts";
-import { answererOf, strangerHeaders } from "./handshake.ts";
-import { openCall, type PeerCall, readText, unproven } from "./peer-call.ts";
+import type { PeerAccess } from "./authentication.ts";
+import { joinHeaders, statedIdentity } from "./handshake.ts";
 import { accessTo, PeerAgents } from "./peer-connection.ts";
-import { refusedText } from "./problem-text.ts";
-import type { PeerAccess } from "./proof.ts";
+import { authenticationError, openRequest, type PeerRequest, readText } from "./peer-request.ts";
+import { describeRejection } from "./rejection.ts";
 
-/** The path of the request. */
 export const genesisPath = "/raft/v1/genesis";
 
-/** One of the members that a cluster begins with, as they were all configured. */
+/** An initial member, as configured on all of them. */
 export type FirstMember = { readonly id: NodeId; readonly peerUrl: string; readonly apiUrl: string };
 
-/** By node id: the data folder, by its random instance. */
+/** The instance id of each node's data directory, by node id. */
 export type InstanceSet = Readonly<Record<string, string>>;
 
-/** The answer of a node. The first two kinds come from members of a cluster that has not begun (`bootstrap/formation.ts`). */
-export type GenesisAnswer =
+/** The first two kinds come from nodes that are still forming a cluster (`bootstrap/formation.ts`). */
+export type GenesisResponse =
   | {
       readonly kind: "new";
       readonly instanceId: string;
@@ -34,69 +34,67 @@ export type GenesisAnswer =
       readonly instanceId: string;
       readonly clusterName: string;
       readonly members: readonly FirstMember[];
-      /** The folders that the cluster is to begin with; this node will never choose others. */
+      /** The instances that the cluster must begin with. This node will never choose others. */
       readonly set: InstanceSet;
     }
   | Genesis;
 
-/** The answer of a node whose cluster has begun. */
+/** The response of a node whose cluster has formed. */
 export type Genesis = {
   readonly kind: "established";
   readonly clusterId: string;
   /** The membership before the first entry of the log. */
   readonly membership: Membership;
-  /** The data folders of those members. */
+  /** The instances of those members. */
   readonly first: InstanceSet;
-  /** By node id: its data folder (instance). */
+  /** The instances of all nodes that the replicated state knows. */
   readonly instances: InstanceSet;
-  /** Ids that were members once. */
+  /** The ids of former members. */
   readonly removed: readonly string[];
 };
 
-/** Why there is no answer. */
 export type GenesisFailure = {
-  /** `refused`: asking again the same way cannot help. `unauthorized`: the same, because the peer secret differs or is missing. */
+  /** A retry cannot help after `refused`, or after `unauthorized`, which means that the peer secret differs or is missing. */
   readonly kind: "unreachable" | "refused" | "unauthorized";
   readonly detail: string;
 };
 
-/** The longest answer that is read: the folders of all ids that ever were, and who was removed. */
-export const answerBytesMax = 4 * 1024 * 1024;
+/** The response lists the instances of all ids that were ever members. */
+export const genesisBytesMax = 4 * 1024 * 1024;
 
-/** Who asks, and how. */
 export type GenesisCaller = {
   readonly nodeId: NodeId;
   readonly access: PeerAccess;
-  /** For who asks the same nodes again and again, or by TLS; default: a connection for this question, without a certificate. */
+  /** Needed for TLS, and useful for repeated requests. By default one plain connection is opened. */
   readonly agents?: PeerAgents;
   readonly timeoutMs: number;
-  /** Who must answer; null takes any node. */
+  /** The node that must respond. Null accepts any node. */
   readonly expected: NodeId | null;
 };
 
-/** Asks the node at `peerUrl`. Settles within `timeoutMs`; never rejects. */
-export async function askGenesis(peerUrl: string, caller: GenesisCaller): Promise<Result<GenesisAnswer, GenesisFailure>> {
+/** Settles within `timeoutMs`, and never rejects. */
+export async function requestGenesis(peerUrl: string, caller: GenesisCaller): Promise<Result<GenesisResponse, GenesisFailure>> {
   const agents = caller.agents ?? new PeerAgents(undefined);
   try {
     const agent = agents.to(peerUrl, caller.expected);
     return await ask(peerUrl, { ...caller, access: accessTo(peerUrl, caller.access) }, agent);
   } catch (error) {
-    return err({ kind: "unreachable", detail: `${peerUrl}: ${error instanceof Error ? error.message : String(error)}` });
+    return err({ kind: "unreachable", detail: `${peerUrl}: ${messageOf(error)}` });
   } finally {
     if (caller.agents === undefined) agents.close();
   }
 }
 
-function ask(peerUrl: string, caller: GenesisCaller, agent: Agent): Promise<Result<GenesisAnswer, GenesisFailure>> {
+function ask(peerUrl: string, caller: GenesisCaller, agent: Agent): Promise<Result<GenesisResponse, GenesisFailure>> {
   return new Promise((resolve) => {
     const { access, timeoutMs, expected } = caller;
-    let call: PeerCall | undefined;
+    let call: PeerRequest | undefined;
     const timer = setTimeout(() => {
       fail("unreachable", `no response within ${timeoutMs} ms`);
-      // The next question would wait for its connection.
+      // The next request would wait for this connection.
       call?.destroy();
     }, timeoutMs);
-    const settle = (result: Result<GenesisAnswer, GenesisFailure>) => {
+    const settle = (result: Result<GenesisResponse, GenesisFailure>) => {
       clearTimeout(timer);
       resolve(result);
     };
@@ -105,21 +103,21 @@ function ask(peerUrl: string, caller: GenesisCaller, agent: Agent): Promise<Resu
       readText(
         response,
         (body) => {
-          const answer = believed(response, { access, nonce, body, expected });
+          const answer = verify(response, { access, nonce, body, expected });
           if (answer.ok) settle(answer);
           else fail(answer.error.kind, answer.error.detail);
         },
-        answerBytesMax,
+        genesisBytesMax,
       );
     const onRequest = (request: ClientRequest, nonce: string) => {
       request.on("error", (error) => fail("unreachable", error.message));
       request.on("response", (response) => onResponse(response, nonce));
       request.end();
     };
-    const headers = strangerHeaders(caller);
+    const headers = joinHeaders(caller);
     try {
-      call = openCall(
-        { access, peerUrl, agent, method: "GET", path: genesisPath, headers, answerBytesMax },
+      call = openRequest(
+        { access, peerUrl, agent, method: "GET", path: genesisPath, headers, answerBytesMax: genesisBytesMax },
         { onRequest, onFailed: (reason) => fail("unreachable", reason) },
       );
     } catch (error) {
@@ -128,7 +126,7 @@ function ask(peerUrl: string, caller: GenesisCaller, agent: Agent): Promise<Resu
   });
 }
 
-function believed(
+function verify(
   response: IncomingMessage,
   {
     access,
@@ -136,19 +134,20 @@ function believed(
     body,
     expected,
   }: { readonly access: PeerAccess; readonly nonce: string; readonly body: string; readonly expected: NodeId | null },
-): Result<GenesisAnswer, GenesisFailure> {
+): Result<GenesisResponse, GenesisFailure> {
   const { statusCode = 0 } = response;
-  const fault = unproven(access, response, { nonce, body });
-  // Only a member can refuse: if another program listens there, another address or a later attempt may find one. A node with another secret
+  const failure = authenticationError(access, response, { nonce, body });
+  // Only a member can reject this node. If another program listens here, another address or a retry may still find a member. A
+  // 401 is the exception, because a node with another secret cannot sign it.
   // cannot prove anything.
-  if (fault !== null && statusCode !== 401) return err({ kind: "unreachable", detail: `${statusCode}, ${fault}` });
-  // A node that is starting or busy may answer later; one that refuses this caller will not.
+  if (failure !== null && statusCode !== 401) return err({ kind: "unreachable", detail: `${statusCode}, ${failure}` });
+  // A starting or busy node may respond later. A 4xx status will not change.
   if (statusCode !== 200) {
     const kind = statusCode === 401 ? "unauthorized" : statusCode < 500 ? "refused" : "unreachable";
-    return err({ kind, detail: refusedText(statusCode, body) });
+    return err({ kind, detail: describeRejection(statusCode, body) });
   }
-  const answer = parseAnswer(body);
-  const { clusterId, nodeId } = answererOf(response.headers);
+  const answer = parseResponse(body);
+  const { clusterId, nodeId } = statedIdentity(response.headers);
   if (answer === undefined || !isConsistent(answer, clusterId)) {
     return err({ kind: "refused", detail: "the server at this address is not a Keyhold node, or runs an incompatible version" });
   }
@@ -158,12 +157,12 @@ function believed(
   return ok(answer);
 }
 
-/** Whether headers and answer name the same cluster. */
-function isConsistent(answer: GenesisAnswer, clusterId: string | undefined): boolean {
+/** Whether the headers and the body name the same cluster. */
+function isConsistent(answer: GenesisResponse, clusterId: string | undefined): boolean {
   return answer.kind !== "established" || answer.clusterId === clusterId;
 }
 
-function parseAnswer(text: string): GenesisAnswer | undefined {
+function parseResponse(text: string): GenesisResponse | undefined {
   try {
     const value = recordOf(JSON.parse(text));
     switch (value["kind"]) {

@@ -1,34 +1,37 @@
 /**
- * This file is what two nodes exchange before the first frame: who is calling, whom, in which cluster, in which protocol.
- * Both sides check: the server refuses a caller that means another node or cluster, and the caller refuses an answer
- * that does not come from the node it called, so that a stranger on a reused port cannot swallow messages. That both belong to
- * the cluster at all is proven before (`proof.ts`).
+ * The handshake headers: sender, receiver, cluster and protocol version. The server rejects a request that is meant for another
+ * node or cluster. The client rejects a response from any other node than the one it called, so that a process on a reused port
+ * cannot swallow messages. Authentication comes before these checks (`authentication.ts`).
  */
 import type { IncomingHttpHeaders } from "node:http";
 import { err, ok, type Result } from "../base/result.ts";
 import { isNodeId, type NodeId } from "../raft/types.ts";
-import { type Admission, type Claim, claimHeaders, claimIn, type SelfClaim } from "./claim.ts";
+import type { PeerAccess } from "./authentication.ts";
+import {
+  type Incarnation,
+  incarnationHeaders,
+  type PeerDecision,
+  type PeerIncarnation,
+  parseIncarnation,
+} from "./incarnation.ts";
 import type { PeerCredentials } from "./peer-connection.ts";
-import type { PeerAccess } from "./proof.ts";
 
-/** Raised whenever `wire.ts` can produce a frame that the version before cannot read. */
+/** Raise it whenever `wire.ts` can produce a frame that the previous version cannot read. */
 export const protocolVersion = 3;
 
-/** Where streams are opened. */
 export const streamPath = "/raft/v1/stream";
 
-/** Who this node is, and who may call it. */
+/** This node's identity and its means of authentication. */
 export type Identity = {
   readonly clusterId: string;
   readonly nodeId: NodeId;
   readonly access: PeerAccess;
-  /** What it shows to others, and asks of them, where they are called by TLS. */
+  /** Required for TLS connections. */
   readonly credentials?: PeerCredentials | undefined;
-  readonly self: SelfClaim;
+  readonly self: Incarnation;
 };
 
-/** The codes of `HandshakeRefusal`. */
-export type HandshakeRefusalCode =
+export type HandshakeErrorCode =
   | "unauthorized"
   | "protocol_version_unsupported"
   | "cluster_mismatch"
@@ -36,15 +39,14 @@ export type HandshakeRefusalCode =
   | "sender_invalid"
   | "certificate_mismatch";
 
-/** Why a caller is refused, ready to be answered as a problem document. */
-export type HandshakeRefusal = { readonly status: number; readonly code: HandshakeRefusalCode; readonly detail: string };
+/** Sent as a problem document. */
+export type HandshakeError = { readonly status: number; readonly code: HandshakeErrorCode; readonly detail: string };
 
-/** The code of `memberRemoved`. */
 export const memberRemovedCode = "member_removed";
-/** The HTTP status of a refusal after which the caller must stop. Used for nothing else. */
-export const refusedForGoodStatus = 410;
-/** Calling again may help. */
-const refusedForNowStatus = 403;
+/** The rejected node must stop. No other response uses this status. */
+export const permanentRejectionStatus = 410;
+/** The rejected node may retry. */
+const temporaryRejectionStatus = 403;
 
 const header = {
   cluster: "keyhold-cluster",
@@ -54,21 +56,21 @@ const header = {
   peerUrl: "keyhold-peer-url",
 } as const;
 
-/** The headers of a request to `to`. `ownUrl` is where it can answer, null when the caller does not know its own address. */
-export function callerHeaders(identity: Identity, to: NodeId, ownUrl: string | null = null): Record<string, string> {
+/** `ownUrl` tells the receiver where to reach this node. It is null while this node does not know its address. */
+export function requestHeaders(identity: Identity, to: NodeId, ownUrl: string | null = null): Record<string, string> {
   return {
-    ...answerHeaders(identity),
+    ...identityHeaders(identity),
     [header.to]: to,
     ...(ownUrl === null ? {} : { [header.peerUrl]: ownUrl }),
   };
 }
 
-/** The headers of a caller that does not know yet whom it calls, nor in which cluster. */
-export function strangerHeaders(caller: Pick<Identity, "nodeId">): Record<string, string> {
+/** The headers of a node that knows neither the receiver's id nor the cluster id yet. */
+export function joinHeaders(caller: Pick<Identity, "nodeId">): Record<string, string> {
   return { [header.from]: caller.nodeId, [header.protocol]: String(protocolVersion) };
 }
 
-/** The URL under which the caller of a stream can be reached; undefined when it is missing or invalid. */
+/** The sender's peer URL, or undefined if it is missing or invalid. */
 export function callerUrl(headers: IncomingHttpHeaders): string | undefined {
   const url = headers[header.peerUrl];
   return typeof url === "string" && url.length <= 256 && URL.canParse(url) && /^https?:/.test(url) ? url : undefined;
@@ -79,33 +81,32 @@ export type ForeignCaller = { readonly id: NodeId; readonly clusterId: string; r
 
 /** Undefined when the headers lack the caller's id, cluster or URL. */
 export function foreignCallerIn(headers: IncomingHttpHeaders): ForeignCaller | undefined {
-  const { clusterId, nodeId: id } = answererOf(headers);
+  const { clusterId, nodeId: id } = statedIdentity(headers);
   const peerUrl = callerUrl(headers);
   if (clusterId === undefined || peerUrl === undefined || id === undefined || !isNodeId(id)) return undefined;
   return { id, clusterId, peerUrl };
 }
 
-/** The headers by which the called node shows who it is. */
-export function answerHeaders(identity: Identity): Record<string, string> {
+export function identityHeaders(identity: Identity): Record<string, string> {
   return {
     [header.cluster]: identity.clusterId,
     [header.from]: identity.nodeId,
     [header.protocol]: String(protocolVersion),
-    ...claimHeaders(identity.self),
+    ...incarnationHeaders(identity.self),
   };
 }
 
-/** The caller, or why it is refused. `certified` is the node that its certificate names, if it came with one. */
+/** Validates a request's handshake and returns the sender. `certified` is the node that its certificate names, if it has one. */
 export function checkCaller(
   headers: IncomingHttpHeaders,
   identity: Identity,
   certified?: string,
-): Result<Claim, HandshakeRefusal> {
+): Result<PeerIncarnation, HandshakeError> {
   const known = checkProtocol(headers);
   if (!known.ok) return known;
   const cluster = headers[header.cluster];
   if (cluster !== identity.clusterId) {
-    const detail = `caller belongs to cluster ${shown(cluster)}, this node to ${shown(identity.clusterId)}`;
+    const detail = `caller belongs to cluster ${quoted(cluster)}, this node to ${quoted(identity.clusterId)}`;
     return err({ status: 409, code: "cluster_mismatch", detail });
   }
   const to = headers[header.to];
@@ -113,48 +114,49 @@ export function checkCaller(
     return err({
       status: 421,
       code: "wrong_receiver",
-      detail: `the request is for node ${shown(to)}, but this is ${identity.nodeId}`,
+      detail: `the request is for node ${quoted(to)}, but this is ${identity.nodeId}`,
     });
   }
   const sender = checkSender(headers, identity, certified);
   if (!sender.ok) return sender;
-  const claim = claimIn(headers, sender.value);
-  return claim === undefined ? err(senderInvalid(`${sender.value} sent no valid instance id and incarnation`)) : ok(claim);
+  const incarnation = parseIncarnation(headers, sender.value);
+  return incarnation === undefined
+    ? err(senderInvalid(`${sender.value} sent no valid instance id and incarnation`))
+    : ok(incarnation);
 }
 
-/** The id of a caller that is not in a cluster yet, or why it is refused; `certified` as in `checkCaller`. */
-export function checkStranger(
+/** As `checkCaller`, for a node that has not joined a cluster yet. */
+export function checkJoiner(
   headers: IncomingHttpHeaders,
   identity: Identity,
   certified?: string,
-): Result<NodeId, HandshakeRefusal> {
+): Result<NodeId, HandshakeError> {
   const known = checkProtocol(headers);
   return known.ok ? checkSender(headers, identity, certified) : known;
 }
 
-/** The refusal of a caller that was removed from the cluster: it may not know that. */
-export function memberRemoved(caller: NodeId): Extract<Admission, { kind: "refused" }> {
+/** A removed node may not know of its removal. */
+export function memberRemoved(caller: NodeId): Extract<PeerDecision, { kind: "refused" }> {
   const detail = `${caller} was removed from the cluster; its id cannot be reused`;
   return { kind: "refused", forGood: true, code: memberRemovedCode, detail };
 }
 
-/** The answer to a caller that is not admitted. */
-export function refusalOf({ forGood, code, detail }: Extract<Admission, { kind: "refused" }>) {
-  return { status: forGood ? refusedForGoodStatus : refusedForNowStatus, code, detail };
+export function rejectionOf({ forGood, code, detail }: Extract<PeerDecision, { kind: "refused" }>) {
+  return { status: forGood ? permanentRejectionStatus : temporaryRejectionStatus, code, detail };
 }
 
-/** The refusal of a caller without TLS that did not prove that it knows the secret. It reveals nothing of the cluster. */
-export function unauthorized(access: PeerAccess): HandshakeRefusal {
+/** The error for a request that has neither TLS nor a valid signature. It reveals nothing about the cluster. */
+export function unauthorized(access: PeerAccess): HandshakeError {
   const unset =
     "this node has no peer secret and accepts no peer connections: set KEYHOLD_PEER_SECRET (or KEYHOLD_PEER_SECRET_FILE)";
   const unproven = `peer authentication failed (peer protocol ${protocolVersion}): set the same peer secret on every node`;
   return { status: 401, code: "unauthorized", detail: access.kind === "closed" ? unset : unproven };
 }
 
-function checkProtocol(headers: IncomingHttpHeaders): Result<null, HandshakeRefusal> {
+function checkProtocol(headers: IncomingHttpHeaders): Result<null, HandshakeError> {
   const protocol = headers[header.protocol];
   if (protocol !== String(protocolVersion)) {
-    const detail = `peer protocol is ${shown(protocol)}, but this node requires ${protocolVersion}`;
+    const detail = `peer protocol is ${quoted(protocol)}, but this node requires ${protocolVersion}`;
     return err({ status: 400, code: "protocol_version_unsupported", detail });
   }
   return ok(null);
@@ -164,37 +166,37 @@ function checkSender(
   headers: IncomingHttpHeaders,
   identity: Identity,
   certified: string | undefined,
-): Result<NodeId, HandshakeRefusal> {
+): Result<NodeId, HandshakeError> {
   const from = headers[header.from];
   if (typeof from !== "string" || !isNodeId(from) || from === identity.nodeId) {
-    return err(senderInvalid(`invalid sender id ${shown(from)}`));
+    return err(senderInvalid(`invalid sender id ${quoted(from)}`));
   }
   if (certified !== undefined && certified !== from) {
-    const detail = `the caller claims to be ${from}, but presents the certificate of ${shown(certified)}`;
+    const detail = `the caller incarnations to be ${from}, but presents the certificate of ${quoted(certified)}`;
     return err({ status: 403, code: "certificate_mismatch", detail });
   }
   return ok(from);
 }
 
-function senderInvalid(detail: string): HandshakeRefusal {
+function senderInvalid(detail: string): HandshakeError {
   return { status: 400, code: "sender_invalid", detail };
 }
 
-/** The claim of node `to` of this cluster in its answer; or why the answer is not that node's. */
-export function checkAnswerer(
+/** Validates that a response comes from node `to` of this cluster, and returns its incarnation. */
+export function checkResponder(
   headers: IncomingHttpHeaders,
   { clusterId, to }: { readonly clusterId: string; readonly to: NodeId },
-): Result<Claim, string> {
+): Result<PeerIncarnation, string> {
   const cluster = headers[header.cluster];
-  if (cluster !== clusterId) return err(`response from cluster ${shown(cluster)} instead of ${shown(clusterId)}`);
+  if (cluster !== clusterId) return err(`response from cluster ${quoted(cluster)} instead of ${quoted(clusterId)}`);
   const from = headers[header.from];
-  if (from !== to) return err(`response from node ${shown(from)} instead of ${to}`);
-  const claim = claimIn(headers, to);
-  return claim === undefined ? err(`${to} sent no valid instance id and incarnation`) : ok(claim);
+  if (from !== to) return err(`response from node ${quoted(from)} instead of ${to}`);
+  const incarnation = parseIncarnation(headers, to);
+  return incarnation === undefined ? err(`${to} sent no valid instance id and incarnation`) : ok(incarnation);
 }
 
-/** The node and cluster that an answer names, unchecked. */
-export function answererOf(headers: IncomingHttpHeaders): {
+/** The node id and cluster id that the headers state, not validated. */
+export function statedIdentity(headers: IncomingHttpHeaders): {
   readonly clusterId: string | undefined;
   readonly nodeId: string | undefined;
 } {
@@ -202,6 +204,6 @@ export function answererOf(headers: IncomingHttpHeaders): {
   return { clusterId: text(headers[header.cluster]), nodeId: text(headers[header.from]) };
 }
 
-function shown(value: string | string[] | undefined): string {
+function quoted(value: string | string[] | undefined): string {
   return value === undefined ? "(none)" : JSON.stringify(String(value).slice(0, 80));
 }

@@ -1,45 +1,43 @@
 /**
- * This file reads one accepted stream: it cuts frames, decodes them, checks that they are from the caller to this node, and
- * confirms that they were read. Any fault ends this stream and nothing else.
+ * Reads one accepted stream: it splits and decodes frames, validates their sender and receiver, and responds with keepalives. A
+ * protocol error closes this stream and nothing else.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { MalformedBytes } from "../base/byte-cursor.ts";
 import type { Message, NodeId } from "../raft/types.ts";
-import type { Claim } from "./claim.ts";
 import { createFrameReader, readFrames } from "./frame.ts";
-import { SilenceTimer } from "./pulse.ts";
-import { startsIn } from "./starts-frame.ts";
+import type { PeerIncarnation } from "./incarnation.ts";
+import { decodeReport } from "./incarnation-frame.ts";
+import { SilenceTimer } from "./keepalive.ts";
 import { decodeMessage } from "./wire.ts";
 
-/** Takes a message and returns null, or why it is refused, without its values; then the sender's stream is ended. */
+/** Returns null, or the reason why the message is invalid, which closes the stream. The reason must not quote values. */
 export type OnMessage = (message: Message) => string | null;
 
-/** One accepted stream and what to do with its frames. */
 export type IncomingOptions = {
   /** This node. */
   readonly receiver: NodeId;
   readonly sender: NodeId;
-  /** The headers of the answer that accepts the stream. */
+  /** The headers of the response that accepts the stream. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Where the sender can be reached, if it said so. */
+  /** The sender's peer URL, if it sent one. */
   readonly peerUrl: string | undefined;
-  /** The run of the sender. */
+  /** The id of the sender's incarnation. */
   readonly runId: string;
   readonly peerTimeoutMs: number;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly onMessage: OnMessage;
   /** Takes the sender's report of incarnations. Later frames wait for the returned promise, which must not reject. */
-  readonly onStarts: (starts: readonly Claim[]) => Promise<void> | undefined;
-  /** The stream is over; called once, never for `destroy`. */
+  readonly onStarts: (starts: readonly PeerIncarnation[]) => Promise<void> | undefined;
+  /** Called once when the stream closes, but not after `destroy`. */
   readonly onClosed: (reason: string) => void;
 };
 
-/** Bytes of answers that are kept for a caller that does not read them. */
-const answerBytesMax = 4096;
-const answerByte = new Uint8Array(1);
+/** The limit on keepalive bytes that the sender has not read. */
+const unreadBytesMax = 4096;
+const keepaliveByte = new Uint8Array(1);
 
-/** One stream of frames from one peer; lives from `open` until the caller, a fault or `destroy` ends it. */
 export class IncomingStream {
   readonly #options: IncomingOptions;
   readonly #frames = createFrameReader();
@@ -50,8 +48,8 @@ export class IncomingStream {
   #liveness: IncomingMessage | undefined;
   /** Frames that wait for `holdUntil`. */
   #held: Buffer[] | undefined;
-  #heardBeats = 0;
-  #answered = false;
+  #activeIntervals = 0;
+  #keepaliveSent = false;
   #closed = false;
 
   private constructor(options: IncomingOptions) {
@@ -59,7 +57,7 @@ export class IncomingStream {
     this.#silence = new SilenceTimer(options.peerTimeoutMs, options.request.headers);
   }
 
-  /** Accepts the stream: the caller may send from now on. */
+  /** Accepts the stream. The sender may send from now on. */
   static open(options: IncomingOptions): IncomingStream {
     const stream = new IncomingStream(options);
     const { request, response } = options;
@@ -82,11 +80,11 @@ export class IncomingStream {
   }
 
   /**
-   * Beats in which anything came, and which ended between two frames. A sender that has died adds none, however slow it was and however long
-   * this node pauses; and hardly any while a slow line delivers what it had sent.
+   * Counts keepalive intervals in which data arrived and which ended between two frames. A dead sender adds none, however long
+   * this node pauses, and hardly any while a slow link delivers its last frames.
    */
-  get heardBeats(): number {
-    return this.#heardBeats;
+  get activeIntervals(): number {
+    return this.#activeIntervals;
   }
 
   get receivedFrames(): number {
@@ -97,10 +95,10 @@ export class IncomingStream {
     return this.#receivedBytes;
   }
 
-  /** To be called once a beat; ends a stream whose caller went silent. */
-  beat(): void {
-    this.#answered = false;
-    if (!this.#silence.isSilent && this.#frames.byteLength === 0) this.#heardBeats += 1;
+  /** Call once per keepalive interval. */
+  tick(): void {
+    this.#keepaliveSent = false;
+    if (!this.#silence.isSilent && this.#frames.byteLength === 0) this.#activeIntervals += 1;
     if (this.#silence.tick()) this.#end("peer went silent");
   }
 
@@ -130,7 +128,7 @@ export class IncomingStream {
     });
   }
 
-  /** Ends the stream without calling `onClosed`. */
+  /** Closes the stream without calling `onClosed`. */
   destroy(): void {
     this.#closed = true;
     this.#liveness?.destroy();
@@ -141,7 +139,7 @@ export class IncomingStream {
     if (this.#closed) return;
     this.#silence.reset();
     this.#receivedBytes += chunk.byteLength;
-    this.#answer();
+    this.#sendKeepalive();
     this.#endIfMalformed(() => readFrames(this.#frames, chunk, (payload) => this.#deliver(payload)));
   }
 
@@ -149,20 +147,20 @@ export class IncomingStream {
     try {
       deliver();
     } catch (error) {
-      // Any other error was thrown by the receiver of the message, and is not the peer's fault.
+      // Any other error comes from the message's consumer, and is not the peer's failure.
       if (!(error instanceof MalformedBytes)) throw error;
       this.#end(`bad frame: ${error.message}`);
     }
   }
 
   #deliver(payload: Buffer): void {
-    // A message may have ended the stream, and the rest of the chunk with it.
+    // An earlier frame of the same chunk may have closed the stream.
     if (this.#closed) return;
     if (this.#held !== undefined) {
       this.#held.push(payload);
       return;
     }
-    const starts = startsIn(payload);
+    const starts = decodeReport(payload);
     if (starts !== undefined) {
       this.holdUntil(this.#options.onStarts(starts));
       return;
@@ -171,22 +169,22 @@ export class IncomingStream {
     const { receiver, sender, runId } = this.#options;
     if (message.from !== sender) throw new MalformedBytes(`message from ${message.from} on the stream of ${sender}`);
     if (message.to !== receiver) throw new MalformedBytes(`message to ${message.to} at ${receiver}`);
-    // Proposals name the run that made them, and their end is reported to it: a node must not propose in the name of another run.
+    // The outcome of a proposal is reported to the incarnation that it names, so that must be the sender.
     if (message.kind === "proposeRequest" && message.proposals.some(({ id }) => id.runId !== runId)) {
       throw new MalformedBytes(`a proposal from another incarnation on the stream of ${sender}`);
     }
     this.#receivedFrames += 1;
-    const fault = this.#options.onMessage(message);
-    if (fault !== null) throw new MalformedBytes(fault);
+    const failure = this.#options.onMessage(message);
+    if (failure !== null) throw new MalformedBytes(failure);
   }
 
-  /** One byte a beat shows that this node is alive. */
-  #answer(): void {
-    if (this.#answered) return;
-    this.#answered = true;
+  /** One byte per interval shows that this node is reading. */
+  #sendKeepalive(): void {
+    if (this.#keepaliveSent) return;
+    this.#keepaliveSent = true;
     const { response } = this.#options;
-    if (response.writableLength > answerBytesMax) this.#end("peer does not read responses");
-    else response.write(answerByte);
+    if (response.writableLength > unreadBytesMax) this.#end("peer does not read responses");
+    else response.write(keepaliveByte);
   }
 
   #end(reason: string): void {
@@ -194,7 +192,7 @@ export class IncomingStream {
     this.#closed = true;
     this.#liveness?.destroy();
     const { request, response } = this.#options;
-    // An orderly end is answered with one, so that the caller knows that everything arrived.
+    // Respond to a graceful end in kind, so that the sender knows that everything arrived.
     if (request.complete) response.end();
     else request.destroy();
     this.#options.onClosed(reason);

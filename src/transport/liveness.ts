@@ -10,7 +10,8 @@ import { Worker } from "node:worker_threads";
 import { stallMsMax } from "../raft/stalls.ts";
 import type { NodeId } from "../raft/types.ts";
 import { nodeIn, urisIn } from "../security/tls/certificate-names.ts";
-import { callerHeaders, checkAnswerer, type Identity } from "./handshake.ts";
+import { challengeIn, isAuthenticResponse, signRequest } from "./authentication.ts";
+import { checkResponder, type Identity, requestHeaders } from "./handshake.ts";
 import {
   type RequestHead,
   type ResponseHead,
@@ -19,9 +20,8 @@ import {
   type WorkerEvent,
   workerProgram,
 } from "./liveness-worker.ts";
-import { challengePath } from "./peer-call.ts";
 import { accessTo } from "./peer-connection.ts";
-import { challengeIn, isProvenAnswer, proveCall } from "./proof.ts";
+import { challengePath } from "./peer-request.ts";
 
 export const livenessPath = "/raft/v1/liveness";
 
@@ -114,13 +114,13 @@ export class Liveness {
     const { identity, onEvent } = this.#options;
     const { peer } = link;
     const access = accessTo(link.url, identity.access);
-    const call = { method: "POST", path: livenessPath, headers: callerHeaders(identity, peer) };
-    const { headers, nonce } = proveCall(access, call, challenge);
+    const call = { method: "POST", path: livenessPath, headers: requestHeaders(identity, peer) };
+    const { headers, nonce } = signRequest(access, call, challenge);
     this.#request(link, { ...call, headers }, (response) => {
       const isAuthentic =
-        isProvenAnswer(access, { ...response, body: "" }, nonce) &&
+        isAuthenticResponse(access, { ...response, body: "" }, nonce) &&
         (access.kind !== "certificate" || nodeIn(urisIn(response.subjectAltName)) === peer) &&
-        checkAnswerer(response.headers, { clusterId: identity.clusterId, to: peer }).ok;
+        checkResponder(response.headers, { clusterId: identity.clusterId, to: peer }).ok;
       if (response.status !== 200) this.#fail(link, `refused with ${response.status}`);
       else if (!isAuthentic) this.#fail(link, "the response failed authentication");
       else {

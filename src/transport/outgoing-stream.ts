@@ -1,70 +1,70 @@
 /**
- * This file keeps one ordered stream of frames to one peer: a POST whose body never ends. It reconnects with backoff,
- * buffers a bounded number of bytes, and drops what exceeds them: raft repeats what matters, and an old message is worth
- * less than a new one. What is dropped or may be lost is reported.
+ * An ordered stream of frames to one peer: a POST whose body never ends. It reconnects with backoff, and drops frames that
+ * exceed its buffer, because Raft resends what matters. Every loss, certain or possible, is reported.
  */
+
 import { Buffer } from "node:buffer";
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
+import { messageOf } from "../base/error-message.ts";
 import { type AnswerGuard, UnwantedAnswer } from "../intake/answer-guard.ts";
 import type { NodeId } from "../raft/types.ts";
-import type { Admission, Claim } from "./claim.ts";
-import { momentMs, type Patience } from "./companions.ts";
+import type { PeerAccess } from "./authentication.ts";
+import { type SendDelay, shortDelayMs } from "./coalescer.ts";
 import { pingFrame } from "./frame.ts";
-import { callerHeaders, checkAnswerer, type Identity, refusedForGoodStatus, streamPath } from "./handshake.ts";
+import { checkResponder, type Identity, permanentRejectionStatus, requestHeaders, streamPath } from "./handshake.ts";
+import type { PeerDecision, PeerIncarnation } from "./incarnation.ts";
+import { intervalsPerTimeout, keepaliveHeaders, SilenceTimer } from "./keepalive.ts";
 import { acceptsLiveness } from "./liveness.ts";
-import { openCall, type PeerCall, readText, textLengthMax, unproven } from "./peer-call.ts";
 import { accessTo, agentTo } from "./peer-connection.ts";
-import { problemIn, refusedText } from "./problem-text.ts";
-import type { PeerAccess } from "./proof.ts";
-import { beatsPerTimeout, pulseHeaders, SilenceTimer } from "./pulse.ts";
+import { authenticationError, openRequest, type PeerRequest, readText, textLengthMax } from "./peer-request.ts";
+import { describeRejection, parseProblem } from "./rejection.ts";
 
-/** The peer of a stream, its bounds and its callbacks. */
 export type OutgoingOptions = {
   readonly identity: Identity;
   readonly peer: NodeId;
   readonly peerUrl: string;
-  /** Bytes accepted and not yet given to the operating system. */
+  /** The limit on bytes that are queued and not yet handed to the operating system. */
   readonly bufferBytesMax: number;
   readonly peerTimeoutMs: number;
-  /** 0 <= random() < 1; spreads reconnects. */
+  /** Returns a number in [0, 1), for reconnect jitter. */
   readonly random: () => number;
-  /** Frames accepted for the peer are lost, or will be. Never called from within `send`. */
+  /** Queued frames are lost, or may be. Never called from within `send`. */
   readonly onBroken: () => void;
   /** The peer has accepted the stream. */
   readonly onOpened: (peer: { readonly acceptsLiveness: boolean }) => void;
-  /** Where this node can be answered, when it knows. */
+  /** This node's peer URL, once it is known. */
   readonly ownUrl: () => string | null;
-  /** Whether this node talks to the node that answers. */
-  readonly admit: (answerer: Claim) => Admission;
-  /** The peer, a node of this cluster, refuses this run for good. */
+  /** Checks the incarnation of the responding node. */
+  readonly admit: (responder: PeerIncarnation) => PeerDecision;
+  /** The peer, authenticated as a node of this cluster, has rejected this incarnation permanently. */
   readonly onRefusedForGood: (code: string, detail: string) => void;
   readonly onClosed: (reason: string) => void;
 };
 
-/** Counters of one stream, since it was opened. */
+/** Counters since `open`. */
 export type OutgoingStats = {
   readonly connected: boolean;
   readonly sentFrames: number;
   readonly sentBytes: number;
-  /** Accepted, and not yet given to the operating system. */
+  /** Queued, and not yet handed to the operating system. */
   readonly bufferedBytes: number;
   readonly droppedFrames: number;
-  /** How often a connection was attempted after the first time. */
+  /** Connection attempts after the first. */
   readonly reconnects: number;
   readonly lastError: string | null;
 };
 
 type Attempt = {
-  /** An agent of its own, because a pooled socket would be shared, and may be half dead. */
+  /** Not shared, because a pooled socket may be half dead. */
   readonly agent: Agent;
   /** The URL of this node, as it was sent to the peer. */
   readonly ownUrl: string | null;
-  call: PeerCall | null;
-  /** The stream itself; null before the challenge came. */
+  call: PeerRequest | null;
+  /** Null until the challenge has arrived. */
   request: ClientRequest | null;
   guard: AnswerGuard | null;
   open: boolean;
-  beats: number;
+  ticks: number;
   silence: SilenceTimer;
   inFlightFrames: number;
   inFlightBytes: number;
@@ -74,16 +74,15 @@ type State =
   | { readonly kind: "trying"; readonly attempt: Attempt }
   | { readonly kind: "closed" };
 
-/** Frames that are buffered: bounds what many tiny frames cost besides their bytes. */
+/** Limits the overhead of many tiny frames, which the byte limit does not see. */
 const bufferFramesMax = 4096;
-/** Milliseconds before the first reconnect: long enough not to spin, short enough for a peer that restarted. */
+/** Long enough not to spin, and short enough to find a restarted peer quickly. */
 const backoffMsMin = 20;
-/** Up to so many bytes, copying the frames of a turn into one buffer is cheaper than writing each. */
+/** Up to this size, copying a batch of frames into one buffer is cheaper than writing each. */
 const concatBytesMax = 64 * 1024;
-/** Bytes that a peer may send on a stream in one beat; an honest one sends one. */
-const beatBytesMax = 4 * 1024;
+/** The limit on response bytes per keepalive interval. A correct peer sends one. */
+const intervalBytesMax = 4 * 1024;
 
-/** The stream to one peer; opened by `open`, ended by `close` or `destroy`. */
 export class OutgoingStream {
   readonly #options: OutgoingOptions;
   readonly #access: PeerAccess;
@@ -91,10 +90,10 @@ export class OutgoingStream {
   #outbox: Buffer[] = [];
   #outboxBytes = 0;
   #flushComing = false;
-  #moment: NodeJS.Timeout | undefined;
+  #delayTimer: NodeJS.Timeout | undefined;
   #backoffMs = backoffMsMin;
   #sentFrames = 0;
-  #sentFramesAtBeat = 0;
+  #sentFramesAtTick = 0;
   #sentBytes = 0;
   #droppedFrames = 0;
   #attempts = 0;
@@ -106,7 +105,7 @@ export class OutgoingStream {
     this.#state = { kind: "closed" };
   }
 
-  /** Returns at once; connecting continues in the background until `close` or `destroy`. */
+  /** Returns immediately, and keeps connecting until `close` or `destroy`. */
   static open(options: OutgoingOptions): OutgoingStream {
     const stream = new OutgoingStream(options);
     stream.#connect();
@@ -129,12 +128,15 @@ export class OutgoingStream {
     return false;
   }
 
-  /** False when the frame was dropped. All frames of one turn leave in one write after it; one with patience leaves with the next, or when that is over. */
-  send(frame: Buffer, patience: Patience = "none"): boolean {
+  /**
+   * Returns false if the frame was dropped. The frames of one step leave in one write. A delayed frame leaves with the next
+   * write, or when its delay ends.
+   */
+  send(frame: Buffer, delay: SendDelay = "none"): boolean {
     const attempt = this.#openAttempt();
     if (attempt === null || !this.#fits(frame, attempt)) return this.drop();
-    if (patience === "moment") this.#moment ??= setTimeout(() => this.#flush(), momentMs);
-    if (patience === "none" && !this.#flushComing) {
+    if (delay === "short") this.#delayTimer ??= setTimeout(() => this.#flush(), shortDelayMs);
+    if (delay === "none" && !this.#flushComing) {
       this.#flushComing = true;
       process.nextTick(() => this.#flush());
     }
@@ -143,22 +145,22 @@ export class OutgoingStream {
     return true;
   }
 
-  /** To be called once a beat; finds out whether the peer still answers. */
-  beat(): void {
+  /** Call once per keepalive interval. */
+  tick(): void {
     if (this.#state.kind !== "trying") return;
     const { attempt } = this.#state;
-    attempt.beats += 1;
+    attempt.ticks += 1;
     if (attempt.silence.tick()) {
       this.#fail(attempt, attempt.open ? "peer stopped responding" : "peer did not accept the stream in time");
     } else if (attempt.open && attempt.ownUrl === null && this.#options.ownUrl() !== null) {
       // A peer whose log lacks this node's addition needs the URL to respond to its vote requests.
       this.#fail(attempt, "reconnecting to announce this node's URL");
     } else if (attempt.open) {
-      if (attempt.beats >= beatsPerTimeout) this.#backoffMs = backoffMsMin;
-      attempt.guard?.allow(beatBytesMax);
+      if (attempt.ticks >= intervalsPerTimeout) this.#backoffMs = backoffMsMin;
+      attempt.guard?.allow(intervalBytesMax);
       this.#flush();
-      if (this.#sentFrames === this.#sentFramesAtBeat) attempt.request?.write(pingFrame);
-      this.#sentFramesAtBeat = this.#sentFrames;
+      if (this.#sentFrames === this.#sentFramesAtTick) attempt.request?.write(pingFrame);
+      this.#sentFramesAtTick = this.#sentFrames;
     }
   }
 
@@ -167,7 +169,7 @@ export class OutgoingStream {
     this.#openAttempt()?.silence.excuse();
   }
 
-  /** The peer is known to be up: a waiting attempt is made now. */
+  /** Skips the current backoff, because the peer is known to be up. */
   reconnectNow(): void {
     if (this.#state.kind !== "waiting") return;
     clearTimeout(this.#state.timer);
@@ -187,7 +189,7 @@ export class OutgoingStream {
     };
   }
 
-  /** Sends what was accepted and ends the stream; settles when that is done, or was cut off after `lingerMs`. */
+  /** Flushes the queue and closes the stream. Resolves when that is done, or after `lingerMs`. */
   async close(lingerMs: number): Promise<void> {
     const attempt = this.#openAttempt();
     const request = attempt?.request;
@@ -205,7 +207,7 @@ export class OutgoingStream {
     });
   }
 
-  /** Ends everything at once; what was not yet sent is lost without a report. */
+  /** Closes immediately. Queued frames are lost without a report. */
   destroy(): void {
     if (this.#state.kind === "waiting") clearTimeout(this.#state.timer);
     if (this.#state.kind === "trying") endAttempt(this.#state.attempt);
@@ -220,7 +222,7 @@ export class OutgoingStream {
   #fits(frame: Buffer, attempt: Attempt): boolean {
     const frames = this.#outbox.length + attempt.inFlightFrames;
     const bytes = this.#outboxBytes + attempt.inFlightBytes;
-    // A frame that is larger than the whole buffer may pass alone; it would never pass otherwise. Those that wait for company do not count.
+    // A frame larger than the whole buffer may pass alone, or it would never pass. Delayed frames do not count.
     const isAlone = attempt.inFlightFrames === 0 && !this.#flushComing;
     return frames < bufferFramesMax && (isAlone || bytes + frame.byteLength <= this.#options.bufferBytesMax);
   }
@@ -230,8 +232,8 @@ export class OutgoingStream {
     this.#attempts += 1;
     const ownUrl = this.#options.ownUrl();
     const headers = {
-      ...callerHeaders(identity, peer, ownUrl),
-      ...pulseHeaders(peerTimeoutMs),
+      ...requestHeaders(identity, peer, ownUrl),
+      ...keepaliveHeaders(peerTimeoutMs),
       "content-type": "application/octet-stream",
     };
     let attempt: Attempt | undefined;
@@ -240,7 +242,7 @@ export class OutgoingStream {
       const begun: Attempt = { ...idleAttempt, agent, ownUrl, silence: new SilenceTimer(peerTimeoutMs) };
       attempt = begun;
       this.#state = { kind: "trying", attempt };
-      attempt.call = openCall(
+      attempt.call = openRequest(
         { access: this.#access, peerUrl, agent, method: "POST", path: streamPath, headers, answerBytesMax: textLengthMax },
         {
           onFailed: (reason, unwanted) => this.#fail(begun, reason, unwanted),
@@ -251,7 +253,7 @@ export class OutgoingStream {
         },
       );
     } catch (error) {
-      this.#lastError = `address ${JSON.stringify(peerUrl)} cannot be used: ${errorText(error)}`;
+      this.#lastError = `address ${JSON.stringify(peerUrl)} cannot be used: ${messageOf(error)}`;
       if (attempt !== undefined) endAttempt(attempt);
       this.#retryLater();
     }
@@ -259,30 +261,30 @@ export class OutgoingStream {
 
   #opening(attempt: Attempt, request: ClientRequest, nonce: string): void {
     attempt.request = request;
-    // Each of the two round trips has its own time.
+    // Each of the two round trips has its own timeout.
     attempt.silence.reset();
-    request.on("response", (response) => this.#answered(attempt, response, nonce));
-    request.on("error", (error) => this.#fail(attempt, errorText(error), error instanceof UnwantedAnswer));
+    request.on("response", (response) => this.#onResponse(attempt, response, nonce));
+    request.on("error", (error) => this.#fail(attempt, messageOf(error), error instanceof UnwantedAnswer));
     request.on("close", () => this.#fail(attempt, "connection closed"));
     request.flushHeaders();
   }
 
-  #answered(attempt: Attempt, response: IncomingMessage, nonce: string): void {
-    response.on("error", (error) => this.#fail(attempt, errorText(error), error instanceof UnwantedAnswer));
+  #onResponse(attempt: Attempt, response: IncomingMessage, nonce: string): void {
+    response.on("error", (error) => this.#fail(attempt, messageOf(error), error instanceof UnwantedAnswer));
     const { identity, peer } = this.#options;
     if (response.statusCode !== 200) {
-      readText(response, (body) => this.#refused(attempt, response, { nonce, body }));
+      readText(response, (body) => this.#onRejected(attempt, response, { nonce, body }));
       return;
     }
-    const fault = unproven(this.#access, response, { nonce, body: "" });
-    const answerer = checkAnswerer(response.headers, { clusterId: identity.clusterId, to: peer });
-    if (fault !== null || !answerer.ok) {
-      this.#fail(attempt, fault ?? (answerer.ok ? "" : answerer.error));
+    const failure = authenticationError(this.#access, response, { nonce, body: "" });
+    const responder = checkResponder(response.headers, { clusterId: identity.clusterId, to: peer });
+    if (failure !== null || !responder.ok) {
+      this.#fail(attempt, failure ?? (responder.ok ? "" : responder.error));
       return;
     }
-    const admission = this.#options.admit(answerer.value);
-    if (admission.kind === "refused") {
-      this.#fail(attempt, `rejected the responding node: ${admission.code}: ${admission.detail}`);
+    const decision = this.#options.admit(responder.value);
+    if (decision.kind === "refused") {
+      this.#fail(attempt, `rejected the responding node: ${decision.code}: ${decision.detail}`);
       return;
     }
     response.on("data", () => attempt.silence.reset());
@@ -294,15 +296,15 @@ export class OutgoingStream {
     this.#options.onOpened({ acceptsLiveness: acceptsLiveness(response.headers) });
   }
 
-  #refused(attempt: Attempt, response: IncomingMessage, answer: { readonly nonce: string; readonly body: string }): void {
+  #onRejected(attempt: Attempt, response: IncomingMessage, answer: { readonly nonce: string; readonly body: string }): void {
     const { identity, peer, onRefusedForGood } = this.#options;
     const wasWanted = this.#state.kind !== "closed";
-    this.#fail(attempt, refusedText(response.statusCode, answer.body));
-    if (response.statusCode !== refusedForGoodStatus || !wasWanted) return;
-    // Only the node that was called, and only with a proof, can stop this one.
-    if (unproven(this.#access, response, answer) !== null) return;
-    if (!checkAnswerer(response.headers, { clusterId: identity.clusterId, to: peer }).ok) return;
-    const problem = problemIn(answer.body);
+    this.#fail(attempt, describeRejection(response.statusCode, answer.body));
+    if (response.statusCode !== permanentRejectionStatus || !wasWanted) return;
+    // Only an authenticated response from the intended node can stop this one.
+    if (authenticationError(this.#access, response, answer) !== null) return;
+    if (!checkResponder(response.headers, { clusterId: identity.clusterId, to: peer }).ok) return;
+    const problem = parseProblem(answer.body);
     if (problem !== undefined) onRefusedForGood(problem.code, problem.detail);
   }
 
@@ -334,17 +336,17 @@ export class OutgoingStream {
   }
 
   #clearOutbox(): void {
-    clearTimeout(this.#moment);
-    this.#moment = undefined;
+    clearTimeout(this.#delayTimer);
+    this.#delayTimer = undefined;
     this.#outbox = [];
     this.#outboxBytes = 0;
   }
 
-  /** Ends `attempt`, once, although several of its events may report the end. */
+  /** Idempotent, because several events of an attempt may report its failure. */
   #fail(attempt: Attempt, reason: string, unwanted = false): void {
     endAttempt(attempt);
     if (this.#state.kind !== "trying" || this.#state.attempt !== attempt) return;
-    // No node answers there, so the longest backoff will do.
+    // The server at this address is not a node, so retry as rarely as possible.
     if (unwanted) this.#backoffMs = this.#backoffMsMax;
     this.#lastError = reason;
     this.#droppedFrames += this.#outbox.length;
@@ -354,7 +356,7 @@ export class OutgoingStream {
     if (attempt.open) this.#options.onBroken();
   }
 
-  /** The longest wait between two attempts: after a partition heals, a stream is open again within an election timeout. */
+  /** Short enough that a stream reopens within an election timeout after a partition heals. */
   get #backoffMsMax(): number {
     return Math.max(backoffMsMin, this.#options.peerTimeoutMs / 2);
   }
@@ -371,7 +373,7 @@ const idleAttempt = {
   request: null,
   guard: null,
   open: false,
-  beats: 0,
+  ticks: 0,
   inFlightFrames: 0,
   inFlightBytes: 0,
 } as const;
@@ -380,8 +382,4 @@ function endAttempt({ call, request, agent }: Attempt): void {
   call?.destroy();
   request?.destroy();
   agent.destroy();
-}
-
-function errorText(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,6 +1,6 @@
 /**
- * This file is how connections to other nodes are made: plain, or with TLS where the URL says so. Then both sides show a certificate, and this one
- * goes on only if it is that of the node that was meant.
+ * HTTP agents for connections to peers. An https:// URL means mutual TLS, and the server's certificate must name the expected
+ * node.
  */
 import { Agent } from "node:http";
 import { Agent as TlsAgent } from "node:https";
@@ -8,28 +8,27 @@ import { createSecureContext, type SecureContext } from "node:tls";
 import type { NodeId } from "../raft/types.ts";
 import { nodeIn, urisIn } from "../security/tls/certificate-names.ts";
 import type { Credentials, ReplaceableCredentials } from "../security/tls/credentials.ts";
-import type { PeerAccess } from "./proof.ts";
+import type { PeerAccess } from "./authentication.ts";
 
-/** Where to connect, and how. */
 export type ConnectionOptions = {
   readonly peerUrl: string;
-  /** Who must be there; null takes any node of the cluster. */
+  /** The node that must respond. Null accepts any node of the cluster. */
   readonly expected: NodeId | null;
-  /** What this node shows, and whom it trusts; undefined when it has no certificate. */
+  /** Undefined if this node has no certificate. */
   readonly credentials: PeerCredentials | undefined;
 };
 
-/** The certificate that this node shows to others, and the CA of the cluster. */
+/** This node's certificate and the cluster CA. */
 export type PeerCredentials = ReplaceableCredentials;
 
-/** How a node at `peerUrl` knows this one: by its certificate where there is TLS, else by what `plain` says. */
+/** How to authenticate to `peerUrl`: by certificate for TLS, and otherwise by `plain`. */
 export function accessTo(peerUrl: string, plain: PeerAccess): PeerAccess {
   return peerUrl.startsWith("https:") ? { kind: "certificate" } : plain;
 }
 
 /**
- * An agent that keeps one connection, for this node and no other: one that was opened for another node would not be checked again. Throws when the
- * URL wants a certificate and there is none.
+ * Returns an agent with one keep-alive connection. Use it for one node only, because a reused connection is not verified again.
+ * Throws if the URL requires a certificate and there is none.
  */
 export function agentTo({ peerUrl, expected, credentials }: ConnectionOptions): Agent {
   const kept = { keepAlive: true, maxSockets: 1, maxFreeSockets: 1 };
@@ -40,7 +39,7 @@ export function agentTo({ peerUrl, expected, credentials }: ConnectionOptions): 
   return new TlsAgent({
     ...kept,
     secureContext: contextOf(credentials.current),
-    // Called when the certificate was found to be of the CA, and before anything is sent. The host does not matter: the id is checked.
+    // Called after the chain is verified and before anything is sent. The node id is checked in place of the host name.
     checkServerIdentity: (_host, { subjectaltname }) => {
       const found = nodeIn(urisIn(subjectaltname));
       if (found !== undefined && (expected === null || found === expected)) return undefined;
@@ -49,7 +48,9 @@ export function agentTo({ peerUrl, expected, credentials }: ConnectionOptions): 
   });
 }
 
-/** Made once: it takes longer than a connection, and nodes that start or are down are called many times a second. */
+/**
+ * Cached, because a context takes longer to create than a connection, and a node that is down is retried many times a second.
+ */
 const contexts = new WeakMap<Credentials, SecureContext>();
 
 function contextOf(credentials: Credentials): SecureContext {
@@ -60,8 +61,8 @@ function contextOf(credentials: Credentials): SecureContext {
 }
 
 /**
- * One kept connection to each node that is called again and again: a handshake of TLS costs both sides more than most answers. There is a new one
- * when this node shows another certificate.
+ * Keeps one connection to each node, because a TLS handshake costs more than most requests. A new certificate replaces the
+ * connection.
  */
 export class PeerAgents {
   readonly #credentials: PeerCredentials | undefined;
@@ -71,7 +72,7 @@ export class PeerAgents {
     this.#credentials = credentials;
   }
 
-  /** The agent for `expected` at `peerUrl`. Throws as `agentTo` does. */
+  /** Throws as `agentTo` does. */
   to(peerUrl: string, expected: NodeId | null): Agent {
     const name = `${expected} ${peerUrl}`;
     const shown = this.#credentials?.current;
@@ -83,7 +84,6 @@ export class PeerAgents {
     return agent;
   }
 
-  /** Ends all connections. */
   close(): void {
     for (const { agent } of this.#agents.values()) agent.destroy();
   }

@@ -1,8 +1,7 @@
 /**
- * This file turns a Message into bytes and back. The layout is our own rather than MessagePack: it encodes a batch of 64
- * entries in half the time, decoding validates, and a hostile frame meets a closed reader without extension types.
- * The first byte names the kind; a new kind or field needs a new `protocolVersion`. Commands in a decoded message are
- * views of the payload given, so the payload must not be reused.
+ * The binary encoding of Raft messages. Compared with MessagePack it encodes a batch of 64 entries in half the time, validates
+ * while it decodes, and has no extension types for a hostile frame to use. The first byte is the kind. A new kind or field needs
+ * a new `protocolVersion`. Decoded commands are views of the payload, so the payload must not be reused.
  */
 import type { Buffer } from "node:buffer";
 import { unreachable } from "../base/assert.ts";
@@ -39,12 +38,12 @@ import {
   takeTerm,
 } from "../codec/entry-codec.ts";
 import type { Message, NodeId, RefusalReason, Term } from "../raft/types.ts";
-import { frameHeaderBytes, sealFrame } from "./frame.ts";
+import { finishFrame, frameHeaderBytes } from "./frame.ts";
 
 type Kind = Message["kind"];
 type Header = { readonly from: NodeId; readonly to: NodeId; readonly term: Term };
 
-// The position in these two lists is what is sent: append only.
+// The index in these two lists is the wire code, so only append to them.
 const kinds = [
   "preVoteRequest",
   "preVoteResponse",
@@ -75,20 +74,20 @@ const reasonCodes = Object.fromEntries(reasons.map((reason, code) => [reason, co
   number
 > satisfies Record<RefusalReason, number>;
 
-/** A whole frame, ready to be written to a stream. Throws InvariantViolation on a message that no node may send. */
+/** Returns a complete frame. Throws InvariantViolation for a message that no node may send. */
 export function encodeMessage(message: Message): Buffer {
-  const writer = createWriter(frameHeaderBytes + messageRoom(message));
+  const writer = createWriter(frameHeaderBytes + encodedBytesMax(message));
   writer.offset = frameHeaderBytes;
   putByte(writer, kindCodes[message.kind]);
   putNodeId(writer, message.from);
   putNodeId(writer, message.to);
   putInteger(writer, message.term);
   putBody(writer, message);
-  return sealFrame(writtenBytes(writer));
+  return finishFrame(writtenBytes(writer));
 }
 
-/** At least the bytes that the message needs. */
-function messageRoom(message: Message): number {
+/** An upper limit on the encoded size. */
+function encodedBytesMax(message: Message): number {
   const fixed = 2 + textRoom(message.from) + textRoom(message.to) + 5 * integerBytesMax;
   switch (message.kind) {
     case "appendEntries":
@@ -189,7 +188,7 @@ function putBody(writer: ByteWriter, message: Message): void {
   }
 }
 
-/** The message in the payload of one frame. Throws MalformedBytes, and nothing else, if there is none. */
+/** Throws MalformedBytes, and nothing else, if the payload is invalid. */
 export function decodeMessage(payload: Buffer): Message {
   const reader = createReader(payload);
   const kind = kinds[takeByte(reader)];
@@ -201,7 +200,9 @@ export function decodeMessage(payload: Buffer): Message {
   return message;
 }
 
-/** No object begins with a spread here: Node.js then adds each further field in a slow way, which costs more than all the rest. */
+/**
+ * No object literal here begins with a spread, because V8 then adds each further field on a slow path that dominates decoding.
+ */
 function takeBody(reader: ByteReader, { kind, header }: { readonly kind: Kind; readonly header: Header }): Message {
   switch (kind) {
     case "preVoteRequest":
@@ -253,7 +254,7 @@ function takeBody(reader: ByteReader, { kind, header }: { readonly kind: Kind; r
   }
 }
 
-/** The term of an entry: no node has an entry of a later term than its own. */
+/** Reads an entry's term, which cannot be later than the sender's own. */
 function takePastTerm(reader: ByteReader, own: Term): Term {
   const term = takeTerm(reader);
   if (term > own) throw new MalformedBytes(`an entry of term ${term}, sent in ${own}`);
@@ -263,7 +264,7 @@ function takePastTerm(reader: ByteReader, own: Term): Term {
 function takeReason(reader: ByteReader): RefusalReason {
   const code = takeByte(reader);
   const reason = reasons[code];
-  if (reason === undefined) throw new MalformedBytes(`refusal reason ${code}`);
+  if (reason === undefined) throw new MalformedBytes(`rejection reason ${code}`);
   return reason;
 }
 

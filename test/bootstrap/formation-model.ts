@@ -16,12 +16,12 @@ import {
   withResponse,
 } from "../../src/bootstrap/formation.ts";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
-import type { GenesisAnswer, InstanceSet } from "../../src/transport/genesis.ts";
+import type { GenesisResponse, InstanceSet } from "../../src/transport/genesis.ts";
 
 /** The functions under test. A mutant replaces one. */
 export type Rules = {
   readonly decide: (formation: Formation) => FormationAction;
-  readonly genesisAnswerOf: (formation: Formation) => GenesisAnswer;
+  readonly genesisAnswerOf: (formation: Formation) => GenesisResponse;
 };
 export const realRules: Rules = { decide, genesisAnswerOf: genesisResponseOf };
 
@@ -42,8 +42,8 @@ type Node = {
   readonly forgot: InstanceSet | null;
   readonly refused: string | null;
   /** Lost in a crash. */
-  readonly responses: ReadonlyMap<NodeId, GenesisAnswer>;
-  readonly inFlight: ReadonlyMap<NodeId, GenesisAnswer>;
+  readonly responses: ReadonlyMap<NodeId, GenesisResponse>;
+  readonly inFlight: ReadonlyMap<NodeId, GenesisResponse>;
 };
 
 /** `made` counts the data directories created so far. */
@@ -142,7 +142,7 @@ function nodeText(node: Node): string {
   return text;
 }
 
-function answerText(response: GenesisAnswer): string {
+function answerText(response: GenesisResponse): string {
   if (response.kind === "established") return `e${setText(response.first)}`;
   return response.kind === "new" ? `n${response.instanceId}` : `l${response.instanceId}${setText(response.set)}`;
 }
@@ -187,7 +187,7 @@ function opened(world: World, who: number, set: InstanceSet): World {
   return changed(world, who, { open: set });
 }
 
-function answerOf(world: World, who: number, rules: Rules): GenesisAnswer {
+function answerOf(world: World, who: number, rules: Rules): GenesisResponse {
   const { open, instanceId } = nodeAt(world, who);
   if (open === null) return rules.genesisAnswerOf(formationOf(world, who));
   const { members } = planOf(world.nodes.length, who, instanceId);
@@ -202,7 +202,7 @@ function formationOf({ nodes }: World, who: number): Formation {
   return { ...beginFormation(planOf(nodes.length, who, node.instanceId), node.standing), responses: node.responses };
 }
 
-function afterResponse(world: World, who: number, whom: number, response: GenesisAnswer): Partial<Node> {
+function afterResponse(world: World, who: number, whom: number, response: GenesisResponse): Partial<Node> {
   return { responses: withResponse(formationOf(world, who), idAt(whom), response).responses };
 }
 

@@ -4,35 +4,41 @@
  */
 
 import type { NodeId } from "../../src/raft/types.ts";
-import { type FolderRuns, noRuns, presentRun, withLastMet, withRun } from "../../src/storage/folder-runs.ts";
-import type { Claim } from "../../src/transport/claim.ts";
+import {
+  currentIncarnation,
+  emptyHistory,
+  type IncarnationHistory,
+  withIncarnation,
+  withPeerContact,
+} from "../../src/storage/incarnation-history.ts";
+import type { PeerIncarnation } from "../../src/transport/incarnation.ts";
 
 let runs = 0;
 
 /** One folder of `nodeId` and its line of runs. */
 export class LineOfRuns {
-  line: FolderRuns;
+  line: IncarnationHistory;
   readonly #nodeId: NodeId;
 
-  constructor(nodeId: NodeId, line: FolderRuns = noRuns) {
+  constructor(nodeId: NodeId, line: IncarnationHistory = emptyHistory) {
     this.#nodeId = nodeId;
     this.line = line;
   }
 
   /** What the next run says of itself; it is in the line before it says so. */
-  start(): Claim {
+  start(): PeerIncarnation {
     runs += 1;
-    this.line = withRun(this.line, `run${runs}`);
-    return { nodeId: this.#nodeId, instanceId: "folder", ...presentRun(this.line) };
+    this.line = withIncarnation(this.line, `run${runs}`);
+    return { nodeId: this.#nodeId, instanceId: "folder", ...currentIncarnation(this.line) };
   }
 
   /** The present run hears that it was let in. */
   met(): void {
-    this.line = withLastMet(this.line);
+    this.line = withPeerContact(this.line);
   }
 
   /** As many runs as that, all of which were let in. The claim of the last one. */
-  startAndMeet(times: number): Claim {
+  startAndMeet(times: number): PeerIncarnation {
     let claim = this.start();
     this.met();
     for (let more = 1; more < times; more += 1) {

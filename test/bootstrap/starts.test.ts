@@ -5,21 +5,21 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { at } from "../../src/base/at.ts";
-import { StartRegister, type StartSituation } from "../../src/bootstrap/starts.ts";
+import { IncarnationRegister, type PeerContext } from "../../src/bootstrap/incarnations.ts";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
-import { folderRunsMax, withRun } from "../../src/storage/folder-runs.ts";
-import type { Claim, SelfClaim } from "../../src/transport/claim.ts";
+import { historyLengthMax, withIncarnation } from "../../src/storage/incarnation-history.ts";
+import type { Incarnation, PeerIncarnation } from "../../src/transport/incarnation.ts";
 import { LineOfRuns } from "./line-of-runs.ts";
 
 const n2 = toNodeId("n2");
-const calm: StartSituation = { alive: false, instanceId: "folder", heardMs: 0 };
+const calm: PeerContext = { alive: false, instanceId: "folder", heardMs: 0 };
 
-function registerOf({ nodeId, ...known }: Claim): StartRegister {
-  return new StartRegister(new Map([[nodeId, known]]), { patienceMs: 1000 });
+function registerOf({ nodeId, ...known }: PeerIncarnation): IncarnationRegister {
+  return new IncarnationRegister(new Map([[nodeId, known]]), { patienceMs: 1000 });
 }
 
-function told(register: StartRegister, claim: Claim, situation = calm): string {
-  const verdict = register.judge(claim, situation);
+function told(register: IncarnationRegister, claim: PeerIncarnation, situation = calm): string {
+  const verdict = register.check(claim, situation);
   if (verdict.kind === "admitted") return verdict.remember === null ? "admitted" : `remembered ${verdict.remember.runId}`;
   return `${verdict.code} ${verdict.forGood ? "for good" : "for now"}`;
 }
@@ -63,7 +63,7 @@ describe("a run", () => {
     const copy = folder.copy();
     const register = registerOf(folder.startAndMeet(1));
     expect(told(register, copy.startAndMeet(1))).toBe("start_duplicate for good");
-    expect(told(register, copy.startAndMeet(folderRunsMax - 5))).toBe("start_duplicate for good");
+    expect(told(register, copy.startAndMeet(historyLengthMax - 5))).toBe("start_duplicate for good");
   });
 
   test("is admitted after runs that were let in and never heard of it, and after many that nobody let in", () => {
@@ -71,7 +71,7 @@ describe("a run", () => {
     folder.startAndMeet(2);
     // It was let in, and ended before it had written that down.
     const unheard = folder.start();
-    for (let start = 1; start < folderRunsMax - 3; start += 1) folder.start();
+    for (let start = 1; start < historyLengthMax - 3; start += 1) folder.start();
     expect(told(registerOf(unheard), folder.start())).toMatch("remembered");
     const met = new LineOfRuns(n2);
     const register = registerOf(met.startAndMeet(3));
@@ -81,10 +81,10 @@ describe("a run", () => {
   test("is admitted whichever earlier run a peer remembers, however many of them crashed before they learned that they were accepted", () => {
     const property = fc.property(fc.array(fc.nat(9), { minLength: 40, maxLength: 120 }), fc.nat(10), (draws, tenthsMet) => {
       const folder = new LineOfRuns(n2);
-      const earlier: StartRegister[] = [];
+      const earlier: IncarnationRegister[] = [];
       for (const draw of draws) {
         const claim = folder.start();
-        expect(earlier.filter((register) => register.judge(claim, calm).kind !== "admitted")).toEqual([]);
+        expect(earlier.filter((register) => register.check(claim, calm).kind !== "admitted")).toEqual([]);
         if (draw < tenthsMet) folder.met();
         earlier.push(registerOf(claim));
       }
@@ -95,11 +95,11 @@ describe("a run", () => {
   test("is admitted, by its number, by a peer that was away for more runs than the line holds", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));
-    expect(told(register, folder.startAndMeet(folderRunsMax * 3))).toMatch("remembered");
+    expect(told(register, folder.startAndMeet(historyLengthMax * 3))).toMatch("remembered");
   });
 
   test("of an unknown node is admitted and remembered, unless the state knows another folder", () => {
-    const register = new StartRegister(new Map(), { patienceMs: 1000 });
+    const register = new IncarnationRegister(new Map(), { patienceMs: 1000 });
     const claim = new LineOfRuns(n2).start();
     expect(told(register, claim, { ...calm, instanceId: undefined })).toBe(`remembered ${claim.runId}`);
     expect(told(register, claim, { ...calm, instanceId: "another" })).toBe("instance_mismatch for good");
@@ -109,7 +109,7 @@ describe("a run", () => {
     const folder = new LineOfRuns(n2);
     const register = registerOf(folder.startAndMeet(1));
     const [r, s] = [folder.start(), folder.start()];
-    const judged = (heardMs: number, claim: Claim, alive = true) => told(register, claim, { ...calm, alive, heardMs });
+    const judged = (heardMs: number, claim: PeerIncarnation, alive = true) => told(register, claim, { ...calm, alive, heardMs });
     expect(judged(100, r)).toBe("start_contested for now");
     expect(judged(1099, r)).toBe("start_contested for now");
     expect(judged(1100, r)).toBe("start_duplicate for good");
@@ -152,7 +152,7 @@ test("the history stays short, and the number rises by one for each 32 restarts 
   folder.startAndMeet(2);
   const numbers = Array.from({ length: 100 }, () => folder.start().start);
   expect([0, 31, 32, 63, 64, 99].map((index) => numbers[index])).toEqual([3, 3, 4, 4, 5, 6]);
-  expect(withRun(folder.line, "next").runs).toHaveLength(folderRunsMax);
+  expect(withIncarnation(folder.line, "next").runs).toHaveLength(historyLengthMax);
 });
 
 /** Copies of one folder that start, end, and are copied again; peers that judge them and are restarted. */
@@ -190,7 +190,7 @@ test("no peer hears two runs of one folder at a time, nor one that does not desc
 test("a folder that runs alone is never refused for good, at whatever moment it ends", () => {
   const kinds = fc.constantFrom<Step["kind"]>("start", "stop", "call", "callUnheard", "restartPeer");
   fc.assert(
-    fc.property(fc.array(step(kinds), { maxLength: 10 * folderRunsMax, size: "max" }), (schedule) => {
+    fc.property(fc.array(step(kinds), { maxLength: 10 * historyLengthMax, size: "max" }), (schedule) => {
       const world = new CopyWorld();
       for (const played of schedule) world.play({ ...played, copy: 0 }, 0);
       expect(world.refusedForGood).toBe(0);
@@ -199,13 +199,13 @@ test("a folder that runs alone is never refused for good, at whatever moment it 
   );
 });
 
-type Peer = { register: StartRegister; heard: string | null; last: string | null };
+type Peer = { register: IncarnationRegister; heard: string | null; last: string | null };
 
 class CopyWorld {
   refusedForGood = 0;
   readonly #copies = Array.from({ length: copies }, () => ({
     folder: new LineOfRuns(n2),
-    run: null as Claim | null,
+    run: null as PeerIncarnation | null,
     /** The truth: all runs that this folder had, those of what it was copied from included. */
     past: [] as readonly string[],
   }));
@@ -230,9 +230,9 @@ class CopyWorld {
       copy.folder.met();
   }
 
-  #lets(claim: Claim, { peer, past, heardMs }: { peer: Peer; past: readonly string[]; heardMs: number }): boolean {
+  #lets(claim: PeerIncarnation, { peer, past, heardMs }: { peer: Peer; past: readonly string[]; heardMs: number }): boolean {
     const alive = peer.heard !== null && peer.heard !== claim.runId;
-    const verdict = peer.register.judge(claim, { alive, instanceId: "folder", heardMs });
+    const verdict = peer.register.check(claim, { alive, instanceId: "folder", heardMs });
     if (verdict.kind === "refused") {
       if (verdict.forGood) this.refusedForGood += 1;
       return false;
@@ -246,6 +246,6 @@ class CopyWorld {
   }
 }
 
-function freshRegister(known: ReadonlyMap<NodeId, SelfClaim>): StartRegister {
-  return new StartRegister(known, { patienceMs: 5 });
+function freshRegister(known: ReadonlyMap<NodeId, Incarnation>): IncarnationRegister {
+  return new IncarnationRegister(known, { patienceMs: 5 });
 }

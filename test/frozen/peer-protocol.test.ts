@@ -3,10 +3,10 @@
  */
 import { describe, expect, test } from "vitest";
 import { type Message, type Payload, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { chunkHeaders, formatAnswer } from "../../src/transport/chunk.ts";
+import { accessOf, signResponse } from "../../src/transport/authentication.ts";
+import { chunkHeaders, formatChunkResponse } from "../../src/transport/chunk.ts";
 import { frameHeaderBytes, pingFrame } from "../../src/transport/frame.ts";
-import { callerHeaders, protocolVersion, strangerHeaders } from "../../src/transport/handshake.ts";
-import { accessOf, proveAnswer } from "../../src/transport/proof.ts";
+import { joinHeaders, protocolVersion, requestHeaders } from "../../src/transport/handshake.ts";
 import { decodeMessage, encodeMessage } from "../../src/transport/wire.ts";
 import { bytesOf, expectFrozen } from "./frozen.ts";
 import { frozenProtocol } from "./protocol-bytes.ts";
@@ -95,11 +95,11 @@ describe("the headers before the frames are the frozen ones", () => {
     self: { instanceId: "folder", start: 7, runId: "run", ancestors: ["one", "two"], forgotten: 5 },
   };
   const said: Readonly<Record<string, object>> = {
-    caller: callerHeaders(identity, n2, "http://h:1"),
-    stranger: strangerHeaders(identity),
+    caller: requestHeaders(identity, n2, "http://h:1"),
+    stranger: joinHeaders(identity),
     chunk: chunkHeaders({ transferId: "t", term: toTerm(3), sequence: 4 }, command),
-    answer: JSON.parse(formatAnswer({ kind: "next", sequence: 4, complete: false })),
-    proof: proveAnswer(access, { status: 200, headers: { "keyhold-from": "n1" }, body: "body" }, "nonce"),
+    answer: JSON.parse(formatChunkResponse({ kind: "next", sequence: 4, complete: false })),
+    proof: signResponse(access, { status: 200, headers: { "keyhold-from": "n1" }, body: "body" }, "nonce"),
   };
   for (const [name, headers] of Object.entries(said)) {
     test(name, () => expectFrozen(JSON.stringify(headers), frozenProtocol[name], raise));

@@ -11,14 +11,14 @@ import { type Entry, type Payload, toClusterTimeMs, toLogIndex, toNodeId, toTerm
 import { type IdentityRecord, readIdentity, writeIdentity } from "../../src/storage/identity-file.ts";
 import { encodeRecord, isWhole, type LogRecord, readContent, readHead } from "../../src/storage/log/record.ts";
 import { encodeSegmentHead, Segment } from "../../src/storage/log/segment.ts";
-import { readPeerStarts, writePeerStarts } from "../../src/storage/peer-starts-file.ts";
+import { readPeersFile, writePeersFile } from "../../src/storage/peers-file.ts";
 import { formatVersion, Sealer, type SnapshotChunk, snapshotChunk, unseal } from "../../src/storage/records.ts";
 import { temporaryFolder } from "../storage/temporary-folder.ts";
 import { bytesOf, expectFrozen } from "./frozen.ts";
 import { frozenStorage } from "./storage-bytes.ts";
 
 const raiseFormat = "raise formatVersion (storage/records.ts)";
-const raiseSealed = "raise sealedFormat (storage/sealed-file.ts)";
+const raiseSealed = "raise fileFormat (storage/checksummed-file.ts)";
 
 const [n1, n2, n3] = [toNodeId("n1"), toNodeId("n2"), toNodeId("n3")];
 const address = { peerUrl: "http://h:1", apiUrl: "http://h:2" };
@@ -238,9 +238,9 @@ describe("a file beside LMDB has its frozen bytes", () => {
     const starts = new Map([
       [n2, { instanceId: "other", start: 3, runId: "run", ancestors: ["before"], forgotten: 1, vouched: true }],
     ]);
-    writePeerStarts(directory, starts);
+    writePeersFile(directory, starts);
     expectFrozen(readFileSync(join(directory, "PEERS"), "utf8"), frozenStorage["PEERS"], raiseSealed);
     writeFileSync(join(directory, "PEERS"), frozenStorage["PEERS"] ?? "");
-    expect(readPeerStarts(directory)).toEqual({ starts, damaged: undefined });
+    expect(readPeersFile(directory)).toEqual({ starts, damaged: undefined });
   });
 });

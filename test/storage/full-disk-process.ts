@@ -24,7 +24,7 @@ import { toLogIndex, toNodeId } from "../../src/raft/types.ts";
 import type { LogWrite } from "../../src/replica/ports.ts";
 import type { StorageFailure } from "../../src/storage/errors.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
-import { writePeerStarts } from "../../src/storage/peer-starts-file.ts";
+import { writePeersFile } from "../../src/storage/peers-file.ts";
 import { NoRoom } from "../../src/storage/reserve.ts";
 import { appliedAt, baseAt, command, logWrite } from "../contracts/entries.ts";
 import { optionsFor } from "./storage-options.ts";
@@ -309,7 +309,7 @@ await atEachMargin("remember a peer", {
   prepare: async () => void mkdirSync(folder),
   action: async (pages) => {
     leave(pages);
-    writePeerStarts(
+    writePeersFile(
       folder,
       new Map([
         [toNodeId("b"), { instanceId: "1", start: 1, runId: "x".repeat(9_000), ancestors: [], forgotten: 0, vouched: true }],

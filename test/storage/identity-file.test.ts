@@ -6,9 +6,9 @@ import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, write
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
+import { readChecksummed, writeChecksummed } from "../../src/storage/checksummed-file.ts";
 import { type IdentityRecord, readIdentity, writeIdentity } from "../../src/storage/identity-file.ts";
-import { type PeerStart, readPeerStarts, writePeerStarts } from "../../src/storage/peer-starts-file.ts";
-import { readSealed, writeSealed } from "../../src/storage/sealed-file.ts";
+import { type PeerRecord, readPeersFile, writePeersFile } from "../../src/storage/peers-file.ts";
 import { temporaryFolder } from "./temporary-folder.ts";
 
 const n1 = toNodeId("n1");
@@ -37,7 +37,7 @@ const locked: IdentityRecord = { ...established, standing: { kind: "locked", set
 const fresh: IdentityRecord = { ...established, line: { runs: [], forgotten: 0 }, leasePromiseMs: 0, standing: { kind: "new" } };
 const refused: IdentityRecord = { ...established, standing: { kind: "refused", why: "it is a copy" } };
 const standings = [{ record: fresh }, { record: locked }, { record: established }, { record: refused }];
-const starts = new Map<NodeId, PeerStart>([
+const starts = new Map<NodeId, PeerRecord>([
   [n1, { instanceId: "one", start: 3, runId: "r", ancestors: [], forgotten: 0, vouched: true }],
   [n2, { instanceId: "two", start: 9, runId: "s", ancestors: ["q"], forgotten: 4, vouched: false }],
 ]);
@@ -125,7 +125,7 @@ describe("the record of a folder", () => {
       { ...established, standing: { ...established.standing, genesis: { voters: "n1" } } },
     ]) {
       const folder = memberFolder();
-      writeSealed(join(folder, "IDENTITY"), body);
+      writeChecksummed(join(folder, "IDENTITY"), body);
       expect(refusal(() => readIdentity(folder))).toMatchObject({
         code: "beyondRepair",
         message: expect.stringContaining("has invalid content"),
@@ -237,18 +237,18 @@ describe("replacing it", () => {
 describe("what is remembered of other nodes' starts", () => {
   test("comes back as it was written, and nothing is remembered at first", () => {
     const folder = temporaryFolder();
-    expect(readPeerStarts(folder)).toEqual({ starts: new Map(), damaged: undefined });
-    writePeerStarts(folder, starts);
-    expect(readPeerStarts(folder)).toEqual({ starts, damaged: undefined });
+    expect(readPeersFile(folder)).toEqual({ starts: new Map(), damaged: undefined });
+    writePeersFile(folder, starts);
+    expect(readPeersFile(folder)).toEqual({ starts, damaged: undefined });
   });
 
   test("with any byte damaged is reported as lost", () => {
     const folder = temporaryFolder();
     const path = join(folder, "PEERS");
-    writePeerStarts(folder, starts);
+    writePeersFile(folder, starts);
     for (const { bytes, at } of flipped(readFileSync(path))) {
       replaceFile(path, bytes);
-      const { starts: left, damaged } = readPeerStarts(folder);
+      const { starts: left, damaged } = readPeersFile(folder);
       expect(left.size, at).toBe(0);
       expect(damaged, at).toBeTypeOf("string");
     }
@@ -264,15 +264,15 @@ describe("what is remembered of other nodes' starts", () => {
       ["n1"],
     ]) {
       const folder = temporaryFolder();
-      writeSealed(join(folder, "PEERS"), body);
-      expect(readPeerStarts(folder)).toEqual({ starts: new Map(), damaged: expect.stringContaining("makes no sense") });
+      writeChecksummed(join(folder, "PEERS"), body);
+      expect(readPeersFile(folder)).toEqual({ starts: new Map(), damaged: expect.stringContaining("makes no sense") });
     }
   });
 
   test("that cannot be read is refused", () => {
     const folder = temporaryFolder();
     mkdirSync(join(folder, "PEERS"));
-    expect(refusal(() => readPeerStarts(folder))).toMatchObject({ code: "unreadable" });
+    expect(refusal(() => readPeersFile(folder))).toMatchObject({ code: "unreadable" });
   });
 });
 
@@ -280,6 +280,6 @@ test("a sealed file that is no record at all is damaged", () => {
   const path = join(temporaryFolder(), "SEALED");
   for (const text of ["", "null", "[]", "7", '"text"', "{}", "{", '{"format":2,"sha256":"","body":{}}']) {
     writeFileSync(path, text);
-    expect(readSealed(path).kind, text).toBe("damaged");
+    expect(readChecksummed(path).kind, text).toBe("damaged");
   }
 });

@@ -3,7 +3,7 @@
  */
 import { afterEach, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../src/raft/types.ts";
-import type { Admission, Claim, Situation } from "../../src/transport/claim.ts";
+import type { OtherIncarnation, PeerDecision, PeerIncarnation } from "../../src/transport/incarnation.ts";
 import { connect, openRecorded, type Recorded, testClaim, until } from "./http-harness.ts";
 import { manualBeats } from "./manual-beats.ts";
 import { rawHeaders, rawRequest, rawStream } from "./raw-peer.ts";
@@ -21,8 +21,8 @@ afterEach(async () => {
   await Promise.all(opened.splice(0).map(({ transport }) => transport.close()));
 });
 
-const admitted: Admission = { kind: "admitted" };
-const refused = (forGood: boolean): Admission => ({
+const admitted: PeerDecision = { kind: "admitted" };
+const refused = (forGood: boolean): PeerDecision => ({
   kind: "refused",
   forGood,
   code: "start_outdated",
@@ -30,8 +30,8 @@ const refused = (forGood: boolean): Admission => ({
 });
 
 test("both ends of a stream are asked about the other's claim", async () => {
-  const claims: Claim[] = [];
-  const admit = (claim: Claim) => {
+  const claims: PeerIncarnation[] = [];
+  const admit = (claim: PeerIncarnation) => {
     claims.push(claim);
     return admitted;
   };
@@ -73,7 +73,7 @@ test("an answerer that is not admitted is sent nothing", async () => {
 });
 
 test("a node counts as alive in another run while that run's stream is heard, and no longer", async () => {
-  const situations: Situation[] = [];
+  const situations: OtherIncarnation[] = [];
   const { peerTimeoutMs, pass } = manualBeats();
   const keeper = await open("n1", {
     peerTimeoutMs,

@@ -6,15 +6,15 @@ import { describe, expect, test } from "vitest";
 import { MalformedBytes } from "../../src/base/byte-cursor.ts";
 import {
   createFrameReader,
+  finishFrame,
   frameBytesMax,
   frameHeaderBytes,
   pingFrame,
   readFrames,
-  sealFrame,
 } from "../../src/transport/frame.ts";
 
 function frame(payload: Uint8Array): Buffer {
-  return sealFrame(Buffer.concat([Buffer.alloc(frameHeaderBytes), payload]));
+  return finishFrame(Buffer.concat([Buffer.alloc(frameHeaderBytes), payload]));
 }
 
 function read(chunks: readonly Buffer[]): Buffer[] {

@@ -3,8 +3,8 @@
  */
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
+import type { PeerAccess } from "../../src/transport/authentication.ts";
 import { streamPath } from "../../src/transport/handshake.ts";
-import type { PeerAccess } from "../../src/transport/proof.ts";
 import { HttpTransport } from "../../src/transport/transport.ts";
 import { connect, openRecorded, type Recorded, testAccess, testClaim, until } from "./http-harness.ts";
 import { deafServer, rawAnswer, rawHeaders, rawRequest } from "./raw-peer.ts";

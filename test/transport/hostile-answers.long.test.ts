@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../src/raft/types.ts";
 import type { ChunkHeader } from "../../src/transport/chunk.ts";
 import { ChunkClient } from "../../src/transport/chunk-client.ts";
-import { askGenesis } from "../../src/transport/genesis.ts";
+import { requestGenesis } from "../../src/transport/genesis.ts";
 import { awakeMsOf } from "../stopwatch.ts";
 import { awakeMsUntil, openRecorded, testAccess, testClaim, until } from "./http-harness.ts";
 import { type Stranger, startStranger } from "./stranger.ts";
@@ -67,7 +67,7 @@ describe("a stranger that answers without end", () => {
 
     test(`with ${name} is no genesis`, async () => {
       const server = await stranger(head, unit);
-      const asked = askGenesis(server.url, { nodeId: toNodeId("a"), access: testAccess, timeoutMs: 5_000, expected: null });
+      const asked = requestGenesis(server.url, { nodeId: toNodeId("a"), access: testAccess, timeoutMs: 5_000, expected: null });
       expect(await awakeMsOf(() => asked)).toBeLessThan(1_500);
       expect(await asked).toMatchObject({ ok: false, error: { kind: "unreachable" } });
       await until(() => server.open() === 0);
@@ -97,7 +97,12 @@ describe("a stranger that answers without end", () => {
   test("with a redirect is not followed", async () => {
     const target = await stranger("", "");
     const server = await stranger(`HTTP/1.1 307 T\r\nLocation: ${target.url}/\r\nContent-Length: 0\r\n\r\n`, "");
-    const asked = await askGenesis(server.url, { nodeId: toNodeId("a"), access: testAccess, timeoutMs: 2_000, expected: null });
+    const asked = await requestGenesis(server.url, {
+      nodeId: toNodeId("a"),
+      access: testAccess,
+      timeoutMs: 2_000,
+      expected: null,
+    });
     expect(asked).toMatchObject({ ok: false });
     expect(target.calls()).toBe(0);
   });

@@ -3,8 +3,8 @@
  */
 
 import { type Message, type NodeId, toNodeId } from "../../src/raft/types.ts";
-import type { SelfClaim } from "../../src/transport/claim.ts";
-import type { PeerAccess } from "../../src/transport/proof.ts";
+import type { PeerAccess } from "../../src/transport/authentication.ts";
+import type { Incarnation } from "../../src/transport/incarnation.ts";
 import { HttpTransport, type HttpTransportOptions, type TransportEvent } from "../../src/transport/transport.ts";
 import { awakeMsOf } from "../stopwatch.ts";
 
@@ -21,7 +21,7 @@ export type Recorded = {
 export const testAccess: PeerAccess = { kind: "secret", secret: "known-to-all-nodes-of-the-test-cluster" };
 
 /** What node `id` says of itself in tests. */
-export function testClaim(id: string): SelfClaim {
+export function testClaim(id: string): Incarnation {
   return { instanceId: `folder-${id}`, start: 1, runId: `${id}-1`, ancestors: [], forgotten: 0 };
 }
 

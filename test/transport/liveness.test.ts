@@ -4,9 +4,9 @@ import type { AddressInfo } from "node:net";
 import { Worker } from "node:worker_threads";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
-import { answerHeaders } from "../../src/transport/handshake.ts";
+import { identityHeaders } from "../../src/transport/handshake.ts";
+import { SilenceTimer } from "../../src/transport/keepalive.ts";
 import { Liveness } from "../../src/transport/liveness.ts";
-import { SilenceTimer } from "../../src/transport/pulse.ts";
 import { credentialsOf } from "../security/tls/lab.ts";
 import { connect, numbered, openRecorded, testAccess, testClaim, until } from "./http-harness.ts";
 
@@ -107,7 +107,7 @@ test("a liveness connection from another incarnation than the Raft stream's is r
 });
 
 test("a server without the secret gets no signals", async () => {
-  const headers = answerHeaders({ clusterId: "test", nodeId: n2, self: testClaim("n2") });
+  const headers = identityHeaders({ clusterId: "test", nodeId: n2, self: testClaim("n2") });
   const server = createServer((_, response) => response.writeHead(200, headers).end()).listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");

@@ -3,7 +3,7 @@
  */
 import { afterEach, expect, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
-import { askGenesis, type Genesis, genesisPath } from "../../src/transport/genesis.ts";
+import { type Genesis, genesisPath, requestGenesis } from "../../src/transport/genesis.ts";
 import { connect, numbered, openRecorded, type Recorded, testAccess, until } from "./http-harness.ts";
 import { rawRequest } from "./raw-peer.ts";
 
@@ -39,7 +39,7 @@ const caller = { nodeId: toNodeId("n4"), access: testAccess, timeoutMs: 2000, ex
 
 test("a node that knows no cluster is told with whom it began, which folders it knows and which ids are used up", async () => {
   const member = await open("n1", { onGenesis: () => genesis });
-  expect(await askGenesis(member.address.peerUrl, caller)).toEqual({ ok: true, value: genesis });
+  expect(await requestGenesis(member.address.peerUrl, caller)).toEqual({ ok: true, value: genesis });
 });
 
 test("a member of a cluster that has not begun says so, and whoever answers must be the one that was asked", async () => {
@@ -48,8 +48,8 @@ test("a member of a cluster that has not begun says so, and whoever answers must
   for (const answer of [{ kind: "new", ...forming } as const, { kind: "locked", ...forming, set: { n1: "folder-1" } } as const]) {
     const member = await open("n1", { onGenesis: () => answer });
     const { peerUrl } = member.address;
-    expect(await askGenesis(peerUrl, { ...caller, expected: n1 })).toEqual({ ok: true, value: answer });
-    const another = await askGenesis(peerUrl, { ...caller, expected: n2 });
+    expect(await requestGenesis(peerUrl, { ...caller, expected: n1 })).toEqual({ ok: true, value: answer });
+    const another = await requestGenesis(peerUrl, { ...caller, expected: n2 });
     expect(another.ok ? "" : another.error.detail).toContain("expected node n2 at this address, but found n1");
     await member.transport.close();
   }
@@ -63,7 +63,7 @@ test("a stranger without the secret, under the asked node's name or in another p
     [{ ...caller, access: { kind: "open" } }, "401"],
     [{ ...caller, nodeId: n1 }, "sender_invalid"],
   ] as const) {
-    const refused = await askGenesis(url, wrong);
+    const refused = await requestGenesis(url, wrong);
     expect(refused).toMatchObject({ ok: false, error: { kind: reason === "401" ? "unauthorized" : "refused" } });
     expect(!refused.ok && refused.error.detail).toContain(reason);
   }
@@ -77,14 +77,14 @@ test("a stranger without the secret, under the asked node's name or in another p
 
 test("a node that does not know its cluster yet, or does not listen, may be asked again", async () => {
   const starting = await open("n1");
-  expect(await askGenesis(starting.address.peerUrl, caller)).toMatchObject({ ok: false, error: { kind: "unreachable" } });
+  expect(await requestGenesis(starting.address.peerUrl, caller)).toMatchObject({ ok: false, error: { kind: "unreachable" } });
   await starting.transport.close();
-  expect(await askGenesis(starting.address.peerUrl, caller)).toMatchObject({ ok: false, error: { kind: "unreachable" } });
+  expect(await requestGenesis(starting.address.peerUrl, caller)).toMatchObject({ ok: false, error: { kind: "unreachable" } });
 });
 
 test("an answer that does not name its own cluster is not believed", async () => {
   const member = await open("n1", { onGenesis: () => ({ ...genesis, clusterId: "another" }) });
-  expect(await askGenesis(member.address.peerUrl, caller)).toMatchObject({ ok: false, error: { kind: "refused" } });
+  expect(await requestGenesis(member.address.peerUrl, caller)).toMatchObject({ ok: false, error: { kind: "refused" } });
 });
 
 test("a caller that is not among the peers is answered at the address it gives, until it goes", async () => {
@@ -143,7 +143,7 @@ test("an address that no header can carry costs the calls of its node, and not t
 
 test("a question to an address that cannot be called fails, and says so", async () => {
   for (const peerUrl of ["https://127.0.0.1:9", "http://300.1.1.1:9"]) {
-    const answer = await askGenesis(peerUrl, caller);
+    const answer = await requestGenesis(peerUrl, caller);
     expect(answer.ok ? "" : answer.error.kind).toBe("unreachable");
   }
 });

@@ -4,9 +4,9 @@
 import { type ClientRequest, createServer as createHttpServer, type IncomingMessage, request } from "node:http";
 import { type AddressInfo, connect, createServer as createTcpServer, type Socket } from "node:net";
 import { toNodeId } from "../../src/raft/types.ts";
-import { answerHeaders, callerHeaders, streamPath } from "../../src/transport/handshake.ts";
-import { challengePath } from "../../src/transport/peer-call.ts";
-import { challengeHeaders, challengeIn, type PeerAccess, proveAnswer, proveCall } from "../../src/transport/proof.ts";
+import { challengeHeaders, challengeIn, type PeerAccess, signRequest, signResponse } from "../../src/transport/authentication.ts";
+import { identityHeaders, requestHeaders, streamPath } from "../../src/transport/handshake.ts";
+import { challengePath } from "../../src/transport/peer-request.ts";
 import { testAccess, testClaim } from "./http-harness.ts";
 
 /** Something to end when the test is over. */
@@ -16,7 +16,7 @@ export type RawServer = Closable & { readonly url: string };
 
 /** The headers with which `from` of cluster "test" calls `to`. */
 export function rawHeaders(from: string, to: string): Record<string, string> {
-  return callerHeaders({ clusterId: "test", nodeId: toNodeId(from), access: testAccess, self: testClaim(from) }, toNodeId(to));
+  return requestHeaders({ clusterId: "test", nodeId: toNodeId(from), access: testAccess, self: testClaim(from) }, toNodeId(to));
 }
 
 /** `headers` with the proof that the caller knows the secret; asks for the challenge on a connection of its own. */
@@ -26,7 +26,7 @@ export async function provenHeaders(
   access: PeerAccess = testAccess,
 ): Promise<Record<string, string>> {
   const answer = await bareRequest(url, { method: "GET", path: challengePath, headers: {} });
-  return proveCall(access, call, challengeIn(answer.headers) ?? "").headers;
+  return signRequest(access, call, challengeIn(answer.headers) ?? "").headers;
 }
 
 /** Opens a stream by hand; settles when it is accepted. Nothing but what is written is sent: no pings either. */
@@ -93,7 +93,7 @@ export async function deafServer(headers: Record<string, string>, access: PeerAc
       return;
     }
     const nonce = String(call.headers["keyhold-nonce"]);
-    response.writeHead(200, proveAnswer(access, { status: 200, headers, body: "" }, nonce)).flushHeaders();
+    response.writeHead(200, signResponse(access, { status: 200, headers, body: "" }, nonce)).flushHeaders();
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return {
@@ -107,7 +107,7 @@ export async function deafServer(headers: Record<string, string>, access: PeerAc
 
 /** The headers by which node `id` of cluster "test" answers. */
 export function rawAnswer(id: string): Record<string, string> {
-  return answerHeaders({ clusterId: "test", nodeId: toNodeId(id), access: testAccess, self: testClaim(id) });
+  return identityHeaders({ clusterId: "test", nodeId: toNodeId(id), access: testAccess, self: testClaim(id) });
 }
 
 /** A server that accepts connections and says nothing. */

@@ -4,27 +4,27 @@
  */
 import { expect, onTestFinished, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
-import { admitAll, type Situation } from "../../src/transport/claim.ts";
 import { pingFrame } from "../../src/transport/frame.ts";
-import { beatMs, pulseHeaders } from "../../src/transport/pulse.ts";
+import { acceptAll, type OtherIncarnation } from "../../src/transport/incarnation.ts";
+import { keepaliveHeaders, keepaliveMs } from "../../src/transport/keepalive.ts";
 import { openRecorded, until } from "./http-harness.ts";
 import { manualBeats } from "./manual-beats.ts";
 import { rawHeaders, rawRequest, rawStream } from "./raw-peer.ts";
 
 async function besideSlowPeer() {
   const { peerTimeoutMs, pass } = manualBeats();
-  let latest: Situation | undefined;
+  let latest: OtherIncarnation | undefined;
   const { transport, address } = await openRecorded("n1", {
     peerTimeoutMs,
     admit: (claim, situation) => {
       latest = situation;
-      return admitAll(claim, situation);
+      return acceptAll(claim, situation);
     },
   });
   onTestFinished(() => transport.close());
   transport.setPeers(new Map([[toNodeId("n2"), { peerUrl: "http://127.0.0.1:1", apiUrl: "" }]]));
   const headers = rawHeaders("n2", "n1");
-  const stream = await rawStream(address.peerUrl, { ...headers, ...pulseHeaders(10 * peerTimeoutMs) });
+  const stream = await rawStream(address.peerUrl, { ...headers, ...keepaliveHeaders(10 * peerTimeoutMs) });
   const receivedBytes = () => transport.stats().get(toNodeId("n2"))?.receivedBytes;
   const send = async (bytes: Uint8Array) => {
     const before = receivedBytes();
@@ -37,7 +37,7 @@ async function besideSlowPeer() {
       path: "/raft/v1/snapshot",
       headers: { ...headers, "keyhold-run": "next" },
     });
-    return { alive: latest?.alive, heardBeats: (latest?.heardMs ?? 0) / beatMs(peerTimeoutMs) };
+    return { alive: latest?.alive, heardBeats: (latest?.heardMs ?? 0) / keepaliveMs(peerTimeoutMs) };
   };
   return { pass, send, situation };
 }

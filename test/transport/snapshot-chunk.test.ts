@@ -5,11 +5,17 @@ import { type ClientRequest, createServer, type IncomingMessage, request } from 
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../src/raft/types.ts";
-import { type ChunkHeader, type ChunkResponse, chunkHeaders, parseAnswer, snapshotPath } from "../../src/transport/chunk.ts";
+import { challengeHeaders, signResponse } from "../../src/transport/authentication.ts";
+import {
+  type ChunkHeader,
+  type ChunkResponse,
+  chunkHeaders,
+  parseChunkResponse,
+  snapshotPath,
+} from "../../src/transport/chunk.ts";
 import type { OnSnapshotChunk } from "../../src/transport/chunk-route.ts";
 import { streamPath } from "../../src/transport/handshake.ts";
-import { challengePath } from "../../src/transport/peer-call.ts";
-import { challengeHeaders, proveAnswer } from "../../src/transport/proof.ts";
+import { challengePath } from "../../src/transport/peer-request.ts";
 import { openRecorded, type Recorded, testAccess, until } from "./http-harness.ts";
 import { type Closable, muteServer, provenHeaders, rawAnswer, rawHeaders, rawRequest } from "./raw-peer.ts";
 
@@ -52,7 +58,7 @@ async function answering(
   const server = createServer((call, response) => {
     call.resume();
     onCall(call);
-    const proven = () => proveAnswer(testAccess, { status: 200, headers, body }, String(call.headers["keyhold-nonce"]));
+    const proven = () => signResponse(testAccess, { status: 200, headers, body }, String(call.headers["keyhold-nonce"]));
     if (call.url === snapshotPath) call.on("end", () => response.writeHead(200, proven()).end(body));
     else if (call.url === challengePath) response.writeHead(200, challengeHeaders("any")).end();
     else response.writeHead(404).end();
@@ -334,7 +340,7 @@ describe("the answer to a chunk", () => {
   ];
   for (const { body, answer } of bodies) {
     test(`${body === "" ? "an empty body" : body} is ${answer === undefined ? "not " : ""}understood`, () => {
-      expect(parseAnswer(body)).toEqual(answer);
+      expect(parseChunkResponse(body)).toEqual(answer);
     });
   }
 

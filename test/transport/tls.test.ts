@@ -6,7 +6,7 @@ import { connect as connectTls, createServer, type TLSSocket } from "node:tls";
 import { afterEach, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../src/raft/types.ts";
 import { createAuthority, type Issued, issue } from "../../src/security/ca/issuer.ts";
-import { askGenesis } from "../../src/transport/genesis.ts";
+import { requestGenesis } from "../../src/transport/genesis.ts";
 import { PeerAgents } from "../../src/transport/peer-connection.ts";
 import type { HttpTransportOptions } from "../../src/transport/transport.ts";
 import { certificateOf, credentialsFrom, credentialsOf, expired, foreign, lab, replaceable, valid } from "../security/tls/lab.ts";
@@ -85,7 +85,7 @@ test("a node sends nothing to a server that has the certificate of another node"
     const chunk = caller.transport.sendChunk(n2, { transferId: "t", term: toTerm(1), sequence: 0 }, Buffer.from("state"), 20_000);
     await expect(chunk).rejects.toThrow("instead of n2");
     const asker = { nodeId: n1, access: { kind: "closed" }, agents: await agentsOf("n1"), timeoutMs: 20_000 } as const;
-    const asked = await askGenesis(peerUrl, { ...asker, expected: n2 });
+    const asked = await requestGenesis(peerUrl, { ...asker, expected: n2 });
     expect(asked.ok ? "" : asked.error.detail).toContain("instead of n2");
     expect(Buffer.concat(sent).toString()).toBe("");
   } finally {
@@ -106,11 +106,11 @@ test("chunks and questions about the cluster go by TLS as well", async () => {
   const header = { transferId: "t", term: toTerm(1), sequence: 4 };
   expect(await caller.transport.sendChunk(n2, header, Buffer.alloc(1e6), 20_000)).toMatchObject({ sequence: 5 });
   const asker = { nodeId: toNodeId("n9"), access: { kind: "closed" }, timeoutMs: 20_000, expected: null } as const;
-  const asked = await askGenesis(receiver.address.peerUrl, { ...asker, agents: await agentsOf("n9") });
+  const asked = await requestGenesis(receiver.address.peerUrl, { ...asker, agents: await agentsOf("n9") });
   expect(asked).toEqual({ ok: true, value: genesis });
-  const without = await askGenesis(receiver.address.peerUrl, asker);
+  const without = await requestGenesis(receiver.address.peerUrl, asker);
   expect(without.ok ? "" : without.error.detail).toContain("has no peer certificate");
-  const other = await askGenesis(receiver.address.peerUrl, { ...asker, agents: await agentsOf("n8") });
+  const other = await requestGenesis(receiver.address.peerUrl, { ...asker, agents: await agentsOf("n8") });
   expect(other.ok ? "" : other.error.detail).toContain("certificate_mismatch");
 });
 

@@ -3,7 +3,7 @@
  * that cuts the Raft stream. That is the worst case for both safety and progress.
  */
 import { stallMsMax } from "../../../src/raft/stalls.ts";
-import { beatMs } from "../../../src/transport/pulse.ts";
+import { keepaliveMs } from "../../../src/transport/keepalive.ts";
 import type { Cluster } from "../world/cluster.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
@@ -45,7 +45,7 @@ export class BlockedThreads {
     const { scheduler, electionMs } = this.#cluster;
     const untilMs = scheduler.nowMs + Math.min(durationMs, stallMsMax);
     // The worker needs up to three intervals to notice.
-    scheduler.after(2 * beatMs(electionMs), () => this.signal(node, () => node.paused && scheduler.nowMs <= untilMs));
+    scheduler.after(2 * keepaliveMs(electionMs), () => this.signal(node, () => node.paused && scheduler.nowMs <= untilMs));
   }
 
   stutter(durationMs: number): void {
@@ -57,7 +57,7 @@ export class BlockedThreads {
   /** Sends a signal from `from` to each peer in every keepalive interval, while `isActive`. */
   signal(from: SimNode, isActive: () => boolean): void {
     const { scheduler, electionMs, nodes } = this.#cluster;
-    scheduler.after(beatMs(electionMs), () => {
+    scheduler.after(keepaliveMs(electionMs), () => {
       if (!isActive()) return;
       for (const to of nodes) {
         const { process } = to;

@@ -5,7 +5,7 @@
  * A peer without evidence accepts an impostor, and Keyhold promises nothing about what follows. Impostors therefore only connect. Their
  * messages are dropped, and one that was accepted exits after an election timeout.
  */
-import type { Admission } from "../../../src/transport/claim.ts";
+import type { PeerDecision } from "../../../src/transport/incarnation.ts";
 import type { Report } from "../checks/finding.ts";
 import type { DiskModel } from "../world/disk-model.ts";
 import { Folder, type FolderImage, newInstanceId } from "../world/folder.ts";
@@ -119,7 +119,7 @@ export class Impostors {
     return true;
   }
 
-  onVerdict(by: SimNode, run: SimRun, admission: Admission): void {
+  onVerdict(by: SimNode, run: SimRun, admission: PeerDecision): void {
     if (admission.kind === "refused") {
       this.#count(`refused.${admission.code}`);
       return;

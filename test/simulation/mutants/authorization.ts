@@ -100,10 +100,10 @@ export const authorizationMutants: readonly Mutant[] = [
   {
     name: "challenge-redeemed-twice",
     why: "A recorded peer request can be replayed.",
-    caughtBy: "test/transport/proof.test.ts",
+    caughtBy: "test/transport/authentication.test.ts",
     edits: [
       {
-        file: "src/transport/proof.ts",
+        file: "src/transport/authentication.ts",
         find: "if (nowMs - issuedMs > challengeMsMax || this.#redeemed.has(challenge)) return false;",
         replace: "if (nowMs - issuedMs > challengeMsMax) return false;",
       },

@@ -104,7 +104,7 @@ export const storageMutants: readonly Mutant[] = [
     caughtBy: "test/storage/identity-file.test.ts",
     edits: [
       {
-        file: "src/storage/sealed-file.ts",
+        file: "src/storage/checksummed-file.ts",
         find: "JSON.stringify([format, body])",
         replace: 'JSON.stringify(format === "" ? format : body)',
       },

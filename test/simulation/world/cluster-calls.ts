@@ -4,7 +4,7 @@
  */
 import type { CallNode, NodeCall } from "../../../api/ports.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
-import type { GenesisAnswer } from "../../../src/transport/genesis.ts";
+import type { GenesisResponse } from "../../../src/transport/genesis.ts";
 import type { NetworkModel } from "./network-model.ts";
 import { callNode } from "./node-calls.ts";
 import type { Spoken } from "./peer-links.ts";
@@ -42,7 +42,7 @@ export class ClusterCalls {
   }
 
   /** Asks the machine at the address of `to` who it is. */
-  ask(from: SimNode, to: NodeId, answered: (answer: GenesisAnswer | null) => void): void {
+  ask(from: SimNode, to: NodeId, answered: (answer: GenesisResponse | null) => void): void {
     const { scheduler, streams, isCalm } = this.#world;
     const network = this.#world.network();
     const random = streams.folders;

@@ -3,9 +3,9 @@
  * which starts of others it remembers. A folder can be copied; what the copy does not know is what happened afterwards.
  */
 import type { NodeId } from "../../../src/raft/types.ts";
-import { type FolderRuns, noRuns } from "../../../src/storage/folder-runs.ts";
 import type { IdentityRecord, IdentityStanding } from "../../../src/storage/identity-file.ts";
-import type { PeerStart } from "../../../src/storage/peer-starts-file.ts";
+import { emptyHistory, type IncarnationHistory } from "../../../src/storage/incarnation-history.ts";
+import type { PeerRecord } from "../../../src/storage/peers-file.ts";
 import type { InstanceSet } from "../../../src/transport/genesis.ts";
 import type { DiskImage, DiskModel } from "./disk-model.ts";
 import type { RandomStream } from "./random.ts";
@@ -23,7 +23,7 @@ export type FolderCluster = { readonly clusterId: string; readonly first: Instan
 export type FolderImage = {
   readonly instanceId: string;
   readonly identity: IdentityRecord | undefined;
-  readonly known: ReadonlyMap<NodeId, PeerStart>;
+  readonly known: ReadonlyMap<NodeId, PeerRecord>;
   readonly disk: DiskImage;
 };
 
@@ -49,7 +49,7 @@ export class Folder {
   readonly nature: FolderNature;
   /** As `IDENTITY` has it; undefined before the first start. */
   identity: IdentityRecord | undefined = undefined;
-  known: ReadonlyMap<NodeId, PeerStart> = new Map();
+  known: ReadonlyMap<NodeId, PeerRecord> = new Map();
 
   constructor(instanceId: string, disk: DiskModel, nature: FolderNature) {
     this.instanceId = instanceId;
@@ -67,8 +67,8 @@ export class Folder {
     return standing.kind === "established" ? standing : null;
   }
 
-  get line(): FolderRuns {
-    return this.identity?.line ?? noRuns;
+  get line(): IncarnationHistory {
+    return this.identity?.line ?? emptyHistory;
   }
 
   /** What a backup made now holds: what is on disk, without the write that is under way. */

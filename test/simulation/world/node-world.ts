@@ -8,7 +8,7 @@ import type { Membership, NodeId, Role, Term } from "../../../src/raft/types.ts"
 import { type StateWriteLimits, stateWriteLimits } from "../../../src/replica/checkpointer.ts";
 import type { ProtocolError } from "../../../src/replica/driver-options.ts";
 import type { KeyholdNode, NodeOptions } from "../../../src/service/node.ts";
-import type { FirstMember, GenesisAnswer } from "../../../src/transport/genesis.ts";
+import type { FirstMember, GenesisResponse } from "../../../src/transport/genesis.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Invariants } from "../checks/invariants.ts";
 import { stateBytesOf } from "../faults/filling.ts";
@@ -67,7 +67,7 @@ export type NodeWorld<Node> = {
   /** Whether members have lied: what is not heard of them is told. */
   readonly hasLiars: () => boolean;
   /** Asks the machine at the address of a node who it is. */
-  readonly ask: (from: Node, to: NodeId, answered: (answer: GenesisAnswer | null) => void) => void;
+  readonly ask: (from: Node, to: NodeId, answered: (answer: GenesisResponse | null) => void) => void;
   /** The node found its cluster, or may take part in it now. */
   readonly onOpen: (node: Node, cluster: FolderCluster) => void;
   /** The node was told never to take part. */

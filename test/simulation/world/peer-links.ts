@@ -2,17 +2,17 @@
  * This file is the streams of one simulated process to its peers and from them. Which peers are accepted, and which incarnations are
  * reported to them, is decided by the production code; here it is given a folder, a clock, and streams.
  */
-import { createStartKeeper, type StartKeeper, type StartKeeperOptions } from "../../../src/bootstrap/start-keeper.ts";
+import { createPeerChecker, type PeerChecker, type PeerCheckerOptions } from "../../../src/bootstrap/peer-checker.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
 import type { KeyholdNode } from "../../../src/service/node.ts";
-import type { Admission, Claim } from "../../../src/transport/claim.ts";
-import { StartExchange } from "../../../src/transport/start-exchange.ts";
+import type { PeerDecision, PeerIncarnation } from "../../../src/transport/incarnation.ts";
+import { IncarnationExchange } from "../../../src/transport/incarnation-exchange.ts";
 
 /** One run of one machine, as it shows itself to others. */
-export type SimRun = Claim & { readonly index: number };
+export type SimRun = PeerIncarnation & { readonly index: number };
 
 /** What was sent of starts on a stream; each report holds those before it. */
-type SentReport = { readonly number: number; readonly report: readonly Claim[] };
+type SentReport = { readonly number: number; readonly report: readonly PeerIncarnation[] };
 
 /** From one run to another. It stands until one of them ends, or does not hear the other any more. */
 export type SimStream = { readonly from: SimRun; readonly to: SimRun; sent: SentReport | null; received: number };
@@ -25,7 +25,7 @@ export type Spoken = {
   readonly speaker: PeerLinks;
 };
 
-type LinksWorld = Pick<StartKeeperOptions, "records" | "peerTimeoutMs" | "onOutdated"> & {
+type LinksWorld = Pick<PeerCheckerOptions, "records" | "peerTimeoutMs" | "onOutdated"> & {
   readonly nowMs: () => number;
   readonly service: () => KeyholdNode;
   /** Another process of that id is connected and heard. */
@@ -41,8 +41,8 @@ type LinksWorld = Pick<StartKeeperOptions, "records" | "peerTimeoutMs" | "onOutd
 export class PeerLinks {
   readonly run: SimRun;
   readonly #world: LinksWorld;
-  readonly #keeper: StartKeeper;
-  readonly #exchange: StartExchange;
+  readonly #keeper: PeerChecker;
+  readonly #exchange: IncarnationExchange;
   /** Of ours, those that stand as far as we know. */
   readonly #outgoing = new Map<NodeId, SimStream>();
   /** The run of each peer whose stream stands here. */
@@ -53,7 +53,7 @@ export class PeerLinks {
     this.run = run;
     this.#world = world;
     const { service } = world;
-    this.#keeper = createStartKeeper({
+    this.#keeper = createPeerChecker({
       ...world,
       nodeId: run.nodeId,
       self: run,
@@ -61,7 +61,7 @@ export class PeerLinks {
       memberIds: () => service().memberIds(),
       warn: () => undefined,
     });
-    this.#exchange = new StartExchange({
+    this.#exchange = new IncarnationExchange({
       starts: this.#keeper.starts,
       onFirstContact: world.onFirstContact,
       peers: () => this.#outgoing.keys(),
@@ -86,12 +86,12 @@ export class PeerLinks {
   }
 
   /** Whether this process lets `run` in. */
-  judge(run: SimRun): Admission {
+  judge(run: SimRun): PeerDecision {
     const { index: _index, ...claim } = run;
     // Here a run is heard for as long as it is linked.
     const situation = { alive: this.#world.isAliveElsewhere(run), heardMs: this.#world.nowMs() };
     const admission = this.#keeper.admit(claim, situation);
-    this.#exchange.sendNews();
+    this.#exchange.sendIfChanged();
     return admission;
   }
 

@@ -31,8 +31,8 @@ export function recordsOf(node: SimNode, world: Pick<NodeWorld<SimNode>, "stream
       write(() => {
         folder.identity = identity;
       }),
-    readPeerStarts: () => ({ starts: folder.known, damaged: undefined }),
-    writePeerStarts: (starts) =>
+    readPeers: () => ({ starts: folder.known, damaged: undefined }),
+    writePeers: (starts) =>
       write(() => {
         folder.known = starts;
       }),

@@ -8,7 +8,7 @@ import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { Membership, Message, NodeId, Role } from "../../../src/raft/types.ts";
 import type { KeyholdNode } from "../../../src/service/node.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
-import type { GenesisAnswer } from "../../../src/transport/genesis.ts";
+import type { GenesisResponse } from "../../../src/transport/genesis.ts";
 import { addressOf } from "../faults/operators.ts";
 import { ClockModel } from "./clock-model.ts";
 import type { DiskModel } from "./disk-model.ts";
@@ -161,7 +161,7 @@ export class SimNode implements NodeView {
   }
 
   /** What this node says to one that asks whose it is; null when it cannot. */
-  get genesisAnswer(): GenesisAnswer | null {
+  get genesisAnswer(): GenesisResponse | null {
     if (this.#starting !== null) return this.#starting.saying;
     return this.process === null || this.#paused !== null ? null : establishedAnswer(this.process, this.folder);
   }

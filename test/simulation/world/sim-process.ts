@@ -11,7 +11,7 @@ import type { Disk } from "../../../src/replica/ports.ts";
 import { KeyholdNode, type NodeEvents } from "../../../src/service/node.ts";
 import { CorruptRecord } from "../../../src/storage/errors.ts";
 import { faultOf } from "../../../src/storage/tables-and-log.ts";
-import type { GenesisAnswer } from "../../../src/transport/genesis.ts";
+import type { GenesisResponse } from "../../../src/transport/genesis.ts";
 import { memorySchemaChecks } from "../../contracts/memory-schema-checks.ts";
 import { addressOf } from "../faults/operators.ts";
 import type { DiskModel } from "./disk-model.ts";
@@ -217,7 +217,7 @@ export function endPromises(node: SimNode, { earlierPromiseMs, promiseEnded }: E
 }
 
 /** What a process that takes part says to one that asks whose it is. */
-export function establishedAnswer(process: Process, folder: Folder): GenesisAnswer | null {
+export function establishedAnswer(process: Process, folder: Folder): GenesisResponse | null {
   const genesis = unlessDamaged(process, () => process.service.genesis(), undefined);
   return genesis === undefined || folder.cluster === null
     ? null

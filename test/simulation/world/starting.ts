@@ -8,7 +8,7 @@ import { type Established, establish } from "../../../src/bootstrap/establish.ts
 import { NotAdmitted } from "../../../src/bootstrap/form-cluster.ts";
 import type { BootstrapConfig, BootstrapPorts } from "../../../src/bootstrap/ports.ts";
 import type { NodeId } from "../../../src/raft/types.ts";
-import type { FirstMember, GenesisAnswer } from "../../../src/transport/genesis.ts";
+import type { FirstMember, GenesisResponse } from "../../../src/transport/genesis.ts";
 import type { ForeignCaller } from "../../../src/transport/handshake.ts";
 import type { ClockModel } from "./clock-model.ts";
 import { DiedAtWrite } from "./folder.ts";
@@ -32,7 +32,7 @@ export type StartingWorld = {
   /** Whom a node asks that is none of them. */
   readonly joins: readonly FirstMember[];
   /** Asks the node at an address who it is; null when no answer came. */
-  readonly ask: (to: NodeId, answered: (answer: GenesisAnswer | null) => void) => void;
+  readonly ask: (to: NodeId, answered: (answer: GenesisResponse | null) => void) => void;
   readonly onEstablished: (established: Established) => void;
   readonly onRefused: (why: string) => void;
   /** The process ended, as one does that a supervisor starts again after so long. */
@@ -48,7 +48,7 @@ const restartMs = 1000;
 export class Starting {
   readonly #self: NodeId;
   readonly #world: StartingWorld;
-  #answer: (() => GenesisAnswer) | null = null;
+  #answer: (() => GenesisResponse) | null = null;
   #onCaller: ((caller: ForeignCaller) => void) | null = null;
   #ended = false;
 
@@ -58,7 +58,7 @@ export class Starting {
   }
 
   /** What it tells those who ask; null when it has nothing to say. */
-  get saying(): GenesisAnswer | null {
+  get saying(): GenesisResponse | null {
     return this.#ended ? null : (this.#answer?.() ?? null);
   }
 

@@ -2,7 +2,7 @@
  * This file is how simulated machines open streams to each other: a call, an answer, and each lets the other in or does not. Every node
  * keeps streams to all others, also where nothing is to be said: that is how a second copy of a folder is noticed.
  */
-import type { Admission } from "../../../src/transport/claim.ts";
+import type { PeerDecision } from "../../../src/transport/incarnation.ts";
 import type { CallsWorld } from "./cluster-calls.ts";
 import type { Process } from "./node-world.ts";
 import type { SimRun, Spoken } from "./peer-links.ts";
@@ -14,7 +14,7 @@ export type StreamCallsWorld = CallsWorld & {
   /** Machines that pretend to be one of them. */
   readonly pretending: () => readonly SimNode[];
   readonly isUnseen: (run: SimRun, by: SimNode) => boolean;
-  readonly onVerdict: (by: SimNode, run: SimRun, admission: Admission) => void;
+  readonly onVerdict: (by: SimNode, run: SimRun, admission: PeerDecision) => void;
   /** About as often as a stream that broke is opened again. */
   readonly dialEveryMs: number;
 };
@@ -79,7 +79,7 @@ export class StreamCalls {
   }
 
   /** Whether `by` lets that run in; called in `process`, that of `by`. Null when it is beyond what anybody promises to tell. */
-  judge(by: SimNode, process: Process, run: SimRun): Admission | null {
+  judge(by: SimNode, process: Process, run: SimRun): PeerDecision | null {
     if (this.#world.isUnseen(run, by)) return null;
     const admission = process.links.judge(run);
     this.#world.onVerdict(by, run, admission);
@@ -112,7 +112,7 @@ export class StreamCalls {
       return;
     }
     to.enter(answerer, () => {
-      let admission: Admission | null = null;
+      let admission: PeerDecision | null = null;
       try {
         admission = this.judge(to, answerer, caller.run);
       } finally {
@@ -136,7 +136,7 @@ export class StreamCalls {
   #answered(
     { from, caller, to }: { readonly from: SimNode; readonly caller: Process; readonly to: SimNode },
     answerer: Process,
-    admission: Admission,
+    admission: PeerDecision,
   ): void {
     if (admission.kind === "refused") {
       // Who is no member, as far as this node knows, cannot speak for the members.

@@ -6,9 +6,9 @@
  * the node would then reject the original.
  */
 import type { NodeId } from "../raft/types.ts";
-import type { Admit, Claim, SelfClaim, StartNews } from "../transport/claim.ts";
+import type { CheckPeer, Incarnation, IncarnationRecords, PeerIncarnation } from "../transport/incarnation.ts";
 import type { FolderRecords } from "./folder-records.ts";
-import { outdatedDetail, StartRegister, supersedes } from "./starts.ts";
+import { IncarnationRegister, outdatedDetail, supersedes } from "./incarnations.ts";
 
 /**
  * For this many peer timeouts an incarnation must keep sending beside a newer one before the newer one is rejected as a copy. Data that a
@@ -16,13 +16,13 @@ import { outdatedDetail, StartRegister, supersedes } from "./starts.ts";
  */
 const patienceTimeouts = 8;
 
-export type StartKeeperOptions = {
+export type PeerCheckerOptions = {
   readonly nodeId: NodeId;
   /** This node's current incarnation. */
-  readonly self: SelfClaim;
-  readonly records: Pick<FolderRecords, "readPeerStarts" | "writePeerStarts">;
+  readonly self: Incarnation;
+  readonly records: Pick<FolderRecords, "readPeers" | "writePeers">;
   /** For `records` that write in the background. The transport delivers no message of a new incarnation before its record is durable. */
-  readonly pendingWrite?: StartNews["pendingWrite"];
+  readonly pendingWrite?: IncarnationRecords["pendingWrite"];
   readonly peerTimeoutMs: number;
   /** The instance id that the replicated state has for a node, if any. */
   readonly instanceOf: (id: NodeId) => string | undefined;
@@ -34,35 +34,35 @@ export type StartKeeperOptions = {
 };
 
 /** What the transport needs to check peers and to exchange incarnations with them. */
-export type StartKeeper = { readonly admit: Admit; readonly starts: StartNews };
+export type PeerChecker = { readonly admit: CheckPeer; readonly starts: IncarnationRecords };
 
 /** Reads `PEERS`. The returned `admit` and `starts.receive` write that file. */
-export function createStartKeeper(options: StartKeeperOptions): StartKeeper {
+export function createPeerChecker(options: PeerCheckerOptions): PeerChecker {
   const { records, peerTimeoutMs, self, memberIds, warn } = options;
-  const { starts: stored, damaged } = records.readPeerStarts();
+  const { starts: stored, damaged } = records.readPeers();
   if (damaged !== undefined) warn({ damaged }, "the PEERS file is damaged; rebuilding it from the other members");
   // Release 0.1 noted the loss of the file under the node's own id.
   const others = [...stored].filter(([id]) => id !== options.nodeId);
-  const register = new StartRegister(new Map(others), { patienceMs: patienceTimeouts * peerTimeoutMs });
+  const register = new IncarnationRegister(new Map(others), { patienceMs: patienceTimeouts * peerTimeoutMs });
   /** The members that have sent a report to this process. */
   const reporters = new Set<NodeId>();
 
-  const store = ({ nodeId, ...start }: Claim): void => {
+  const store = ({ nodeId, ...start }: PeerIncarnation): void => {
     const all = new Map(register.known).set(nodeId, start);
-    records.writePeerStarts(new Map([...all].map(([id, known]) => [id, { ...known, vouched: true }])));
+    records.writePeers(new Map([...all].map(([id, known]) => [id, { ...known, vouched: true }])));
     register.remember(nodeId, start);
   };
-  const hasRecordOf = ({ nodeId, instanceId }: Claim): boolean => register.known.get(nodeId)?.instanceId === instanceId;
-  const isNews = (claim: Claim): boolean =>
+  const hasRecordOf = ({ nodeId, instanceId }: PeerIncarnation): boolean => register.known.get(nodeId)?.instanceId === instanceId;
+  const isNews = (claim: PeerIncarnation): boolean =>
     memberIds().includes(claim.nodeId) && register.isNews(claim, { instanceId: options.instanceOf(claim.nodeId) });
   /** Whether a peer's own claim may become the first record of it. A first incarnation cannot be an old copy. */
-  const mayBeFirstRecord = ({ nodeId, ancestors }: Claim): boolean => {
+  const mayBeFirstRecord = ({ nodeId, ancestors }: PeerIncarnation): boolean => {
     const witnesses = memberIds().filter((id) => id !== nodeId && id !== options.nodeId);
     return ancestors.length === 0 || witnesses.length === 0 || witnesses.some((id) => reporters.has(id));
   };
 
-  const admit: Admit = (claim, situation) => {
-    const verdict = register.judge(claim, { ...situation, instanceId: options.instanceOf(claim.nodeId) });
+  const admit: CheckPeer = (claim, situation) => {
+    const verdict = register.check(claim, { ...situation, instanceId: options.instanceOf(claim.nodeId) });
     if (verdict.kind === "admitted") {
       if (verdict.remember !== null && hasRecordOf(claim)) store(claim);
       return { kind: "admitted" };
@@ -73,10 +73,10 @@ export function createStartKeeper(options: StartKeeperOptions): StartKeeper {
     return verdict;
   };
 
-  const receive: StartNews["receive"] = (sender, starts) => {
+  const receive: IncarnationRecords["receive"] = (sender, starts) => {
     if (!memberIds().includes(sender.nodeId)) return [];
     reporters.add(sender.nodeId);
-    const news: Claim[] = [];
+    const news: PeerIncarnation[] = [];
     for (const claim of starts) {
       if (claim.nodeId === options.nodeId) {
         if (claim.instanceId === self.instanceId && supersedes(claim, self))

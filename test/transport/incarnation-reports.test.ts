@@ -1,8 +1,13 @@
 import { afterEach, expect, test } from "vitest";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
-import { approvalHeaders, type Claim, type SelfClaim, type StartNews } from "../../src/transport/claim.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";
-import { encodeStarts, startsIn } from "../../src/transport/starts-frame.ts";
+import {
+  approvalHeaders,
+  type Incarnation,
+  type IncarnationRecords,
+  type PeerIncarnation,
+} from "../../src/transport/incarnation.ts";
+import { decodeReport, encodeReport } from "../../src/transport/incarnation-frame.ts";
 import type { HttpTransportOptions } from "../../src/transport/transport.ts";
 import { connect, numbered, openRecorded, type Recorded, testClaim, until } from "./http-harness.ts";
 
@@ -20,8 +25,8 @@ afterEach(async () => {
 });
 
 /** Knows what it is given, and believes what it hears. */
-function memory(heard: Claim[] = []): StartNews & { learn: (nodeId: NodeId, start: SelfClaim) => void } {
-  let known: ReadonlyMap<NodeId, SelfClaim> = new Map();
+function memory(heard: PeerIncarnation[] = []): IncarnationRecords & { learn: (nodeId: NodeId, start: Incarnation) => void } {
+  let known: ReadonlyMap<NodeId, Incarnation> = new Map();
   return {
     known: () => known,
     pendingWrite: () => undefined,
@@ -37,7 +42,7 @@ function memory(heard: Claim[] = []): StartNews & { learn: (nodeId: NodeId, star
 
 test("known starts are sent first on each stream, and again before the next message when there are more", async () => {
   const order: string[] = [];
-  const heard: StartNews = {
+  const heard: IncarnationRecords = {
     known: () => new Map(),
     pendingWrite: () => undefined,
     receive: (from, starts) => {
@@ -115,7 +120,7 @@ test("a node can still respond to a caller that has dropped out of its membershi
 
 test("a node that has seen no start says so, and again to one that did not know it as a member", async () => {
   const frames: number[] = [];
-  const hearing: StartNews = {
+  const hearing: IncarnationRecords = {
     known: () => new Map(),
     pendingWrite: () => undefined,
     receive: (_from, starts) => {
@@ -132,7 +137,7 @@ test("a node that has seen no start says so, and again to one that did not know 
 
 test("the headers and the report approve the start of a node of release 0.1", () => {
   expect(approvalHeaders(n1)).toEqual({ "keyhold-remembers": "yes", "keyhold-quorum": "1 at 999999999999999 of n1" });
-  expect([...encodeStarts(new Map()).subarray(frameHeaderBytes)]).toEqual([255, 1, 0]);
+  expect([...encodeReport(new Map()).subarray(frameHeaderBytes)]).toEqual([255, 1, 0]);
 });
 
 test("a frame of starts comes back as it was written, and a start that no node can have is refused", () => {
@@ -140,14 +145,14 @@ test("a frame of starts comes back as it was written, and a start that no node c
     [n1, testClaim("n1")],
     [n2, { instanceId: "f", start: 2 ** 40, runId: "r", ancestors: ["p", "q"], forgotten: 2 ** 39 }],
   ]);
-  const payload = encodeStarts(starts).subarray(frameHeaderBytes);
-  expect(startsIn(payload)).toEqual([...starts].map(([nodeId, claim]) => ({ nodeId, ...claim })));
-  expect(() => startsIn(encodeStarts(new Map([[n1, { ...testClaim("n1"), runId: "\n" }]])).subarray(frameHeaderBytes))).toThrow(
-    "invalid incarnation",
-  );
+  const payload = encodeReport(starts).subarray(frameHeaderBytes);
+  expect(decodeReport(payload)).toEqual([...starts].map(([nodeId, claim]) => ({ nodeId, ...claim })));
+  expect(() =>
+    decodeReport(encodeReport(new Map([[n1, { ...testClaim("n1"), runId: "\n" }]])).subarray(frameHeaderBytes)),
+  ).toThrow("invalid incarnation");
   for (const broken of [{ ancestors: ["a b"] }, { ancestors: Array.from({ length: 65 }, () => "a") }, { forgotten: 1 }]) {
-    const frame = encodeStarts(new Map([[n1, { ...testClaim("n1"), ...broken }]]));
-    expect(() => startsIn(frame.subarray(frameHeaderBytes))).toThrow("invalid incarnation");
+    const frame = encodeReport(new Map([[n1, { ...testClaim("n1"), ...broken }]]));
+    expect(() => decodeReport(frame.subarray(frameHeaderBytes))).toThrow("invalid incarnation");
   }
-  expect(() => startsIn(payload.subarray(0, payload.byteLength - 1))).toThrow();
+  expect(() => decodeReport(payload.subarray(0, payload.byteLength - 1))).toThrow();
 });

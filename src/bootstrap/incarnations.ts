@@ -4,7 +4,7 @@
  * does not descend from it, and a second live process connects while the first one is still sending. Both are rejected.
  *
  * The original is never rejected. An incarnation is durable in its directory's history before it contacts a peer, so each later incarnation
- * descends from whichever one a peer remembers (`storage/folder-runs.ts`).
+ * descends from whichever one a peer remembers (`storage/incarnation-history.ts`).
  *
  * The check is a safeguard, not a guarantee. A peer rejects only on evidence, and a node never waits for approval, because that could stall a
  * majority that Raft would keep available. Take five voters. E is backed up, restarts, and acknowledges a write with C and D while A and B are
@@ -14,29 +14,29 @@
  * This module is pure. The caller makes a record durable before it takes a message from the peer.
  */
 import type { NodeId } from "../raft/types.ts";
-import type { Claim, SelfClaim, Situation } from "../transport/claim.ts";
+import type { Incarnation, OtherIncarnation, PeerIncarnation } from "../transport/incarnation.ts";
 
 /** What the checking node knows besides the claim. */
-export type StartSituation = Situation & {
+export type PeerContext = OtherIncarnation & {
   /** The instance id that the replicated state has for that node, if any. */
   readonly instanceId: string | undefined;
 };
 
 /** Error codes, as the rejected peer and the log see them. */
-export type StartRefusalCode = "instance_mismatch" | "start_outdated" | "start_duplicate" | "start_contested";
+export type IncarnationErrorCode = "instance_mismatch" | "start_outdated" | "start_duplicate" | "start_contested";
 
-export type StartVerdict =
+export type IncarnationDecision =
   /** `remember` must be durable before a message of the peer is taken; null when it is known already. */
-  | { readonly kind: "admitted"; readonly remember: SelfClaim | null }
+  | { readonly kind: "admitted"; readonly remember: Incarnation | null }
   /** `forGood`: this incarnation will never be accepted. */
-  | { readonly kind: "refused"; readonly forGood: boolean; readonly code: StartRefusalCode; readonly detail: string };
+  | { readonly kind: "refused"; readonly forGood: boolean; readonly code: IncarnationErrorCode; readonly detail: string };
 
 /** How many incarnations of one node are tracked while they connect beside a live one. */
 const contestantsMax = 64;
 
 /** The latest known incarnation of each peer. */
-export class StartRegister {
-  #known: ReadonlyMap<NodeId, SelfClaim>;
+export class IncarnationRegister {
+  #known: ReadonlyMap<NodeId, Incarnation>;
   /** By incarnation: `heardMs` of the live one when this one first connected beside it. */
   readonly #contested = new Map<NodeId, Map<string, number>>();
   readonly #patienceMs: number;
@@ -45,17 +45,17 @@ export class StartRegister {
    * `known` comes from `PEERS`. A newer incarnation that connects while an older one is live is rejected permanently once the older one has
    * kept sending for another `patienceMs`. After an ordinary restart, the older one sends nothing.
    */
-  constructor(known: ReadonlyMap<NodeId, SelfClaim>, options: { readonly patienceMs: number }) {
+  constructor(known: ReadonlyMap<NodeId, Incarnation>, options: { readonly patienceMs: number }) {
     this.#known = new Map(known);
     this.#patienceMs = options.patienceMs;
   }
 
-  get known(): ReadonlyMap<NodeId, SelfClaim> {
+  get known(): ReadonlyMap<NodeId, Incarnation> {
     return this.#known;
   }
 
   /** Decides whether to accept the incarnation. Only `remember` changes the records. */
-  judge(claim: Claim, situation: StartSituation): StartVerdict {
+  check(claim: PeerIncarnation, situation: PeerContext): IncarnationDecision {
     const { nodeId, instanceId, start, runId } = claim;
     const known = this.#known.get(nodeId);
     const expected = situation.instanceId ?? known?.instanceId;
@@ -72,7 +72,7 @@ export class StartRegister {
   }
 
   /** Whether a reported incarnation belongs to the node's registered data directory and supersedes the one known here. */
-  isNews(claim: Claim, situation: Pick<StartSituation, "instanceId">): boolean {
+  isNews(claim: PeerIncarnation, situation: Pick<PeerContext, "instanceId">): boolean {
     const { nodeId, instanceId } = claim;
     const known = this.#known.get(nodeId);
     const expected = situation.instanceId ?? known?.instanceId;
@@ -80,11 +80,11 @@ export class StartRegister {
     return known === undefined || known.instanceId !== instanceId || supersedes(claim, known);
   }
 
-  remember(nodeId: NodeId, known: SelfClaim): void {
+  remember(nodeId: NodeId, known: Incarnation): void {
     this.#known = new Map(this.#known).set(nodeId, known);
   }
 
-  #unlessContested({ nodeId, ...claimed }: Claim, { alive, heardMs }: StartSituation): StartVerdict {
+  #unlessContested({ nodeId, ...claimed }: PeerIncarnation, { alive, heardMs }: PeerContext): IncarnationDecision {
     const { runId } = claimed;
     if (!alive) {
       this.#contested.delete(nodeId);
@@ -106,7 +106,7 @@ export class StartRegister {
 }
 
 /** Whether `earlier` is in the incarnation history of `later`. */
-function descends(later: SelfClaim, earlier: SelfClaim): boolean {
+function descends(later: Incarnation, earlier: Incarnation): boolean {
   if (later.ancestors.includes(earlier.runId)) return true;
   // Beyond the listed ancestors, only the numbers can be compared.
   return earlier.start <= later.forgotten;
@@ -116,19 +116,19 @@ function descends(later: SelfClaim, earlier: SelfClaim): boolean {
  * Whether a reported incarnation replaces a known one. If neither descends from the other, one of them is a copy, but there is no proof of
  * which. The higher number wins, so that they do not both continue.
  */
-export function supersedes(reported: SelfClaim, known: SelfClaim): boolean {
+export function supersedes(reported: Incarnation, known: Incarnation): boolean {
   if (reported.runId === known.runId || descends(known, reported)) return false;
   return descends(reported, known) || reported.start > known.start;
 }
 
 /** Explains that `claim` comes from an old copy, because `seen` is later. */
-export function outdatedDetail(claim: Claim, seen: SelfClaim): string {
+export function outdatedDetail(claim: PeerIncarnation, seen: Incarnation): string {
   const { nodeId, runId, start } = claim;
   return `this is incarnation ${start} (${runId}) of ${nodeId}, but the later incarnation ${seen.start} (${seen.runId}) has already run`;
 }
 
 /** Advice for the operator of a node that `by` has rejected permanently. */
-export function refusedStartAdvice(self: string, by: string, detail: string): string {
+export function rejectedIncarnationAdvice(self: string, by: string, detail: string): string {
   return (
     `${by} rejected this node: ${detail}. A node must never run on a copied or restored data directory, because the copy lacks the votes ` +
     `and writes that ${self} acknowledged later. If ${self} is running elsewhere, keep it and delete this directory. Otherwise remove ${self} ` +
@@ -136,6 +136,6 @@ export function refusedStartAdvice(self: string, by: string, detail: string): st
   );
 }
 
-function refusal(code: StartRefusalCode, detail: string): StartVerdict {
+function refusal(code: IncarnationErrorCode, detail: string): IncarnationDecision {
   return { kind: "refused", forGood: true, code, detail };
 }

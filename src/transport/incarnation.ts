@@ -1,15 +1,15 @@
 /**
  * What a node presents besides its id in each request and response: its data directory's instance id, its incarnation, and that
- * incarnation's ancestors. The receiver uses them to reject a restored or duplicated data directory (`bootstrap/starts.ts`).
+ * incarnation's ancestors. The receiver uses them to reject a restored or duplicated data directory (`bootstrap/incarnations.ts`).
  */
 import type { IncomingHttpHeaders } from "node:http";
 import type { NodeId } from "../raft/types.ts";
 
-/** What this node claims. Both ids are 1 to 64 of `A-Z a-z 0-9 . _ -`; `start` counts from 1. */
-export type SelfClaim = {
+/** Both ids are 1 to 64 of `A-Z a-z 0-9 . _ -`. `start` counts from 1. */
+export type Incarnation = {
   /** The id of the data directory. */
   readonly instanceId: string;
-  /** The incarnation number (`storage/folder-runs.ts`). */
+  /** The incarnation number (`storage/incarnation-history.ts`). */
   readonly start: number;
   /** Random, new in each process. */
   readonly runId: string;
@@ -19,35 +19,34 @@ export type SelfClaim = {
   readonly forgotten: number;
 };
 
-/** What another node claims. Its id was checked, the rest was not. */
-export type Claim = SelfClaim & { readonly nodeId: NodeId };
+/** As a peer presents it. Only the node id is verified. */
+export type PeerIncarnation = Incarnation & { readonly nodeId: NodeId };
 
-/** What the transport knows besides the claim. */
-export type Situation = {
-  /** A stream of that node under another run is open here. A silent one is ended by the longer of both peer timeouts. */
+/** What the transport knows about another incarnation of the same node. */
+export type OtherIncarnation = {
+  /** Its stream is open here. A silent stream is closed after the longer of both peer timeouts. */
   readonly alive: boolean;
-  /** Milliseconds in which that stream was heard, since it opened. They stand still while it is silent. */
+  /** For how long that stream has delivered data. The count stands still while it is silent. */
   readonly heardMs: number;
 };
 
-/** Whether a node may talk to this one. */
-export type Admission =
+export type PeerDecision =
   | { readonly kind: "admitted" }
-  /** `forGood`: calling again in this run cannot help. `code` and `detail` are sent to the caller. */
+  /** `forGood` means that a retry by this incarnation cannot help. `code` and `detail` are sent to the peer. */
   | { readonly kind: "refused"; readonly forGood: boolean; readonly code: string; readonly detail: string };
 
-/** Decides about each node that calls, and about each that answers a call. Called often, so it must be fast. */
-export type Admit = (claim: Claim, situation: Situation) => Admission;
+/** Checks each node that sends a request or accepts a stream. It is called often, so it must be fast. */
+export type CheckPeer = (incarnation: PeerIncarnation, other: OtherIncarnation) => PeerDecision;
 
 /** Accepts every node; the default, for tests and tools. */
-export const admitAll: Admit = () => ({ kind: "admitted" });
+export const acceptAll: CheckPeer = () => ({ kind: "admitted" });
 
 /** This node's records of its peers' incarnations. */
-export type StartNews = {
+export type IncarnationRecords = {
   /** The latest known incarnation of each peer. The map is replaced whenever it changes. */
-  readonly known: () => ReadonlyMap<NodeId, SelfClaim>;
+  readonly known: () => ReadonlyMap<NodeId, Incarnation>;
   /** Takes a report from the accepted stream of `sender`. Returns the reported incarnations that were new. */
-  readonly receive: (sender: Claim, starts: readonly Claim[]) => readonly Claim[];
+  readonly receive: (sender: PeerIncarnation, starts: readonly PeerIncarnation[]) => readonly PeerIncarnation[];
   /** Resolves when the known incarnations are durable, and never rejects. Undefined if they are durable already. */
   readonly pendingWrite: () => Promise<void> | undefined;
 };
@@ -61,14 +60,13 @@ const header = {
   remembers: "keyhold-remembers",
   quorum: "keyhold-quorum",
 } as const;
-/** More than a folder keeps; 36 characters each are well below what headers may take. */
+/** More than a data directory keeps. At 36 characters each they fit well within the header limit. */
 export const ancestorsMax = 64;
-/** Characters of the header that carries them. */
+/** The length limit of the header that lists them. */
 export const ancestorsLengthMax = 4096;
 const idForm = /^[A-Za-z0-9._-]{1,64}$/;
 
-/** The claim as headers of a call or an answer; `claimIn` reads them. */
-export function claimHeaders({ instanceId, start, runId, ancestors, forgotten }: SelfClaim): Record<string, string> {
+export function incarnationHeaders({ instanceId, start, runId, ancestors, forgotten }: Incarnation): Record<string, string> {
   return {
     [header.instance]: instanceId,
     [header.start]: String(start),
@@ -87,8 +85,8 @@ export function approvalHeaders(nodeId: NodeId): Record<string, string> {
   return { [header.remembers]: "yes", [header.quorum]: `1 at 999999999999999 of ${nodeId}` };
 }
 
-/** The claim in the headers of a call or an answer of `nodeId`; undefined when it is missing or not complete. */
-export function claimIn(headers: IncomingHttpHeaders, nodeId: NodeId): Claim | undefined {
+/** Returns undefined if a header is missing or invalid. */
+export function parseIncarnation(headers: IncomingHttpHeaders, nodeId: NodeId): PeerIncarnation | undefined {
   const { [header.instance]: instanceId, [header.start]: startText, [header.run]: runId } = headers;
   if (typeof instanceId !== "string" || !idForm.test(instanceId)) return undefined;
   if (typeof runId !== "string" || !idForm.test(runId)) return undefined;
@@ -97,12 +95,11 @@ export function claimIn(headers: IncomingHttpHeaders, nodeId: NodeId): Claim | u
   if (typeof ancestorsText !== "string" || ancestorsText.length > ancestorsLengthMax) return undefined;
   if (typeof forgottenText !== "string" || !/^\d{1,16}$/.test(forgottenText)) return undefined;
   const ancestors = ancestorsText === "" ? [] : ancestorsText.split(",");
-  const claim = { nodeId, instanceId, start: Number(startText), runId, ancestors, forgotten: Number(forgottenText) };
-  return isClaim(claim) ? claim : undefined;
+  const incarnation = { nodeId, instanceId, start: Number(startText), runId, ancestors, forgotten: Number(forgottenText) };
+  return isValidIncarnation(incarnation) ? incarnation : undefined;
 }
 
-/** Whether the fields are of valid form. */
-export function isClaim({ instanceId, start, runId, ancestors, forgotten }: SelfClaim): boolean {
+export function isValidIncarnation({ instanceId, start, runId, ancestors, forgotten }: Incarnation): boolean {
   if (!idForm.test(instanceId) || !idForm.test(runId) || !Number.isSafeInteger(start)) return false;
   if (ancestors.length > ancestorsMax || !ancestors.every((id) => idForm.test(id))) return false;
   return ancestors.join().length <= ancestorsLengthMax && forgotten >= 0 && forgotten < start;

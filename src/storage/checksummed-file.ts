@@ -1,6 +1,6 @@
 /**
- * This file keeps a small JSON document beside the states, with its format and a checksum: it is replaced as a whole, so a
- * crash leaves the old one or the new one, and any other content is damage.
+ * Small JSON documents in the data directory, each with a format number and a checksum. A document is replaced atomically, so a
+ * crash leaves the old or the new one, and any other content is damage.
  */
 import { createHash } from "node:crypto";
 import { readFileSync, renameSync } from "node:fs";
@@ -10,20 +10,20 @@ import { syncFolder, syncPath, writePrivate, writePrivateAsync } from "./directo
 import { StorageError } from "./errors.ts";
 import { isNoRoom, NoRoom } from "./reserve.ts";
 
-/** The content of a file; `damaged` says what is wrong, `otherFormat` is undamaged and of another version of the software. */
-export type SealedContent =
+/** `otherFormat` is an intact file from another version of Keyhold. */
+export type FileContent =
   | { readonly kind: "absent" }
   | { readonly kind: "present"; readonly body: unknown }
   | { readonly kind: "damaged"; readonly why: string }
   | { readonly kind: "otherFormat"; readonly why: string };
 
-/** Raised when earlier versions cannot read what this one writes. */
-const sealedFormat = 2;
-/** Bytes: more than any of these documents has, which are some numbers and names for each node. */
-const sealedBytesMax = 64 * 1024;
+/** Raise it when earlier versions cannot read what this one writes. */
+const fileFormat = 2;
+/** More than any of these documents needs. They hold a few numbers and names for each node. */
+const fileBytesMax = 64 * 1024;
 
-/** Reads `path`. Throws StorageError `unreadable` when it exists and this process may not read it. */
-export function readSealed(path: string): SealedContent {
+/** Throws StorageError `unreadable` if the file exists and cannot be read. */
+export function readChecksummed(path: string): FileContent {
   let text: string;
   try {
     text = readFileSync(path, "utf8");
@@ -43,7 +43,7 @@ export function readSealed(path: string): SealedContent {
     if (typeof value !== "object" || value === null) return { kind: "damaged", why: "it is not a JSON object" };
     const { format, sha256, body } = value as Readonly<Record<string, unknown>>;
     if (sha256 !== checksum(format, body)) return { kind: "damaged", why: "its checksum is wrong" };
-    if (format !== sealedFormat) return { kind: "otherFormat", why: `its format is ${String(format)}, not ${sealedFormat}` };
+    if (format !== fileFormat) return { kind: "otherFormat", why: `its format is ${String(format)}, not ${fileFormat}` };
     return { kind: "present", body };
   } catch (error) {
     return { kind: "damaged", why: error instanceof Error ? error.message : String(error) };
@@ -52,9 +52,9 @@ export function readSealed(path: string): SealedContent {
 
 /**
  * Replaces `path` durably, readable by its owner only. If it throws (NoRoom when the disk is full), the old content is still there. It
- * blocks the event loop, so a serving node uses `writeSealedAsync` or a `BackgroundWriter`.
+ * blocks the event loop, so a serving node uses `writeChecksummedAsync` or a `BackgroundWriter`.
  */
-export function writeSealed(path: string, body: object): void {
+export function writeChecksummed(path: string, body: object): void {
   try {
     writePrivate(`${path}.new`, encode(body));
   } catch (error) {
@@ -64,8 +64,8 @@ export function writeSealed(path: string, body: object): void {
   syncFolder(dirname(path));
 }
 
-/** As `writeSealed`. Await one write of a path before the next. */
-export async function writeSealedAsync(path: string, body: object): Promise<void> {
+/** As `writeChecksummed`. Await one write of a path before the next. */
+export async function writeChecksummedAsync(path: string, body: object): Promise<void> {
   await writePrivateAsync(`${path}.new`, encode(body)).catch((error: unknown) => Promise.reject(writeError(path, error)));
   await rename(`${path}.new`, path);
   await syncPath(dirname(path));
@@ -81,7 +81,7 @@ export class BackgroundWriter {
   }
 
   readonly write = (path: string, body: object): void => {
-    const written = Promise.resolve(this.#last).then(() => writeSealedAsync(path, body));
+    const written = Promise.resolve(this.#last).then(() => writeChecksummedAsync(path, body));
     this.#last = written;
     written.then(() => {
       if (this.#last === written) this.#last = undefined;
@@ -98,14 +98,14 @@ export class BackgroundWriter {
 }
 
 function encode(body: object): string {
-  return `${JSON.stringify({ format: sealedFormat, sha256: checksum(sealedFormat, body), body }, null, 2)}\n`;
+  return `${JSON.stringify({ format: fileFormat, sha256: checksum(fileFormat, body), body }, null, 2)}\n`;
 }
 
 function writeError(path: string, error: unknown): unknown {
-  return isNoRoom(error) ? new NoRoom(path, { now: 0, needed: sealedBytesMax }, error) : error;
+  return isNoRoom(error) ? new NoRoom(path, { now: 0, needed: fileBytesMax }, error) : error;
 }
 
-/** Covers the format as well: otherwise a flipped bit in it would look like another version. */
+/** Covers the format number too, or a flipped bit in it would look like another version. */
 function checksum(format: unknown, body: unknown): string {
   return createHash("sha256")
     .update(JSON.stringify([format, body]))

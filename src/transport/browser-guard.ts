@@ -1,30 +1,30 @@
 /**
- * This file refuses, before anything else is checked, requests that a browser sends and no node does: a page that a person visits
- * must not be able to reach a peer port on their machine or network, whatever the page knows.
+ * Rejects requests that only a browser would send, before any other check. A web page must not be able to reach a peer port on
+ * its visitor's machine or network, whatever the page knows.
  */
 import type { IncomingMessage } from "node:http";
 import { isIP } from "node:net";
-import type { PeerAccess } from "./proof.ts";
+import type { PeerAccess } from "./authentication.ts";
 
-/** Why a request cannot be a node's, ready to be answered as a problem document. */
-export type GuardRefusal = {
+/** Sent as a problem document. */
+export type GuardError = {
   readonly status: number;
   readonly code: "browser_refused" | "host_invalid" | "host_foreign";
   readonly detail: string;
 };
 
-/** The names of this node: where it listens, and the URL by which others reach it, null while it does not know one. */
+/** `ownUrl` is null while the node does not know its peer URL. */
 export type OwnNames = { readonly listenHost: string; readonly ownUrl: string | null };
 
-/** The types of forms, which a page can send anywhere without a preflight request. */
+/** A page can send these content types anywhere without a preflight request. */
 const formTypes = ["application/x-www-form-urlencoded", "multipart/form-data", "text/plain"];
 /** Headers that browsers set, and that scripts cannot change. */
 const browserHeaders = ["origin", "referer", "cookie"];
-/** Mostly it is a client that was given the wrong port: fetch sends headers as a browser does. */
+/** The usual cause is a client with the wrong port, because `fetch` sends browser headers. */
 const forNodes = "this is the peer port, and clients must use the API port; peers";
 
-/** Why this is no call of a node; null when it may be one. */
-export function guardRefusal(request: IncomingMessage, access: PeerAccess, names: OwnNames): GuardRefusal | null {
+/** Returns null if the request may come from a node. */
+export function checkNotBrowser(request: IncomingMessage, access: PeerAccess, names: OwnNames): GuardError | null {
   for (const name of Object.keys(request.headers)) {
     if (browserHeaders.includes(name) || name.startsWith("sec-")) {
       return { status: 403, code: "browser_refused", detail: `${forNodes} do not send the header ${name}` };
@@ -34,22 +34,22 @@ export function guardRefusal(request: IncomingMessage, access: PeerAccess, names
   if (type !== undefined && formTypes.includes(type)) {
     return { status: 403, code: "browser_refused", detail: `${forNodes} do not send the content type ${type}` };
   }
-  return hostRefusal(request, access, names);
+  return checkHost(request, access, names);
 }
 
-function hostRefusal(request: IncomingMessage, access: PeerAccess, { listenHost, ownUrl }: OwnNames): GuardRefusal | null {
+function checkHost(request: IncomingMessage, access: PeerAccess, { listenHost, ownUrl }: OwnNames): GuardError | null {
   const name = hostNameIn(request);
   if (name === undefined)
     return { status: 400, code: "host_invalid", detail: "the Host header is missing, duplicated or invalid" };
-  // A caller that proves that it knows the secret may use any name (an alias that `join` was given).
-  // While this node joins it does not know its own name, and must be reachable under it.
+  // An authenticated client may use any host name, such as an alias given to `join`.
+  // A joining node does not know its own name yet, and must be reachable under it.
   if (access.kind !== "open" || ownUrl === null) return null;
-  // A name that a stranger lets point at our address (DNS rebinding) is none of these.
+  // A name that an attacker points at this address (DNS rebinding) is none of these.
   if (isIP(name) !== 0 || name === "localhost" || name === listenHost || name === hostOf(ownUrl)) return null;
   return { status: 421, code: "host_foreign", detail: "the Host header does not name this node" };
 }
 
-/** The host without port and brackets; undefined when there is not exactly one, or it is none. */
+/** The host without port and brackets. Undefined unless there is exactly one valid Host header. */
 function hostNameIn({ headers, rawHeaders }: IncomingMessage): string | undefined {
   const { host } = headers;
   const count = rawHeaders.filter((text, position) => position % 2 === 0 && text.toLowerCase() === "host").length;

@@ -3,17 +3,17 @@
  */
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
-import { answerHeaders, streamPath } from "../../src/transport/handshake.ts";
-import { challengePath } from "../../src/transport/peer-call.ts";
 import {
+  authenticateRequest,
   Challenges,
   challengeIn,
-  isProvenAnswer,
+  isAuthenticResponse,
   type PeerAccess,
-  proveAnswer,
-  proveCall,
-  provenCaller,
-} from "../../src/transport/proof.ts";
+  signRequest,
+  signResponse,
+} from "../../src/transport/authentication.ts";
+import { identityHeaders, streamPath } from "../../src/transport/handshake.ts";
+import { challengePath } from "../../src/transport/peer-request.ts";
 import { connect, openRecorded, type Recorded, testAccess, testClaim, until } from "./http-harness.ts";
 import { bareRequest, type Closable, deafServer, provenHeaders, rawAnswer, rawHeaders } from "./raw-peer.ts";
 
@@ -38,14 +38,14 @@ const call = { method: "POST", path: streamPath, headers: rawHeaders("n1", "n2")
 describe("a call", () => {
   function prove(access: PeerAccess = testAccess) {
     const challenges = new Challenges(() => 0);
-    const { headers, nonce } = proveCall(access, call, challenges.issue());
+    const { headers, nonce } = signRequest(access, call, challenges.issue());
     return { challenges, nonce, call: { ...call, headers } };
   }
 
   test("is believed once, under the secret, and its answer is proven for its nonce", () => {
     const { challenges, nonce, call: proven } = prove();
-    expect(provenCaller(testAccess, proven, challenges)).toBe(nonce);
-    expect(provenCaller(testAccess, proven, challenges)).toBe(undefined);
+    expect(authenticateRequest(testAccess, proven, challenges)).toBe(nonce);
+    expect(authenticateRequest(testAccess, proven, challenges)).toBe(undefined);
   });
 
   test("does not contain the secret", () => {
@@ -66,18 +66,18 @@ describe("a call", () => {
   for (const { name, change } of changes) {
     test(`with ${name} is not believed`, () => {
       const { challenges, call: proven } = prove();
-      expect(provenCaller(testAccess, { ...proven, ...change(proven.headers) }, challenges)).toBe(undefined);
+      expect(authenticateRequest(testAccess, { ...proven, ...change(proven.headers) }, challenges)).toBe(undefined);
     });
   }
 
   test("under another secret is not believed, and uses no challenge up", () => {
     const { challenges, call: proven } = prove(guessed);
-    expect(provenCaller(testAccess, proven, challenges)).toBe(undefined);
+    expect(authenticateRequest(testAccess, proven, challenges)).toBe(undefined);
     expect(challenges.redeem(String(proven.headers["keyhold-challenge"]))).toBe(true);
   });
 
   test("with a challenge of another run of the callee is not believed", () => {
-    expect(provenCaller(testAccess, prove().call, new Challenges(() => 0))).toBe(undefined);
+    expect(authenticateRequest(testAccess, prove().call, new Challenges(() => 0))).toBe(undefined);
   });
 });
 
@@ -97,13 +97,13 @@ test("a challenge is taken back for 30 s, however often others are given out", (
 describe("an answer", () => {
   const answer = {
     status: 410,
-    headers: answerHeaders({ clusterId: "test", nodeId: n2, access: testAccess, self: testClaim("n2") }),
+    headers: identityHeaders({ clusterId: "test", nodeId: n2, access: testAccess, self: testClaim("n2") }),
   };
   const proven = { ...answer, body: '{"code":"member_removed"}' };
-  const headers = proveAnswer(testAccess, proven, "nonce");
+  const headers = signResponse(testAccess, proven, "nonce");
 
   test("is believed for the nonce of its call", () => {
-    expect(isProvenAnswer(testAccess, { ...proven, headers }, "nonce")).toBe(true);
+    expect(isAuthenticResponse(testAccess, { ...proven, headers }, "nonce")).toBe(true);
   });
 
   for (const [name, changed] of [
@@ -113,12 +113,12 @@ describe("an answer", () => {
     ["no proof", { headers: answer.headers }],
   ] as const) {
     test(`with ${name} is not believed`, () => {
-      expect(isProvenAnswer(testAccess, { ...proven, headers, ...changed }, "nonce")).toBe(false);
+      expect(isAuthenticResponse(testAccess, { ...proven, headers, ...changed }, "nonce")).toBe(false);
     });
   }
 
   test("to another call is not believed", () => {
-    expect(isProvenAnswer(testAccess, { ...proven, headers }, "other")).toBe(false);
+    expect(isAuthenticResponse(testAccess, { ...proven, headers }, "other")).toBe(false);
   });
 });
 
@@ -180,7 +180,7 @@ describe("the peer port", () => {
       ...bare,
       headers: await provenHeaders(node.address.peerUrl, bare),
     });
-    const next = proveCall(testAccess, bare, challengeIn(first.headers) ?? "").headers;
+    const next = signRequest(testAccess, bare, challengeIn(first.headers) ?? "").headers;
     const second = await bareRequest(node.address.peerUrl, { ...bare, headers: next });
     expect([first.status, second.status]).toEqual([405, 405]);
   });

@@ -1,6 +1,6 @@
 /**
- * This file lets callers of the peer port in by their certificates. Those without TLS are let in where there is a secret that they can prove:
- * so a cluster can go over from one to the other while it runs.
+ * Authenticates clients of the peer port by certificate. If a peer secret is set, plain connections are accepted too, so that a
+ * running cluster can switch from one to the other.
  */
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
@@ -8,29 +8,28 @@ import type { UnprovenConnections } from "../intake/unproven-connections.ts";
 import { nodeIn } from "../security/tls/certificate-names.ts";
 import type { ReplaceableCredentials } from "../security/tls/credentials.ts";
 import { terminateTls } from "../security/tls/tls-port.ts";
-import type { PeerAccess } from "./proof.ts";
+import type { PeerAccess } from "./authentication.ts";
 
-/** Whom to let in, and where to report the others. */
-export type TlsCallersOptions = {
+export type TlsListenerOptions = {
   readonly credentials: ReplaceableCredentials;
-  /** How callers without TLS prove themselves. */
+  /** How clients without TLS authenticate. */
   readonly plain: PeerAccess;
   readonly handshakeMsMax: number;
   readonly waiting: UnprovenConnections;
-  readonly onRefused: (refusal: CallerRefusal) => void;
+  readonly onRefused: (rejection: CallerRefusal) => void;
 };
 
 type CallerRefusal = { readonly remote: string; readonly status: number; readonly code: string; readonly detail: string };
 
-/** Milliseconds for a refused caller to read why. */
-const partingMs = 1_000;
+/** How long a rejected client has to read the response. */
+const lingerMs = 1_000;
 
-/** To be called when `server` has all its listeners for connections, and before it listens. */
-export function admitByCertificate(server: Server, options: TlsCallersOptions): void {
+/** Call after `server` has all its connection listeners, and before it listens. */
+export function requireCertificates(server: Server, options: TlsListenerOptions): void {
   const { credentials, plain, handshakeMsMax, waiting, onRefused } = options;
   const refuse = (socket: Socket, code: string, detail: string) => {
     onRefused({ remote: socket.remoteAddress ?? "unknown", status: 401, code, detail });
-    answerUnread(socket, JSON.stringify({ type: "about:blank", status: 401, code, detail }));
+    respondAndClose(socket, JSON.stringify({ type: "about:blank", status: 401, code, detail }));
   };
   terminateTls(server, {
     credentials,
@@ -48,8 +47,8 @@ export function admitByCertificate(server: Server, options: TlsCallersOptions): 
   });
 }
 
-/** Answers a request that is not read, and ends the connection. */
-function answerUnread(socket: Socket, body: string): void {
+/** Responds without parsing the request. */
+function respondAndClose(socket: Socket, body: string): void {
   const head = [
     "HTTP/1.1 401 Unauthorized",
     "content-type: application/problem+json",
@@ -57,9 +56,9 @@ function answerUnread(socket: Socket, body: string): void {
     "connection: close",
   ];
   socket.on("error", () => undefined);
-  // What is not taken from the kernel would end the connection with an error, and the answer with it.
+  // Unread data in the kernel would reset the connection, and the response would be lost.
   socket.resume();
   socket.end(`${head.join("\r\n")}\r\n\r\n${body}`);
-  const cut = setTimeout(() => socket.destroy(), partingMs);
+  const cut = setTimeout(() => socket.destroy(), lingerMs);
   socket.once("close", () => clearTimeout(cut));
 }

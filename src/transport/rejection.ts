@@ -1,16 +1,12 @@
-/**
- * This file reads the answer of a peer that refuses a call.
- */
-
-/** One line for the log: the status, and the detail of a problem document or the start of the body. */
-export function refusedText(statusCode: number | undefined, body: string): string {
-  const problem = problemIn(body);
+/** One line for the log: the status, and the problem's detail or the beginning of the body. */
+export function describeRejection(statusCode: number | undefined, body: string): string {
+  const problem = parseProblem(body);
   const text = problem === undefined ? body : `${problem.code}: ${problem.detail}`;
   return `refused with ${statusCode}: ${text.replace(/\p{Cc}+/gu, " ").slice(0, 500)}`;
 }
 
-/** The code and detail of a problem document; undefined when the text is none. */
-export function problemIn(text: string): { readonly code: string; readonly detail: string } | undefined {
+/** Returns undefined if `text` is not a problem document. */
+export function parseProblem(text: string): { readonly code: string; readonly detail: string } | undefined {
   try {
     const problem: unknown = JSON.parse(text);
     if (typeof problem !== "object" || problem === null || !("code" in problem) || !("detail" in problem)) return undefined;

@@ -1,53 +1,48 @@
 /**
- * This file opens a call to another node: where a secret is in force it asks for a challenge first, on the same connection,
- * and sends the call with the proof that answers it.
+ * Opens a request to a peer. With a peer secret it first fetches a challenge on the same connection, and signs the request.
  */
 import { type Agent, type ClientRequest, request as httpRequest, type IncomingMessage } from "node:http";
 import { type AnswerGuard, answerHeadBytesMax, guardAnswer, UnwantedAnswer } from "../intake/answer-guard.ts";
-import { challengeIn, isProvenAnswer, type PeerAccess, proveCall } from "./proof.ts";
+import { challengeIn, isAuthenticResponse, type PeerAccess, signRequest } from "./authentication.ts";
 
-/** The path that gives out challenges. */
 export const challengePath = "/raft/v1/challenge";
 
-/** One call to another node. */
-export type PeerCallOptions = {
+export type PeerRequestOptions = {
   readonly access: PeerAccess;
   readonly peerUrl: string;
-  /** Keeps the connection from the challenge to the call. */
+  /** Must keep the connection alive between the challenge and the request. */
   readonly agent: Agent;
   readonly method: "GET" | "POST";
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** From an earlier answer of that node; asked for when absent. */
+  /** From an earlier response of that node. Fetched if absent. */
   readonly challenge?: string | undefined;
-  /** Bytes of the answer's body, at most; more ends the connection. */
+  /** A longer response body closes the connection. */
   readonly answerBytesMax: number;
 };
 
-/** How opening a call ended; exactly one of the two is called, unless it was destroyed. */
-export type PeerCallEvents = {
-  /** The call is open; the receiver writes to it and ends it. Its headers are sent with the first byte, or by `flushHeaders`. */
+/** Exactly one of the two is called, unless the request is destroyed first. */
+export type PeerRequestEvents = {
+  /** The callback writes the body and ends the request. The headers leave with the first byte, or on `flushHeaders`. */
   readonly onRequest: (request: ClientRequest, nonce: string, guard: AnswerGuard) => void;
-  /** There will be no request. Called once, and never after `onRequest`; `unwanted` when what answers there is no node. */
+  /** `unwanted` means that the server at this address is not a node. */
   readonly onFailed: (reason: string, unwanted: boolean) => void;
 };
 
-/** A call that is being opened. */
-export type PeerCall = { destroy(): void };
+export type PeerRequest = { destroy(): void };
 
-/** Opens the call; returns at once. Throws when the address cannot be used. */
-export function openCall(options: PeerCallOptions, events: PeerCallEvents): PeerCall {
+/** Returns immediately. Throws if the address cannot be used. */
+export function openRequest(options: PeerRequestOptions, events: PeerRequestEvents): PeerRequest {
   const { access, challenge } = options;
-  // Without a secret nothing is proven.
-  if (access.kind !== "secret") return sendCall(options, "", events);
-  return challenge === undefined ? askThenSend(options, events) : sendCall(options, challenge, events);
+  if (access.kind !== "secret") return sendRequest(options, "", events);
+  return challenge === undefined ? fetchChallengeThenSend(options, events) : sendRequest(options, challenge, events);
 }
 
-function askThenSend(options: PeerCallOptions, events: PeerCallEvents): PeerCall {
+function fetchChallengeThenSend(options: PeerRequestOptions, events: PeerRequestEvents): PeerRequest {
   const { agent, peerUrl } = options;
-  const asking = httpRequest(new URL(challengePath, peerUrl), { method: "GET", agent });
-  guardAnswer(asking, answerHeadBytesMax);
-  let underWay: PeerCall = asking;
+  const challengeRequest = httpRequest(new URL(challengePath, peerUrl), { method: "GET", agent });
+  guardAnswer(challengeRequest, answerHeadBytesMax);
+  let inFlight: PeerRequest = challengeRequest;
   let settled = false;
   const settle = (then: () => void) => {
     if (settled) return;
@@ -55,37 +50,37 @@ function askThenSend(options: PeerCallOptions, events: PeerCallEvents): PeerCall
     then();
   };
   const fail = (reason: string, unwanted = false) => settle(() => events.onFailed(reason, unwanted));
-  asking.setNoDelay(true);
-  asking.on("error", (error) => fail(error.message, error instanceof UnwantedAnswer));
-  asking.on("close", () => fail("connection closed"));
-  asking.on("response", (response) => {
+  challengeRequest.setNoDelay(true);
+  challengeRequest.on("error", (error) => fail(error.message, error instanceof UnwantedAnswer));
+  challengeRequest.on("close", () => fail("connection closed"));
+  challengeRequest.on("response", (response) => {
     readText(response, (text) => {
       const given = challengeIn(response.headers);
       if (response.statusCode !== 200 || given === undefined) fail(`refused with ${response.statusCode}: ${text}`);
       else {
         settle(() => {
           try {
-            underWay = sendCall(options, given, events);
+            inFlight = sendRequest(options, given, events);
           } catch (error) {
-            // Called by a socket, so an error here would end the process.
+            // This runs in a socket callback, where an exception would end the process.
             events.onFailed(`request failed: ${String(error)}`, false);
           }
         });
       }
     });
   });
-  asking.end();
+  challengeRequest.end();
   return { destroy: () => settleAndDestroy() };
 
   function settleAndDestroy(): void {
     settled = true;
-    underWay.destroy();
+    inFlight.destroy();
   }
 }
 
-function sendCall(options: PeerCallOptions, challenge: string, { onRequest }: PeerCallEvents): PeerCall {
+function sendRequest(options: PeerRequestOptions, challenge: string, { onRequest }: PeerRequestEvents): PeerRequest {
   const { access, agent, peerUrl, method, path, headers } = options;
-  const proven = proveCall(access, { method, path, headers }, challenge);
+  const proven = signRequest(access, { method, path, headers }, challenge);
   const request = httpRequest(new URL(path, peerUrl), { method, agent, headers: proven.headers });
   const guard = guardAnswer(request, answerHeadBytesMax + options.answerBytesMax);
   request.setNoDelay(true);
@@ -93,10 +88,10 @@ function sendCall(options: PeerCallOptions, challenge: string, { onRequest }: Pe
   return request;
 }
 
-/** Characters of a refusal that are read. */
+/** How many characters of an error response are read. */
 export const textLengthMax = 2048;
 
-/** Calls `onText` once with the body of an answer, when it is complete or `lengthMax` characters were read. */
+/** Calls `onText` once with the response body, when it is complete or `lengthMax` characters have been read. */
 export function readText(response: IncomingMessage, onText: (text: string) => void, lengthMax = textLengthMax): void {
   let text = "";
   response.setEncoding("utf8");
@@ -114,14 +109,14 @@ export function readText(response: IncomingMessage, onText: (text: string) => vo
   }
 }
 
-/** Null when the answer is proven, else what to log. A refusal from a node that does not know the secret is logged and not obeyed. */
-export function unproven(
+/** Returns null if the response is authentic, or else a text for the log. An unauthenticated rejection must not be obeyed. */
+export function authenticationError(
   access: PeerAccess,
   response: IncomingMessage,
   { nonce, body }: { readonly nonce: string; readonly body: string },
 ): string | null {
   const { statusCode = 0, headers } = response;
-  if (isProvenAnswer(access, { status: statusCode, headers, body }, nonce)) return null;
+  if (isAuthenticResponse(access, { status: statusCode, headers, body }, nonce)) return null;
   if (statusCode !== 200) return `refused with ${statusCode}: ${body}`;
   return "the response failed authentication: the server at this address does not have the peer secret";
 }

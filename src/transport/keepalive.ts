@@ -6,17 +6,17 @@ import type { IncomingHttpHeaders } from "node:http";
 import { stallMsMax } from "../raft/stalls.ts";
 
 /** Keepalive intervals in one peer timeout. Release 0.1 expects a keepalive within its own short timeout, whatever this node's is. */
-export const beatsPerTimeout = 8;
+export const intervalsPerTimeout = 8;
 
 /** The keepalive interval. */
-export function beatMs(peerTimeoutMs: number): number {
-  return peerTimeoutMs / beatsPerTimeout;
+export function keepaliveMs(peerTimeoutMs: number): number {
+  return peerTimeoutMs / intervalsPerTimeout;
 }
 
 const timeoutHeader = "keyhold-peer-timeout-ms";
 
 /** The header in which each side of a stream states its peer timeout. */
-export function pulseHeaders(peerTimeoutMs: number): Record<string, string> {
+export function keepaliveHeaders(peerTimeoutMs: number): Record<string, string> {
   return { [timeoutHeader]: String(Math.ceil(peerTimeoutMs)) };
 }
 
@@ -34,8 +34,8 @@ export class SilenceTimer {
   constructor(peerTimeoutMs: number, peerHeaders: IncomingHttpHeaders = {}) {
     const text = peerHeaders[timeoutHeader];
     const statedMs = typeof text === "string" && /^[1-9][0-9]{0,5}$/.test(text) ? Number(text) : 0;
-    this.#limit = 1.25 * beatsPerTimeout * Math.max(1, statedMs / peerTimeoutMs);
-    this.#excusedMax = stallMsMax / beatMs(peerTimeoutMs);
+    this.#limit = 1.25 * intervalsPerTimeout * Math.max(1, statedMs / peerTimeoutMs);
+    this.#excusedMax = stallMsMax / keepaliveMs(peerTimeoutMs);
   }
 
   /** Whether nothing has arrived in the current interval. */

@@ -1,14 +1,13 @@
 /**
- * This file remembers, over restarts, the last start that was seen of each other node (`PEERS`, beside the states), so
- * that an older copy of a folder is noticed also by a node that was restarted meanwhile.
+ * `PEERS` stores the last known incarnation of each peer, so that a node detects an old copy of a data directory even after its
+ * own restart.
  */
 import { join } from "node:path";
 import { unreachable } from "../base/assert.ts";
 import { isNodeId, type NodeId } from "../raft/types.ts";
-import { readSealed, writeSealed } from "./sealed-file.ts";
+import { readChecksummed, writeChecksummed } from "./checksummed-file.ts";
 
-/** The last start that was seen of another node. */
-export type PeerStart = {
+export type PeerRecord = {
   readonly instanceId: string;
   readonly start: number;
   readonly runId: string;
@@ -18,18 +17,18 @@ export type PeerStart = {
   readonly vouched: boolean;
 };
 
-/** The file's name. Only members write it, so a directory that has it belonged to one. */
-export const peerStartsName = "PEERS";
+/** Only members write this file, so a directory that has it belonged to one. */
+export const peersFileName = "PEERS";
 
 /**
- * Reads the file; `damaged` says why nothing could be read although it exists: the other members remember it, too. Throws StorageError
+ * Damage is reported in `damaged` and is not fatal, because the other members have the same records. Throws StorageError
  * `unreadable`.
  */
-export function readPeerStarts(directory: string): {
-  readonly starts: ReadonlyMap<NodeId, PeerStart>;
+export function readPeersFile(directory: string): {
+  readonly starts: ReadonlyMap<NodeId, PeerRecord>;
   readonly damaged: string | undefined;
 } {
-  const content = readSealed(join(directory, peerStartsName));
+  const content = readChecksummed(join(directory, peersFileName));
   switch (content.kind) {
     case "absent":
       return { starts: new Map(), damaged: undefined };
@@ -44,12 +43,12 @@ export function readPeerStarts(directory: string): {
 }
 
 /** Replaces the file, by default durably when it returns. The directory must be owned. */
-export function writePeerStarts(directory: string, starts: ReadonlyMap<NodeId, PeerStart>, write = writeSealed): void {
-  write(join(directory, peerStartsName), Object.fromEntries(starts));
+export function writePeersFile(directory: string, starts: ReadonlyMap<NodeId, PeerRecord>, write = writeChecksummed): void {
+  write(join(directory, peersFileName), Object.fromEntries(starts));
 }
 
-function parse(body: unknown): ReturnType<typeof readPeerStarts> {
-  const starts = new Map<NodeId, PeerStart>();
+function parse(body: unknown): ReturnType<typeof readPeersFile> {
+  const starts = new Map<NodeId, PeerRecord>();
   for (const [id, value] of Object.entries(body ?? {})) {
     const start = startOf(value);
     if (!isNodeId(id) || start === undefined) return { starts: new Map(), damaged: `what it says of ${id} makes no sense` };
@@ -58,7 +57,7 @@ function parse(body: unknown): ReturnType<typeof readPeerStarts> {
   return { starts, damaged: undefined };
 }
 
-function startOf(value: unknown): PeerStart | undefined {
+function startOf(value: unknown): PeerRecord | undefined {
   if (typeof value !== "object" || value === null) return undefined;
   const { instanceId, start, runId, ancestors, forgotten, vouched } = value as Readonly<Record<string, unknown>>;
   if (typeof instanceId !== "string" || typeof runId !== "string" || !isTexts(ancestors)) return undefined;

@@ -1,7 +1,5 @@
 /**
- * This file is how nodes report to each other which starts they have seen: a frame of its own kind, the first on each
- * stream, and sent again whenever more is known. So a node that received a message of another one knows the starts that this one knew
- * before.
+ * The frame that carries an incarnation report (`incarnation-exchange.ts`).
  */
 import type { Buffer } from "node:buffer";
 import {
@@ -21,20 +19,20 @@ import {
   writtenBytes,
 } from "../base/byte-cursor.ts";
 import { isNodeId, type NodeId } from "../raft/types.ts";
-import { type Claim, isClaim, type SelfClaim } from "./claim.ts";
-import { frameHeaderBytes, sealFrame } from "./frame.ts";
+import { finishFrame, frameHeaderBytes } from "./frame.ts";
+import { type Incarnation, isValidIncarnation, type PeerIncarnation } from "./incarnation.ts";
 
-/** The first byte of such a frame; the kinds of messages (`wire.ts`) count up from 0. */
-const startsKind = 255;
-/** Starts in one frame: more than any cluster has members. */
-export const startsMax = 256;
-/** One start without its texts: two numbers and the length of a list. */
+/** The first byte of the payload. Message kinds (`wire.ts`) count up from 0. */
+const reportKind = 255;
+/** More than any cluster has members. */
+export const reportedMax = 256;
+/** An incarnation without its strings: two numbers and the length of a list. */
 const fixedBytesMin = 3;
 const fixedRoom = fixedBytesMin * integerBytesMax;
 
 /** Encodes a whole frame with its header. */
-export function encodeStarts(starts: ReadonlyMap<NodeId, SelfClaim>): Buffer {
-  const reported = [...starts].slice(0, startsMax);
+export function encodeReport(starts: ReadonlyMap<NodeId, Incarnation>): Buffer {
+  const reported = [...starts].slice(0, reportedMax);
   const room = reported.reduce(
     (sum, [id, { instanceId, runId, ancestors }]) =>
       [id, instanceId, runId, ...ancestors].reduce((room, text) => room + textRoom(text), sum + fixedRoom),
@@ -42,7 +40,7 @@ export function encodeStarts(starts: ReadonlyMap<NodeId, SelfClaim>): Buffer {
   );
   const writer = createWriter(frameHeaderBytes + room);
   writer.offset = frameHeaderBytes;
-  putByte(writer, startsKind);
+  putByte(writer, reportKind);
   // Release 0.1 reads this byte as approval of its start; see `approvalHeaders`.
   putByte(writer, 1);
   putInteger(writer, reported.length);
@@ -55,27 +53,27 @@ export function encodeStarts(starts: ReadonlyMap<NodeId, SelfClaim>): Buffer {
     putInteger(writer, ancestors.length);
     for (const ancestor of ancestors) putText(writer, ancestor);
   }
-  return sealFrame(writtenBytes(writer));
+  return finishFrame(writtenBytes(writer));
 }
 
-/** The report in the payload of a frame; undefined when it is a message. Throws MalformedBytes when it is malformed. */
-export function startsIn(payload: Buffer): readonly Claim[] | undefined {
-  if (payload[0] !== startsKind) return undefined;
+/** Returns undefined if the payload is a Raft message. Throws MalformedBytes. */
+export function decodeReport(payload: Buffer): readonly PeerIncarnation[] | undefined {
+  if (payload[0] !== reportKind) return undefined;
   const reader = createReader(payload);
   takeByte(reader);
   takeByte(reader);
   const count = takeCount(reader, 3 + fixedBytesMin);
-  if (count > startsMax) throw new MalformedBytes(`${count} incarnations in one report; the limit is ${startsMax}`);
-  const claims: Claim[] = [];
+  if (count > reportedMax) throw new MalformedBytes(`${count} incarnations in one report; the limit is ${reportedMax}`);
+  const incarnations: PeerIncarnation[] = [];
   for (let taken = 0; taken < count; taken += 1) {
     const nodeId = takeText(reader);
     const named = { instanceId: takeText(reader), start: takeInteger(reader), runId: takeText(reader) };
     const forgotten = takeInteger(reader);
     const ancestors = Array.from({ length: takeCount(reader, 1) }, () => takeText(reader));
-    const claim = { ...named, ancestors, forgotten };
-    if (!isNodeId(nodeId) || !isClaim(claim)) throw new MalformedBytes("invalid incarnation");
-    claims.push({ nodeId, ...claim });
+    const incarnation = { ...named, ancestors, forgotten };
+    if (!isNodeId(nodeId) || !isValidIncarnation(incarnation)) throw new MalformedBytes("invalid incarnation");
+    incarnations.push({ nodeId, ...incarnation });
   }
   takeEnd(reader);
-  return claims;
+  return incarnations;
 }

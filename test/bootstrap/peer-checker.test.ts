@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { recordsIn } from "../../src/bootstrap/folder-records.ts";
-import { createStartKeeper, type StartKeeperOptions } from "../../src/bootstrap/start-keeper.ts";
+import { createPeerChecker, type PeerCheckerOptions } from "../../src/bootstrap/peer-checker.ts";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
-import { readPeerStarts, writePeerStarts } from "../../src/storage/peer-starts-file.ts";
+import { readPeersFile, writePeersFile } from "../../src/storage/peers-file.ts";
 import { temporaryFolder } from "../storage/temporary-folder.ts";
 
 const [n1, n2, n3, n4] = [toNodeId("n1"), toNodeId("n2"), toNodeId("n3"), toNodeId("n4")];
@@ -17,8 +17,8 @@ function incarnation(nodeId: NodeId, start: number, runId = `run${start}`) {
 
 const witness = incarnation(n2, 4);
 
-function keeperIn(directory: string, options: Partial<StartKeeperOptions> = {}) {
-  return createStartKeeper({
+function keeperIn(directory: string, options: Partial<PeerCheckerOptions> = {}) {
+  return createPeerChecker({
     nodeId: n1,
     self: incarnation(n1, 5),
     records: recordsIn(directory),
@@ -121,9 +121,9 @@ test("a PEERS file of release 0.1 keeps its records, without the one under the n
   const records = [incarnation(n1, 2), incarnation(n3, 7)].map(
     ({ nodeId, ...start }) => [nodeId, { ...start, vouched: false }] as const,
   );
-  writePeerStarts(directory, new Map(records));
+  writePeersFile(directory, new Map(records));
   const { admit } = keeperIn(directory);
   expect(admit(incarnation(n3, 6), alone)).toMatchObject({ forGood: true, code: "start_outdated" });
   admit(incarnation(n3, 8), alone);
-  expect([...readPeerStarts(directory).starts]).toMatchObject([[n3, { runId: "run8", vouched: true }]]);
+  expect([...readPeersFile(directory).starts]).toMatchObject([[n3, { runId: "run8", vouched: true }]]);
 });

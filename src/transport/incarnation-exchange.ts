@@ -3,27 +3,27 @@
  * this node learns more. A node that receives a Raft message therefore knows every incarnation that the sender knew when it sent it.
  */
 import type { NodeId } from "../raft/types.ts";
-import type { Claim, SelfClaim, StartNews } from "./claim.ts";
+import type { Incarnation, IncarnationRecords, PeerIncarnation } from "./incarnation.ts";
 
-type StartExchangeOptions = {
+type IncarnationExchangeOptions = {
   /** Without it, no reports are sent and received ones are ignored. */
-  readonly starts: StartNews | undefined;
+  readonly starts: IncarnationRecords | undefined;
   /** Called once, when the first peer has accepted this incarnation and before any message is sent. */
   readonly onFirstContact: () => void;
   readonly peers: () => Iterable<NodeId>;
   /** Sends a report in stream order. It may be dropped while no stream is open, because each new stream begins with one. */
-  readonly send: (peer: NodeId, starts: ReadonlyMap<NodeId, SelfClaim>) => void;
+  readonly send: (peer: NodeId, starts: ReadonlyMap<NodeId, Incarnation>) => void;
   /** Closes the stream of any other incarnation of that node. */
-  readonly cut: (news: Claim) => void;
+  readonly cut: (news: PeerIncarnation) => void;
 };
 
 /** One for each process. */
-export class StartExchange {
-  readonly #options: StartExchangeOptions;
-  #sent: ReadonlyMap<NodeId, SelfClaim> | undefined;
+export class IncarnationExchange {
+  readonly #options: IncarnationExchangeOptions;
+  #sent: ReadonlyMap<NodeId, Incarnation> | undefined;
   #hadContact = false;
 
-  constructor(options: StartExchangeOptions) {
+  constructor(options: IncarnationExchangeOptions) {
     this.#options = options;
     this.#sent = options.starts?.known();
   }
@@ -36,16 +36,16 @@ export class StartExchange {
   }
 
   /** Takes a report from the accepted stream of `sender`. If it changes the records, the stream must wait for the returned write. */
-  receive(sender: Claim, reported: readonly Claim[]): Promise<void> | undefined {
+  receive(sender: PeerIncarnation, reported: readonly PeerIncarnation[]): Promise<void> | undefined {
     const { starts, cut } = this.#options;
     const before = starts?.known();
     for (const news of starts?.receive(sender, reported) ?? []) cut(news);
-    this.sendNews();
+    this.sendIfChanged();
     return starts?.known() === before ? undefined : starts?.pendingWrite();
   }
 
   /** Reports to all peers if more is known than was last reported. Call after each check of a peer. */
-  sendNews(): void {
+  sendIfChanged(): void {
     const known = this.#options.starts?.known();
     if (known === this.#sent) return;
     this.#sent = known;

@@ -8,7 +8,7 @@
 import { at } from "../base/at.ts";
 
 /** One incarnation. */
-export type FolderRun = {
+export type IncarnationEntry = {
   readonly runId: string;
   /** The incarnation number. It rises only after an incarnation that reached a peer, so restarting an isolated copy gains little. */
   readonly start: number;
@@ -16,22 +16,22 @@ export type FolderRun = {
   readonly isMet: boolean;
 };
 
-export type FolderRuns = {
-  /** Oldest first, at most `folderRunsMax`. The last one is the current incarnation. */
-  readonly runs: readonly FolderRun[];
+export type IncarnationHistory = {
+  /** Oldest first, at most `historyLengthMax`. The last one is the current incarnation. */
+  readonly runs: readonly IncarnationEntry[];
   /** The highest number of an incarnation that is no longer listed; 0 when all are listed. */
   readonly forgotten: number;
 };
 
 /** The history of a new data directory. */
-export const noRuns: FolderRuns = { runs: [], forgotten: 0 };
+export const emptyHistory: IncarnationHistory = { runs: [], forgotten: 0 };
 
 /** The length of the history. It is small because each handshake carries all ids, in at most 8 KiB of headers. */
-export const folderRunsMax = 32;
+export const historyLengthMax = 32;
 
 /** Appends a new incarnation. The result must be durable before the process contacts a peer. */
-export function withRun(history: FolderRuns, runId: string): FolderRuns {
-  const isFull = history.runs.length >= folderRunsMax;
+export function withIncarnation(history: IncarnationHistory, runId: string): IncarnationHistory {
+  const isFull = history.runs.length >= historyLengthMax;
   const runs = isFull ? history.runs.slice(1) : history.runs;
   const forgotten = isFull ? Math.max(history.forgotten, at(history.runs, 0).start) : history.forgotten;
   const start = 1 + runs.reduce((last, run) => (run.isMet ? Math.max(last, run.start) : last), forgotten);
@@ -39,12 +39,12 @@ export function withRun(history: FolderRuns, runId: string): FolderRuns {
 }
 
 /** Notes that a peer accepted the current incarnation. */
-export function withLastMet({ runs, forgotten }: FolderRuns): FolderRuns {
+export function withPeerContact({ runs, forgotten }: IncarnationHistory): IncarnationHistory {
   return { runs: runs.map((run, index) => (index === runs.length - 1 ? { ...run, isMet: true } : run)), forgotten };
 }
 
 /** The current incarnation as it is presented to peers. The history must not be empty. */
-export function presentRun({ runs, forgotten }: FolderRuns): {
+export function currentIncarnation({ runs, forgotten }: IncarnationHistory): {
   readonly start: number;
   readonly runId: string;
   readonly ancestors: readonly string[];
