@@ -1,106 +1,135 @@
-/**
- * This file is the loop where time, disk and network meet the core. Inputs are collected until a turn; a turn steps the core once
- * and carries out its effects. Everything that a turn needs in the log is one write, and what is collected during a write
- * shares the next one: that is the group commit.
- */
-
-import { assert, unreachable } from "../base/assert.ts";
-import { encodeCommand } from "../codec/command-codec.ts";
-import { loggedCaller } from "../machine/caller.ts";
-import { readMeta, writeInitialState } from "../machine/state/meta.ts";
-import { pastRowsMaxDefault, StagedTables } from "../machine/state/staged-tables.ts";
-import { createRaftNode, type RaftNode, type RaftView } from "../raft/index.ts";
-import type { Effect, Entry, Input, LogIndex, Message, NodeId, SnapshotMeta, Term } from "../raft/types.ts";
-import { urgencyOf } from "../service/pending-limits.ts";
-import { type RevisionWait, RevisionWaits } from "../service/reads/revision-waits.ts";
-import { softwareVersion, VersionGate } from "../service/version-check.ts";
-import type { SnapshotTables } from "../service/watches/watch-snapshot.ts";
-import { Commands } from "../service/writes/commands.ts";
-import { leavesBacklog, wantsClockEntry } from "../service/writes/lease-clock.ts";
-import { Renewals } from "../service/writes/renewals.ts";
-import { Applier } from "./applier.ts";
-import { stateWriteLimits } from "./checkpointer.ts";
-import { type DriverEvents, type DriverOptions, type DriverPorts, refusalMax } from "./driver-options.ts";
-import { type TransferRequest, Transfers } from "./leadership-transfers.ts";
-import { LogWriter, type Written } from "./log-writer.ts";
-import { type ChangeRequest, MembershipChanges } from "./membership-changes.ts";
+import { unreachable } from "../base/assert.ts";
+import { at } from "../base/at.ts";
+import { readMeta } from "../machine/state/meta.ts";
+import type { StagedTables } from "../machine/state/staged-tables.ts";
+import type { TableReader } from "../machine/state/tables.ts";
+import { createRaftNode, type RaftNode, type RaftOptions, type RaftView } from "../raft/index.ts";
+import type { Effect, Entry, Input, LogIndex, Message, NodeId, Role, SnapshotMeta, Term } from "../raft/types.ts";
+import { type StateWriteLimits, stateWriteLimits } from "./checkpointer.ts";
+import { type LeadershipTransferRequest, LeadershipTransfers } from "./leadership-transfers.ts";
+import { LogWriter, type WriteStats } from "./log-writer.ts";
+import { MembershipChanges, type MembershipRequest } from "./membership-changes.ts";
 import { peersOf } from "./peers.ts";
-import { barrierTicks, followedTerm, type ProposalRequest, Proposals } from "./proposals.ts";
-import { ReadIndexQueue, type ReadIndexResult } from "./read-index.ts";
-import { compactionIndex, LogSize } from "./snapshots/compaction.ts";
+import type { Clock, Disk, Network, Snapshots, Turns } from "./ports.ts";
+import { type NewProposal, Proposals } from "./proposals.ts";
+import { type PendingRead, ReadIndexQueue } from "./read-index.ts";
+import { type CompactionLimits, compactionIndex, LogSize } from "./snapshots/compaction.ts";
 import { SnapshotSends } from "./snapshots/snapshot-sends.ts";
-import { WaitList } from "./wait-list.ts";
+import type { EntryResult, OutcomeIn, StateMachine } from "./state-machine.ts";
 
-/** Runs the core of one node on its ports. Everything happens within turns, one after the other; nothing here is asynchronous. */
-export class Driver {
+export type DriverOptions = CompactionLimits & {
+  readonly raft: RaftOptions;
+  /** The target size of one message of forwarded proposals. */
+  readonly forwardBytesMax: number;
+  /** Must differ between incarnations of a node, so that a late response cannot match a new ReadIndex request. */
+  readonly firstReadId: number;
+  /** A ReadIndex request or a proposal flush is retried after this many ticks without a response. */
+  readonly readTicksMax: number;
+  /** Default: `stateWriteLimits`. */
+  readonly stateWrites?: StateWriteLimits;
+};
+
+export type DriverPorts = {
+  readonly disk: Disk;
+  readonly network: Network;
+  readonly snapshots: Snapshots;
+  readonly clock: Clock;
+  readonly turns: Turns;
+};
+
+/** See the effects with these names in `raft/types.ts`. */
+export type ProtocolError = Extract<Effect, { readonly kind: "messageRefused" | "logConflict" | "ceilingReached" }>;
+
+/** Listeners run inside a step. They must not throw or call back into the driver. */
+export type DriverEvents = {
+  readonly onRoleChanged: (change: { readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null }) => void;
+  /** The removal of this node from the cluster is committed. */
+  readonly onRemoved: () => void;
+  /**
+   * A message was rejected, this node can no longer campaign, or it must stop (`logConflict`, reported once). Never called from
+   * within `start`.
+   */
+  readonly onProtocolError: (error: ProtocolError) => void;
+  /** An invariant was violated or a write failed. The driver has stopped, and the process should exit. */
+  readonly onFatal: (error: unknown) => void;
+};
+
+/** Apply pauses while this much state awaits a checkpoint, because one transaction will have to write all of it. */
+const unsavedRowsMax = 16_000;
+const unsavedBytesMax = 32 * 1024 * 1024;
+
+/**
+ * Connects the pure Raft core to a disk, a network, a clock and a state machine.
+ *
+ * The public methods only queue inputs and schedule a step. A step passes all queued inputs to the core at once, executes the
+ * resulting effects, and applies one chunk of committed entries. Entries appended while a log write is in flight share the next
+ * write (group commit). Nothing here is asynchronous, so the order of calls alone determines what happens.
+ *
+ * Every request has a monotonic `deadlineMs` and a `settle` callback. The callback is called exactly once: with the result, at the
+ * deadline, or when the driver stops.
+ */
+export class Driver<Applied extends EntryResult = EntryResult> {
   readonly #options: DriverOptions;
   readonly #ports: DriverPorts;
   readonly #events: DriverEvents;
+  readonly #machine: StateMachine<Applied>;
   readonly #raft: RaftNode;
-  readonly #tables: StagedTables;
-  /** All kinds of waits are in it. */
-  readonly #waits = new WaitList();
-  readonly #renewals: Renewals;
-  readonly #proposals: Proposals;
-  readonly #reads: ReadIndexQueue;
-  readonly #revisionWaits: RevisionWaits;
-  readonly #changes: MembershipChanges;
-  readonly #transfers: Transfers;
-  readonly #applier: Applier;
-  #inputs: Input[] = [];
-  #turnComing = false;
-  #stopped = false;
   readonly #writer: LogWriter;
+  readonly #proposals: Proposals<OutcomeIn<Applied>>;
+  readonly #reads: ReadIndexQueue;
+  readonly #changes = new MembershipChanges();
+  readonly #transfers: LeadershipTransfers;
+  /** Everything that holds pending requests. */
+  readonly #queues: readonly { expire(nowMs: number): void; close(): void }[];
   readonly #sends = new SnapshotSends();
-  readonly #gate: VersionGate;
-  readonly #logWeight: LogSize;
+  readonly #logSize: LogSize;
+  #inputs: Input[] = [];
+  /** Committed entries that are not applied yet, in log order. */
+  #committed: readonly Entry[] = [];
+  /** While a snapshot is being installed, `#committed` belongs to a state that does not exist yet. */
+  #isInstalling = false;
+  #isStepScheduled = false;
+  #isStopped = false;
   #appliedIndex: LogIndex;
   #appliedTerm: Term;
-  readonly commands: Commands;
-  /** When the newest entry was applied, on the monotonic clock: leases have run on since. */
+  /** The monotonic time at which the newest entry was applied. */
   appliedAtMs = 0;
 
-  constructor(options: DriverOptions, ports: DriverPorts, listener: DriverEvents) {
+  constructor(options: DriverOptions, ports: DriverPorts, machine: StateMachine<Applied>, events: DriverEvents) {
     const { disk } = ports;
+    const { appliedIndex, appliedTerm } = readMeta(machine.tables);
     this.#options = options;
     this.#ports = ports;
-    this.#events = listener;
-    this.#tables = new StagedTables(disk.tables, { pastRowsMax: options.pastRowsMax ?? pastRowsMaxDefault });
-    if (readMeta(this.#tables).storeId === "") {
-      assert(disk.log.base.lastIncludedIndex === 0, "the log was cut, but there is no state");
-      const membership = options.genesis ?? disk.log.base.membership;
-      writeInitialState(this.#tables, { storeId: options.storeId, membership, instances: options.firstInstances ?? {} });
-    }
-    this.#gate = new VersionGate(options.raft.id, options.software ?? softwareVersion);
-    this.#gate.checkState(this.#tables);
-    this.commands = new Commands(this.#gate);
-    const { appliedIndex, appliedTerm } = readMeta(this.#tables);
-    [this.#appliedIndex, this.#appliedTerm] = [appliedIndex, appliedTerm];
-    this.#logWeight = new LogSize({ index: appliedIndex, bytes: disk.logBytes });
-    const events = {
-      onWritten: () => void (this.#applier.pending && this.#turnSoon()),
-      onPersisted: (sequence: number) => this.#input({ kind: "persisted", sequence }),
-      onInstalled: (snapshot: SnapshotMeta) => this.#installed(snapshot),
-    };
-    const stateWrites = { ...(options.stateWrites ?? stateWriteLimits), entriesMax: options.logEntriesMax / 2 };
-    this.#writer = new LogWriter({ disk, tables: this.#tables }, { stateWrites, events });
+    this.#events = events;
+    this.#machine = machine;
+    this.#appliedIndex = appliedIndex;
+    this.#appliedTerm = appliedTerm;
+    this.#logSize = new LogSize({ index: appliedIndex, bytes: disk.logBytes });
+    this.#writer = new LogWriter(
+      { disk, tables: machine.tables },
+      {
+        stateWrites: { ...(options.stateWrites ?? stateWriteLimits), entriesMax: options.logEntriesMax / 2 },
+        events: {
+          onWritten: () => void (this.#committed.length > 0 && this.scheduleStep()),
+          onPersisted: (sequence) => this.#input({ kind: "persisted", sequence }),
+          onInstalled: (snapshot) => this.#installed(snapshot),
+        },
+      },
+    );
     this.#raft = createRaftNode(options.raft, { hardState: disk.hardState, log: disk.log, appliedIndex });
-    this.#applier = new Applier(this.#tables, this.commands);
-    // First: a renewal whose command ends at the stop must not be put into another one.
-    this.#renewals = this.#waits.add(new Renewals({ leaseIdsMax: options.renewalsPerCommandMax }));
-    this.#proposals = this.#waits.add(new Proposals(options.raft.runId));
-    this.#reads = this.#waits.add(new ReadIndexQueue(options));
-    this.#revisionWaits = this.#waits.add(new RevisionWaits());
-    this.#changes = this.#waits.add(new MembershipChanges());
-    this.#transfers = this.#waits.add(new Transfers(this.#raft));
+    this.#proposals = new Proposals(options.raft.runId);
+    this.#reads = new ReadIndexQueue(options);
+    this.#transfers = new LeadershipTransfers(this.#raft);
+    // The state machine closes first. Otherwise it could buffer a retry of a proposal that the shutdown has just failed.
+    this.#queues = [machine, this.#proposals, this.#reads, this.#changes, this.#transfers];
   }
 
-  /** The newest applied state; changes only within a turn. */
-  get tables(): SnapshotTables & Pick<StagedTables, "keptRows"> {
-    return this.#tables;
+  /** A read-only view of the newest applied state. */
+  get tables(): TableReader & Pick<StagedTables, "openView" | "keptRows"> {
+    return this.#machine.tables;
   }
 
-  /** What the core knows, to be asked and not to be changed. */
+  /** A read-only view of the Raft core. */
   get raft(): RaftView {
     return this.#raft;
   }
@@ -109,7 +138,7 @@ export class Driver {
     return this.#appliedIndex;
   }
 
-  get written(): Written {
+  get written(): WriteStats {
     return this.#writer.written;
   }
 
@@ -117,24 +146,28 @@ export class Driver {
     return { proposals: this.#proposals.count, reads: this.#reads.count };
   }
 
-  /** Connects to the other members. Call once, before anything else. */
-  start(): void {
-    this.#ports.network.setPeers(peersOf(this.#raft.status));
+  get isStopped(): boolean {
+    return this.#isStopped;
   }
 
-  /** Ends everything that waits, with its reason, and does nothing afterwards. A write under way may or may not complete. */
+  /** Connects to the other members. Call it once, before any other method. */
+  start(): void {
+    this.#updatePeers();
+  }
+
+  /** Settles all pending requests and ignores further inputs. A disk write in flight may or may not complete. */
   stop(): void {
-    if (this.#stopped) return;
-    this.#stopped = true;
-    this.#waits.close();
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    for (const queue of this.#queues) queue.close();
     this.#writer.stop();
   }
 
-  /** Takes a message. Returns null, or why it is malformed, without its values: its sender is faulty. */
+  /** Accepts a peer's message. Returns null, or a validation error that contains none of the message's values. */
   receive(message: Message): string | null {
-    const fault = this.commands.faultIn(message);
-    if (fault === null) this.#input({ kind: "messageReceived", message });
-    return fault;
+    const error = this.#machine.validate(message);
+    if (error === null) this.#input({ kind: "messageReceived", message });
+    return error;
   }
 
   /** Takes a liveness signal. */
@@ -147,59 +180,49 @@ export class Driver {
     this.#input({ kind: "peerUnreachable", peer });
   }
 
-  /** To be called when so many ticks have passed: for the core's timers, for deadlines, and for work that no other input would begin. */
+  /** A complete snapshot from the leader of `term` is ready to be installed. */
+  snapshotReceived(received: { readonly from: NodeId; readonly term: Term; readonly snapshot: SnapshotMeta }): void {
+    this.#input({ kind: "snapshotReceived", ...received });
+  }
+
+  /** Advances the core's timers by `ticks`, expires requests, and starts the work that only time triggers. */
   tick(ticks = 1): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     const nowMs = this.#ports.clock.monotonicMs();
-    this.#waits.expire(nowMs);
+    for (const queue of this.#queues) queue.expire(nowMs);
     this.#writer.tick(nowMs);
     for (let tick = 0; tick < ticks; tick++) this.#input({ kind: "tick" });
-    if (wantsClockEntry(this.#raft, this.#tables, nowMs)) this.#input({ kind: "clockEntryWanted" });
-    const epoch = this.#proposals.tick(followedTerm(this.#raft.status), barrierTicks(this.#options));
+    if (this.#machine.wantsClockEntry(nowMs)) this.#input({ kind: "clockEntryWanted" });
+    const { role, leaderId, currentTerm } = this.#raft.status;
+    const followedTerm = role === "follower" && leaderId !== null ? currentTerm : null;
+    const { raft, readTicksMax } = this.#options;
+    const epoch = this.#proposals.tick(followedTerm, { silenceMax: raft.electionTicks, repeat: readTicksMax });
     if (epoch !== undefined) this.#input({ kind: "barrierWanted", epoch });
   }
 
-  /** Proposes a command; `settle` is called once, with its end. Throws MalformedCommand for one that apply could not read. */
-  propose(request: ProposalRequest): void {
-    const { request: name, checked, body, deadlineMs, settle } = request;
-    // Checked by being written: in the log, a command that cannot be applied would be skipped by all nodes.
-    const caller = loggedCaller(request.caller);
-    const origin = this.#gate.originOf(request, this.#tables);
-    const command = encodeCommand({ caller, request: name, ...(checked === undefined ? {} : { checked }), ...origin, body });
-    const refusal = this.#stopped ? { kind: "shuttingDown" as const } : this.#gate.refusal({ caller, body }, this);
-    if (refusal !== undefined) {
-      settle(refusal);
-      return;
-    }
-    // A repeated renewal does no harm, so nothing is remembered under a request id.
-    if (body.kind === "leaseRenew") this.#renewals.add({ caller, leaseIds: body.leaseIds, deadlineMs, settle });
-    else this.#proposals.add({ command, deadlineMs, settle }, urgencyOf(body));
-    this.#turnSoon();
+  /** Replicates a command. A follower forwards it to the leader. */
+  propose(proposal: NewProposal<OutcomeIn<Applied>>): void {
+    if (this.#isStopped) proposal.settle({ kind: "shuttingDown" });
+    else this.#proposals.add(proposal);
+    this.scheduleStep();
   }
 
-  /** Calls `settle` when `tables` is fit for a linearizable read, within the call. */
-  readIndex(read: { readonly deadlineMs: number; readonly settle: (end: ReadIndexResult) => void }): void {
-    if (this.#stopped) read.settle({ kind: "shuttingDown" });
+  /** Settles with `ready` once a read of `tables` is linearizable. */
+  readIndex(read: PendingRead): void {
+    if (this.#isStopped) read.settle({ kind: "shuttingDown" });
     else this.#reads.add(read);
-    this.#turnSoon();
+    this.scheduleStep();
   }
 
-  /** Calls `settle` with true when this node has reached `revision`, with false when the deadline passes first. */
-  whenRevision(wait: RevisionWait): void {
-    if (readMeta(this.#tables).revision >= wait.revision) wait.settle(true);
-    else if (this.#stopped) wait.settle(false);
-    else this.#revisionWaits.add(wait);
-  }
-
-  /** Asks for a change of the membership; only a leader makes one. `settle` is called once. */
-  changeMembership(request: ChangeRequest): void {
-    if (this.#stopped) request.settle({ kind: "shuttingDown" });
+  /** Changes the membership. Fails unless this node is the leader. */
+  changeMembership(request: MembershipRequest): void {
+    if (this.#isStopped) request.settle({ kind: "shuttingDown" });
     else this.#input({ kind: "membershipProposed", changeId: this.#changes.add(request), change: request.change });
   }
 
-  /** Transfers leadership, if this node has it. `settle` is called once. */
-  transferLeadership(request: TransferRequest): void {
-    if (this.#stopped) {
+  /** Transfers leadership. Fails unless this node is the leader. */
+  transferLeadership(request: LeadershipTransferRequest): void {
+    if (this.#isStopped) {
       request.settle({ kind: "shuttingDown" });
       return;
     }
@@ -207,88 +230,81 @@ export class Driver {
     if (to !== undefined) this.#input({ kind: "transferWanted", to });
   }
 
-  /** A whole snapshot from `from`, leader of `term`, was received and can be installed. */
-  snapshotReceived(received: { readonly from: NodeId; readonly term: Term; readonly snapshot: SnapshotMeta }): void {
-    this.#input({ kind: "snapshotReceived", ...received });
-  }
-
-  #input(input: Input): void {
-    if (this.#stopped) return;
-    this.#inputs.push(input);
-    this.#turnSoon();
-  }
-
-  #turnSoon(): void {
-    if (this.#turnComing || this.#stopped) return;
-    this.#turnComing = true;
+  /** The state machine calls this after it has buffered a command. */
+  scheduleStep(): void {
+    if (this.#isStepScheduled || this.#isStopped) return;
+    this.#isStepScheduled = true;
     this.#ports.turns.soon(() => {
-      this.#turnComing = false;
-      if (this.#stopped) return;
+      this.#isStepScheduled = false;
+      if (this.#isStopped) return;
       try {
-        this.#turn();
+        this.#step();
       } catch (error) {
-        // After any error the state in memory may be wrong; the state on disk is not.
+        // The state in memory may now be inconsistent. A restart recovers from the state on disk, which is not.
         this.stop();
         this.#events.onFatal(error);
       }
     });
   }
 
-  #turn(): void {
-    // Entries that an earlier turn left: one portion a turn, so that messages and the clock are not held up.
-    const applied = this.#applier.pending && this.#applyNext();
+  #input(input: Input): void {
+    if (this.#isStopped) return;
+    this.#inputs.push(input);
+    this.scheduleStep();
+  }
+
+  #step(): void {
+    // Each step applies at most one chunk, so that a backlog cannot delay messages and ticks.
+    const hasApplied = this.#applyChunk();
     const inputs = this.#inputs;
     this.#inputs = [];
-    const version = this.#gate.wanted(this);
+    const version = this.#machine.versionToPropose();
     if (version !== undefined) inputs.push({ kind: "clusterVersionProposed", version });
     this.#collectProposals(inputs);
-    const readId = this.#raft.status.leaderId === null ? undefined : this.#reads.ask();
+    const readId = this.#raft.status.leaderId === null ? undefined : this.#reads.nextRequest();
     if (readId !== undefined) inputs.push({ kind: "readIndexWanted", readId });
-    const compactTo = this.#compaction();
+    const compactTo = this.#compactionPoint();
     if (compactTo !== undefined) inputs.push({ kind: "compacted", base: compactTo });
     const { clock, disk } = this.#ports;
-    // Read after the inputs were collected: a leadership that begins here must not count from before they happened.
+    // Read the clock last. A leadership that starts in this step must not count time from before the inputs that caused it.
     inputs.unshift({ kind: "clock", monotonicMs: clock.monotonicMs(), wallTimeMs: clock.wallTimeMs() });
-    const settles = inputs.some((input) => input.kind === "applied") && this.#raft.status.memberships.length > 1;
+    const mayApplyRemoval = inputs.some((input) => input.kind === "applied") && this.#raft.status.memberships.length > 1;
     const effects = this.#raft.step(inputs, disk.log);
     this.#sends.forget(inputs);
-    for (const effect of effects) this.#carryOut(effect);
-    if (this.#applier.pending && !applied) this.#applyNext();
-    if (settles) this.#ports.network.setPeers(peersOf(this.#raft.status));
+    for (const effect of effects) this.#execute(effect);
+    if (!hasApplied) this.#applyChunk();
+    if (mayApplyRemoval) this.#updatePeers();
     if (compactTo !== undefined) this.#writer.compact(compactTo);
-    // The core did not take the received snapshot: drop it.
-    if (!this.#applier.isHeld && inputs.some(({ kind }) => kind === "snapshotReceived")) this.#ports.snapshots.settle(false);
+    // Discard a received snapshot that the core did not accept.
+    if (!this.#isInstalling && inputs.some(({ kind }) => kind === "snapshotReceived")) this.#ports.snapshots.settle(false);
     this.#writer.write();
-    const appliesMore = this.#raft.status.commitIndex > this.#appliedIndex && !this.#applier.mustWait;
-    if (appliesMore || this.#renewals.ready || this.#proposals.isReady(this.#raft.status)) this.#turnSoon();
+    const canApplyMore = this.#raft.status.commitIndex > this.#appliedIndex && !this.#isApplyPaused;
+    if (canApplyMore || this.#machine.buffer.ready || this.#proposals.isReady(this.#raft.status)) this.scheduleStep();
   }
 
   #collectProposals(inputs: Input[]): void {
-    for (const { caller, leaseIds, deadlineMs, settle } of this.#renewals.take(this.#ports.clock.monotonicMs())) {
-      const command = encodeCommand({ caller, request: null, body: { kind: "leaseRenew", leaseIds } });
-      this.#proposals.add({ command, deadlineMs, settle }, "urgent");
-    }
+    for (const proposal of this.#machine.buffer.take(this.#ports.clock.monotonicMs())) this.#proposals.add(proposal);
     if (!this.#proposals.isReady(this.#raft.status)) return;
     for (const proposals of this.#proposals.take(this.#options.forwardBytesMax))
       inputs.push({ kind: "proposed", epoch: this.#proposals.epoch, proposals });
   }
 
-  #carryOut(effect: Effect): void {
+  #execute(effect: Effect): void {
     switch (effect.kind) {
       case "send":
         this.#ports.network.send(effect.message);
         return;
       case "persist":
         if (effect.snapshot !== undefined) this.#beginInstall(effect.snapshot);
-        this.#writer.order(effect);
+        this.#writer.enqueue(effect);
         return;
       case "apply":
-        this.#applier.add(effect.entries);
+        this.#committed = this.#committed.concat(effect.entries);
         return;
       case "readReady":
         this.#reads.ready(effect.readId, effect.index, this.#appliedIndex);
-        // More inputs may have arrived meanwhile.
-        this.#turnSoon();
+        // Reads that arrived in the meantime need the next request.
+        this.scheduleStep();
         return;
       case "readDropped":
         this.#reads.dropped(effect.readId);
@@ -296,27 +312,30 @@ export class Driver {
       case "proposalsPlaced":
         this.#proposals.placed(effect.sequences, effect.term);
         return;
-      case "proposalsRefused":
-        this.#proposals.refused(effect.sequences, { reason: effect.reason, max: refusalMax(effect.reason, this.#options.raft) });
+      case "proposalsRefused": {
+        const { applyLagEntriesMax, uncommittedBytesMax } = this.#options.raft;
+        const max = effect.reason === "applyLag" ? applyLagEntriesMax : uncommittedBytesMax;
+        this.#proposals.refused(effect.sequences, { reason: effect.reason, max });
         return;
+      }
       case "barrierReached":
         this.#proposals.barrierReached(effect, this.#appliedIndex);
-        this.#turnSoon();
+        this.scheduleStep();
         return;
       case "membershipChanged":
-        this.#ports.network.setPeers(peersOf(this.#raft.status));
+        this.#updatePeers();
         return;
       case "roleChanged":
         this.#transfers.roleChanged(effect);
         this.#proposals.roleChanged(effect);
         this.#reads.roleChanged(effect);
         this.#events.onRoleChanged(effect);
-        // Proposals that waited for a leader go on.
-        this.#turnSoon();
+        // Requests that waited for a leader can continue.
+        this.scheduleStep();
         return;
       case "membershipAccepted":
       case "membershipRefused":
-        this.#changes.answered(effect);
+        this.#changes.decided(effect);
         return;
       case "sendSnapshot":
         this.#sendSnapshot(effect.to);
@@ -331,72 +350,82 @@ export class Driver {
     }
   }
 
-  /** Applies a portion of what waits; returns whether it did. */
-  #applyNext(): boolean {
-    const applied = this.#applier.next();
-    this.#logWeight.add(applied.map(({ entry }) => entry));
-    for (const { entry, outcome, batches } of applied) {
-      this.#noteApplied(entry);
-      const { payload } = entry;
-      // First the end of the command, then its changes: a caller that continues after the end misses none of them.
-      if (payload.kind === "command" && payload.id.runId === this.#options.raft.runId && outcome !== undefined) {
-        this.#proposals.applied(payload.id.sequence, outcome);
-      }
-      if (batches.length > 0) this.#events.onBatches(batches);
-      this.#changes.applied(entry);
-      if (payload.kind === "membership" && payload.membership.removed.includes(this.#options.raft.id)) this.#events.onRemoved();
-    }
+  #updatePeers(): void {
+    this.#ports.network.setPeers(peersOf(this.#raft.status));
+  }
+
+  /** The end of the installation or of the checkpoint schedules the step that resumes apply. */
+  get #isApplyPaused(): boolean {
+    const { accumulatedRows, accumulatedBytes } = this.#machine.tables;
+    return this.#isInstalling || accumulatedRows > unsavedRowsMax || accumulatedBytes > unsavedBytesMax;
+  }
+
+  /** Returns whether any entry was applied. */
+  #applyChunk(): boolean {
+    const entries = this.#committed;
+    if (entries.length === 0) return false;
+    const results = this.#isApplyPaused ? [] : this.#machine.apply(entries);
+    this.#committed = entries.slice(results.length);
+    this.#logSize.add(entries.slice(0, results.length));
+    for (let i = 0; i < results.length; i++) this.#entryApplied(at(entries, i), at(results, i));
     this.#inputs.push({ kind: "applied", index: this.#appliedIndex });
     this.#proposals.appliedTo(this.#appliedIndex);
     this.#reads.applied(this.#appliedIndex);
-    this.#revisionWaits.reached(readMeta(this.#tables).revision);
-    // Each entry ends a portion of what is due: the next one must not wait for a tick.
-    if (leavesBacklog(this.#raft, this.#tables)) this.#input({ kind: "clockEntryWanted" });
-    return applied.length > 0;
+    this.#machine.caughtUp();
+    if (this.#machine.hasBacklog()) this.#input({ kind: "clockEntryWanted" });
+    return results.length > 0;
   }
 
-  #noteApplied({ index, term }: Entry): void {
+  #entryApplied(entry: Entry, result: Applied): void {
+    const { index, term, payload } = entry;
+    const { id, runId } = this.#options.raft;
     this.#appliedIndex = index;
     this.appliedAtMs = this.#raft.status.monotonicMs;
-    if (term === this.#appliedTerm) return;
-    this.#appliedTerm = term;
-    this.#proposals.termApplied(term);
-    if (this.#proposals.waiting) this.#turnSoon();
+    if (term !== this.#appliedTerm) {
+      this.#appliedTerm = term;
+      this.#proposals.termApplied(term);
+      if (this.#proposals.waiting) this.scheduleStep();
+    }
+    // Settle before publishing. A proposer that subscribes to changes from its callback then misses none.
+    if (payload.kind === "command" && payload.id.runId === runId && result.outcome !== undefined)
+      this.#proposals.applied(payload.id.sequence, result.outcome as OutcomeIn<Applied>);
+    this.#machine.publish(result);
+    this.#changes.applied(entry);
+    if (payload.kind === "membership" && payload.membership.removed.includes(id)) this.#events.onRemoved();
   }
 
-  /** Sends the state on disk; the entries after it follow from the log once it has arrived. */
+  /** Sends the checkpoint on disk. The follower then receives the later entries from the log. */
   #sendSnapshot(to: NodeId): void {
     const meta = this.#raft.snapshotMetaAt(this.#writer.durableAppliedIndex);
     this.#sends.begin({ to, term: this.#raft.status.currentTerm, meta }, this.#ports.snapshots, (input) => this.#input(input));
   }
 
   #beginInstall({ lastIncludedTerm }: SnapshotMeta): void {
-    this.#applier.hold();
-    // The outcome of proposals whose entries are part of the snapshot is unknown; later proposals come after it.
+    // The snapshot already contains these entries.
+    this.#committed = [];
+    this.#isInstalling = true;
     this.#proposals.stateReplaced(lastIncludedTerm);
   }
 
-  #installed(snapshot: SnapshotMeta): void {
-    this.#appliedIndex = snapshot.lastIncludedIndex;
-    this.#appliedTerm = snapshot.lastIncludedTerm;
-    this.#gate.checkState(this.#tables);
-    this.#changes.replaced(snapshot.lastIncludedIndex);
+  #installed({ lastIncludedIndex, lastIncludedTerm }: SnapshotMeta): void {
+    this.#appliedIndex = lastIncludedIndex;
+    this.#appliedTerm = lastIncludedTerm;
+    this.#machine.restored();
+    this.#changes.replaced(lastIncludedIndex);
     this.#ports.snapshots.settle(true);
-    this.#events.onStateReplaced();
-    this.#applier.release();
-    this.#reads.applied(this.#appliedIndex);
-    this.#revisionWaits.reached(readMeta(this.#tables).revision);
-    this.#proposals.appliedTo(this.#appliedIndex);
-    this.#turnSoon();
+    this.#isInstalling = false;
+    this.#reads.applied(lastIncludedIndex);
+    this.#machine.caughtUp();
+    this.#proposals.appliedTo(lastIncludedIndex);
+    this.scheduleStep();
   }
 
-  /** Where to cut the log now. Not while its state is being replaced. */
-  #compaction(): SnapshotMeta | undefined {
-    if (this.#applier.isHeld) return undefined;
+  #compactionPoint(): SnapshotMeta | undefined {
+    if (this.#isInstalling) return undefined;
     const index = compactionIndex(this.#raft, this.#options, {
       cuttableIndex: this.#writer.cuttableIndex,
       sending: this.#sends.indexes,
-      weight: this.#logWeight,
+      size: this.#logSize,
     });
     return index === undefined ? undefined : this.#raft.snapshotMetaAt(index);
   }

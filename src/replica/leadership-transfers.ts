@@ -19,25 +19,25 @@ export type LeadershipTransferResult =
   | { readonly kind: "shuttingDown" };
 
 /** A requested transfer. `deadlineMs` is monotonic. `settle` is called once. */
-export type TransferRequest = {
+export type LeadershipTransferRequest = {
   /** Null picks the voter with the longest log. */
   readonly to: NodeId | null;
   readonly deadlineMs: number;
-  readonly settle: (end: LeadershipTransferResult) => void;
+  readonly settle: (result: LeadershipTransferResult) => void;
 };
 
 /** The transfer that is under way, one at most. */
-export class Transfers {
+export class LeadershipTransfers {
   readonly #raft: RaftView;
   /** `begun` once the core was seen to have taken it up. */
-  #pending: (TransferRequest & { readonly term: Term; begun: boolean }) | undefined;
+  #pending: (LeadershipTransferRequest & { readonly term: Term; begun: boolean }) | undefined;
 
   constructor(raft: RaftView) {
     this.#raft = raft;
   }
 
   /** Returns the successor to hand to the core; undefined when the request has already ended. */
-  add(request: TransferRequest): NodeId | undefined {
+  add(request: LeadershipTransferRequest): NodeId | undefined {
     const raft = this.#raft;
     const { role, leaderId, currentTerm } = raft.status;
     if (role !== "leader") {
@@ -63,27 +63,27 @@ export class Transfers {
 
   roleChanged(change: { readonly term: Term; readonly leaderId: NodeId | null }): void {
     if (this.#pending === undefined || change.leaderId === null || change.term <= this.#pending.term) return;
-    this.#end({ kind: "transferred", leaderId: change.leaderId, term: change.term });
+    this.#settle({ kind: "transferred", leaderId: change.leaderId, term: change.term });
   }
 
   expire(nowMs: number): void {
     if (this.#pending === undefined) return;
     const { role, transferTo } = this.#raft.status;
-    const underWay = transferTo !== null;
-    const givenUp = this.#pending.begun && role === "leader" && !underWay;
-    this.#pending.begun ||= underWay;
-    if (givenUp) this.#end({ kind: "timedOut" });
-    else if (this.#pending.deadlineMs <= nowMs) this.#end({ kind: "outcomeUnknown" });
+    const isActive = transferTo !== null;
+    const isAborted = this.#pending.begun && role === "leader" && !isActive;
+    this.#pending.begun ||= isActive;
+    if (isAborted) this.#settle({ kind: "timedOut" });
+    else if (this.#pending.deadlineMs <= nowMs) this.#settle({ kind: "outcomeUnknown" });
   }
 
   close(): void {
-    if (this.#pending !== undefined) this.#end({ kind: "shuttingDown" });
+    if (this.#pending !== undefined) this.#settle({ kind: "shuttingDown" });
   }
 
-  #end(end: LeadershipTransferResult): void {
+  #settle(result: LeadershipTransferResult): void {
     const pending = this.#pending;
     this.#pending = undefined;
-    pending?.settle(end);
+    pending?.settle(result);
   }
 }
 
@@ -100,8 +100,8 @@ function successor(raft: RaftView, wanted: NodeId | null): NodeId | undefined {
     const progress = members.get(id);
     if (id === self || (wanted !== null && id !== wanted) || progress === undefined) continue;
     const { silentTicks, matchIndex } = progress;
-    const isHeard = silentTicks !== null && silentTicks <= electionTicks && matchIndex > 0;
-    if (isHeard && matchIndex > (best?.matchIndex ?? 0)) best = { id, matchIndex };
+    const isResponsive = silentTicks !== null && silentTicks <= electionTicks && matchIndex > 0;
+    if (isResponsive && matchIndex > (best?.matchIndex ?? 0)) best = { id, matchIndex };
   }
   return best?.id;
 }

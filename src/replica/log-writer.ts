@@ -4,10 +4,9 @@
  */
 import { assert } from "../base/assert.ts";
 import type { StagedTables } from "../machine/state/staged-tables.ts";
-import { type Effect, entryBytes, type LogIndex, type SnapshotMeta } from "../raft/types.ts";
+import { type Effect, type Entry, entryBytes, type HardState, type LogIndex, type SnapshotMeta } from "../raft/types.ts";
 import { type StateEntriesMax, type StateWriteLimits, StateWriter } from "./checkpointer.ts";
-import { PendingWrite } from "./pending-write.ts";
-import type { Disk } from "./ports.ts";
+import type { Disk, LogWrite } from "./ports.ts";
 
 /** What the writer reports, each within the completion of a write. */
 export type LogWriterEvents = {
@@ -20,7 +19,7 @@ export type LogWriterEvents = {
 };
 
 /** What was written since the start: how much shares a write shows how well a node gathers. */
-export type Written = {
+export type WriteStats = {
   readonly logWrites: number;
   readonly logEntries: number;
   readonly stateWrites: number;
@@ -33,7 +32,7 @@ type Persist = Extract<Effect, { readonly kind: "persist" }>;
  * Bytes of the entries that orders may have to share a write. A disk from which nothing comes back for an election timeout costs a leader its place,
  * so however much is ordered, something must come back sooner.
  */
-const sharedBytesMax = 2 * 1024 * 1024;
+const groupCommitBytesMax = 2 * 1024 * 1024;
 
 /** Writes log and state to the disk. */
 export class LogWriter {
@@ -41,8 +40,8 @@ export class LogWriter {
   readonly #events: LogWriterEvents;
   readonly #state: StateWriter;
   /** In order. */
-  #orders: Persist[] = [];
-  #cut: SnapshotMeta | undefined;
+  #queued: Persist[] = [];
+  #compactTo: SnapshotMeta | undefined;
   #writing = false;
   #installing = false;
   #stopped = false;
@@ -69,22 +68,22 @@ export class LogWriter {
     return this.#state.cuttableIndex;
   }
 
-  get written(): Written {
+  get written(): WriteStats {
     return { logWrites: this.#logWrites, logEntries: this.#logEntries, ...this.#state.written };
   }
 
   /** Takes a persist effect of the core. */
-  order(persist: Persist): void {
-    this.#orders.push(persist);
+  enqueue(persist: Persist): void {
+    this.#queued.push(persist);
     // It replaces the log, which needs no cut then.
-    if (persist.snapshot !== undefined) this.#cut = undefined;
+    if (persist.snapshot !== undefined) this.#compactTo = undefined;
   }
 
   /** Orders the log to be cut; the core must not read below any more. */
   compact(base: SnapshotMeta): void {
     const { lastIncludedIndex: index } = base;
     assert(index <= this.cuttableIndex, `a cut at ${index}, but the state may go back to ${this.cuttableIndex}`);
-    this.#cut = base;
+    this.#compactTo = base;
   }
 
   /** To be called once a tick: changed state is written when it has waited long enough. */
@@ -99,16 +98,16 @@ export class LogWriter {
   /** Starts what waits and can be written now. */
   write(): void {
     if (this.#stopped || this.#installing) return;
-    const snapshot = this.#orders.findLast((order) => order.snapshot !== undefined)?.snapshot;
-    if (snapshot === undefined) this.#state.write(() => this.#ended());
-    if (this.#writing || (this.#orders.length === 0 && this.#cut === undefined)) return;
+    const snapshot = this.#queued.findLast((persist) => persist.snapshot !== undefined)?.snapshot;
+    if (snapshot === undefined) this.#state.write(() => this.#written());
+    if (this.#writing || (this.#queued.length === 0 && this.#compactTo === undefined)) return;
     if (snapshot === undefined) this.#writeLog();
     // Else the end of the state's write comes back here.
     else if (!this.#state.isWriting) this.#install(snapshot);
   }
 
   #writeLog(): void {
-    const pending = this.#take(sharedBytesMax);
+    const pending = this.#take(groupCommitBytesMax);
     const { write } = pending;
     this.#logWrites += 1;
     this.#logEntries += write.entries.length;
@@ -116,7 +115,7 @@ export class LogWriter {
       this.#writing = false;
       if (this.#stopped) return;
       if (pending.sequence !== undefined) this.#events.onPersisted(pending.sequence);
-      this.#ended();
+      this.#written();
     });
   }
 
@@ -131,7 +130,7 @@ export class LogWriter {
       this.#state.replaced(snapshot.lastIncludedIndex);
       this.#events.onInstalled(snapshot);
       if (pending.sequence !== undefined) this.#events.onPersisted(pending.sequence);
-      this.#ended();
+      this.#written();
     });
   }
 
@@ -140,23 +139,67 @@ export class LogWriter {
     const pending = new PendingWrite();
     let bytes = 0;
     let taken = 0;
-    for (const order of this.#orders) {
-      bytes += order.entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
+    for (const persist of this.#queued) {
+      bytes += persist.entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
       if (taken > 0 && bytes > bytesMax) break;
-      pending.add(order);
+      pending.add(persist);
       taken += 1;
     }
-    this.#orders = this.#orders.slice(taken);
-    if (this.#cut !== undefined) pending.compact(this.#cut);
-    this.#cut = undefined;
+    this.#queued = this.#queued.slice(taken);
+    if (this.#compactTo !== undefined) pending.compact(this.#compactTo);
+    this.#compactTo = undefined;
     this.#writing = true;
     return pending;
   }
 
-  #ended(): void {
+  #written(): void {
     if (this.#stopped) return;
     this.#events.onWritten();
     // At once, not with the next turn: the disk should never wait.
     this.write();
+  }
+}
+
+/** The next write, as far as it is ordered. */
+export class PendingWrite {
+  #sequence: number | undefined;
+  #hardState: HardState | undefined;
+  #entries: Entry[] = [];
+  #compactTo: SnapshotMeta | undefined;
+  #snapshot: SnapshotMeta | undefined;
+
+  /** The newest persist effect that the write completes; undefined when it completes none. */
+  get sequence(): number | undefined {
+    return this.#sequence;
+  }
+
+  /** Set when the write installs a snapshot. */
+  get snapshot(): SnapshotMeta | undefined {
+    return this.#snapshot;
+  }
+
+  /** Adds a persist effect of the core; a later one replaces what it contradicts. */
+  add(persist: Persist): void {
+    this.#sequence = persist.sequence;
+    this.#hardState = persist.hardState ?? this.#hardState;
+    if (persist.snapshot !== undefined) {
+      // The snapshot replaces the whole log and state.
+      this.#snapshot = persist.snapshot;
+      this.#entries = [];
+      this.#compactTo = undefined;
+    }
+    const first = persist.entries[0];
+    if (first === undefined) return;
+    while ((this.#entries.at(-1)?.index ?? -1) >= first.index) this.#entries.pop();
+    for (const entry of persist.entries) this.#entries.push(entry);
+  }
+
+  compact(base: SnapshotMeta): void {
+    this.#compactTo = base;
+  }
+
+  /** What is to be written. */
+  get write(): LogWrite {
+    return { hardState: this.#hardState, entries: this.#entries, compactTo: this.#compactTo };
   }
 }

@@ -3,7 +3,6 @@
  * simulator each implement all of it; the node cannot tell which one it runs on. Nothing here returns a promise, so
  * that a run is decided by the order of calls alone; but for checks by schemas, of which there are none where there are no schemas.
  */
-import type { Result } from "../base/result.ts";
 import type { TableReader, TableWrite } from "../machine/state/tables.ts";
 import type { Entry, HardState, LogReader, MemberAddress, Message, NodeId, SnapshotMeta, Term } from "../raft/types.ts";
 
@@ -83,27 +82,4 @@ export interface Timers {
   after(delayMs: number, run: () => void): () => void;
   /** Runs `run` every `periodMs` (> 0), until the function returned is called. Missed turns are not made up for. */
   every(periodMs: number, run: () => void): () => void;
-}
-
-/** What is wrong with a value; `path` leads to the place in it, as a JSON pointer. */
-export type SchemaFault = { readonly path: string; readonly message: string };
-
-/** Why values were not checked against a schema. */
-export type Unchecked =
-  /** The schema cannot be used, or not for these values. */
-  | { readonly kind: "unusable"; readonly why: string }
-  /** Nothing was tried, so nothing is known of the values; it can be tried again after so many milliseconds. */
-  | { readonly kind: "putOff"; readonly retryMs: number };
-
-/** Holds values against JSON Schemas. */
-export interface SchemaChecks {
-  /**
-   * For each value what is wrong with it, null when nothing is; or why they were not checked. A check that is not wanted any more when its turn
-   * comes is put off. Never rejects.
-   */
-  check(
-    schema: string,
-    values: readonly Uint8Array[],
-    isWanted?: () => boolean,
-  ): Promise<Result<readonly (SchemaFault | null)[], Unchecked>>;
 }

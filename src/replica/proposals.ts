@@ -10,109 +10,71 @@
  */
 
 import { unreachable } from "../base/assert.ts";
-import { err, type Result } from "../base/result.ts";
-import type { Origin } from "../machine/audit.ts";
-import type { Caller } from "../machine/caller.ts";
-import type { Checked, CommandBody, CommandName, Outcome } from "../machine/command.ts";
-import type { RaftOptions, RaftStatus } from "../raft/index.ts";
+import type { RaftStatus } from "../raft/index.ts";
 import type { Effect, LogIndex, NodeId, Proposal, RefusalReason, Term } from "../raft/types.ts";
-import type { OverloadLimit } from "../service/overload-limit.ts";
-import type { Urgency } from "../service/pending-limits.ts";
 
-/** How a proposal ended; all but `applied` and `outcomeUnknown` mean that it was definitely not carried out. */
-export type CommandResult =
+/** Every kind except `applied` and `outcomeUnknown` guarantees that the command was not executed and never will be. */
+export type ProposalResult<Outcome> =
   | { readonly kind: "applied"; readonly outcome: Outcome }
   | { readonly kind: "noLeader" }
   | { readonly kind: "outcomeUnknown" }
-  | { readonly kind: "overloaded"; readonly limit: OverloadLimit; readonly max: number; readonly retryMs?: number }
-  | { readonly kind: "shuttingDown" }
-  /** Nothing was proposed: not every member knows this command yet. */
-  | { readonly kind: "upgradeInProgress"; readonly needs: number; readonly clusterVersion: number };
+  | { readonly kind: "overloaded"; readonly limit: "uncommittedLimit" | "applyLag"; readonly max: number }
+  | { readonly kind: "shuttingDown" };
 
-/** A command to be proposed. `deadlineMs` is monotonic. `settle` is called once. */
-export type ProposalRequest = {
-  readonly body: CommandBody;
-  readonly caller: Caller;
-  readonly origin?: Origin;
-  /** By what its client named it; null when it did not. */
-  readonly request: CommandName | null;
-  /** What came out when its values were checked against their schemas, if that was needed. */
-  readonly checked?: Checked | undefined;
+export type NewProposal<Outcome> = {
+  readonly command: Uint8Array;
+  /** When the leader is overloaded, an urgent proposal is retried instead of failed. */
+  readonly isUrgent: boolean;
   readonly deadlineMs: number;
-  readonly settle: (end: CommandResult) => void;
+  readonly settle: (result: ProposalResult<Outcome>) => void;
 };
 
-type Pending = {
-  readonly urgency: Urgency;
-  readonly command: Uint8Array;
-  readonly deadlineMs: number;
-  readonly settle: (end: CommandResult) => void;
-  /** The term in whose log it may be; null while it is nowhere. */
+type Pending<Outcome> = NewProposal<Outcome> & {
+  /** The term whose leader may have appended it, or null if no log can contain it. */
   placedIn: Term | null;
-  /** Of its latest placement, and the tick of it. */
+  /** The flush epoch and the tick of its latest attempt. */
   epoch: number;
   placedTick: number;
 };
 
-/** The outcome of apply, or why there is none. */
-export function resultOf(end: CommandResult): Outcome | Result<never, Exclude<CommandResult, { readonly kind: "applied" }>> {
-  return end.kind === "applied" ? end.outcome : err(end);
-}
-
 /** Ticks until the leader is asked about a placed proposal, and until it is asked again. */
-export type BarrierTicks = { readonly silenceMax: number; readonly repeat: number };
+type BarrierTicks = { readonly silenceMax: number; readonly repeat: number };
 
 type Barrier = Pick<Extract<Effect, { readonly kind: "barrierReached" }>, "epoch" | "term" | "index">;
 
 /** Barrier answers that wait until this node has applied their index; the oldest are dropped first, and asked for again. */
-const answersMax = 16;
+const barriersMax = 16;
 /** Proposals in one message: no more than its receiver accepts, however small they are. */
 const chunkLengthMax = 4096;
 /** Messages of one turn, about: what they hold is also written to the disk at once, and sent to every member. */
-const chunksPerTurn = 2;
-
-/**
- * The ticks for these options: a proposal that takes as long as an election is asked about; an answer takes one round trip, as for a
- * read.
- */
-export function barrierTicks(options: {
-  readonly raft: Pick<RaftOptions, "electionTicks">;
-  readonly readTicksMax: number;
-}): BarrierTicks {
-  return { silenceMax: options.raft.electionTicks, repeat: options.readTicksMax };
-}
-
-/** The term of the leader to which this node forwards proposals now, itself included; null without one. */
-export function followedTerm(status: Pick<RaftStatus, "role" | "leaderId" | "currentTerm">): Term | null {
-  return status.role === "follower" && status.leaderId !== null ? status.currentTerm : null;
-}
+const chunksPerStep = 2;
 
 /** All proposals of this run that have no end yet. */
-export class Proposals {
+export class Proposals<Outcome> {
   readonly #runId: string;
   /** By the sequence of their latest placement, in that order. */
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new Map<number, Pending<Outcome>>();
   /** Not handed to the core yet, or refused by it. */
-  #waiting: Pending[] = [];
+  #waiting: Pending<Outcome>[] = [];
   /** Refused without a leader: they wait for the next tick, or for a leader of a later term. */
-  #refused: Pending[] = [];
+  #rejected: Pending<Outcome>[] = [];
   /** The term of the newest leader that this node knows of. */
   #leaderTerm = 0;
   #nextSequence = 1;
   /** Rises with each question about what was placed before. */
   #epoch = 0;
   #ticks = 0;
-  #askedTick = Number.NEGATIVE_INFINITY;
+  #flushedTick = Number.NEGATIVE_INFINITY;
   /** Whether a message to the leader, or from it, may be lost. */
-  #suspects = false;
-  #answers: Barrier[] = [];
+  #suspectsLoss = false;
+  #barriers: Barrier[] = [];
 
   constructor(runId: string) {
     this.#runId = runId;
   }
 
   get count(): number {
-    return this.#pending.size + this.#waiting.length + this.#refused.length;
+    return this.#pending.size + this.#waiting.length + this.#rejected.length;
   }
 
   /** Whether proposals wait to be handed to the core. */
@@ -125,9 +87,9 @@ export class Proposals {
     return this.waiting && leaderId !== null;
   }
 
-  /** Takes a command; `settle` is called exactly once, by `deadlineMs` (monotonic) at the latest. The caller limits how many are pending. */
-  add({ command, deadlineMs, settle }: Pick<Pending, "command" | "deadlineMs" | "settle">, urgency: Urgency = "usual"): void {
-    this.#waiting.push({ urgency, command, deadlineMs, settle, placedIn: null, epoch: 0, placedTick: 0 });
+  /** Takes a command; `settle` is called exactly once, by `deadlineMs` (monotonic) at the latest. `Gate` has bounded how many may wait. */
+  add({ command, isUrgent, deadlineMs, settle }: NewProposal<Outcome>): void {
+    this.#waiting.push({ command, isUrgent, deadlineMs, settle, placedIn: null, epoch: 0, placedTick: 0 });
   }
 
   /** The epoch that requests carry from now on. */
@@ -142,7 +104,7 @@ export class Proposals {
     let bytes = 0;
     let taken = 0;
     for (const pending of this.#waiting) {
-      if (chunks.length === chunksPerTurn) break;
+      if (chunks.length === chunksPerStep) break;
       taken += 1;
       const sequence = this.#nextSequence++;
       this.#pending.set(sequence, pending);
@@ -169,7 +131,7 @@ export class Proposals {
 
   /** The stream to or from the leader broke: proposals under way may be lost. */
   suspectLoss(): void {
-    this.#suspects = true;
+    this.#suspectsLoss = true;
   }
 
   /**
@@ -178,21 +140,21 @@ export class Proposals {
    */
   tick(term: Term | null, { silenceMax, repeat }: BarrierTicks): number | undefined {
     this.#ticks += 1;
-    this.#proposeRefused();
-    if (term === null || this.#pending.size === 0 || this.#ticks - this.#askedTick < repeat) return undefined;
-    let isAsked = false;
+    this.#retryRejected();
+    if (term === null || this.#pending.size === 0 || this.#ticks - this.#flushedTick < repeat) return undefined;
+    let isUnconfirmed = false;
     let isSilent = false;
     for (const { placedIn, epoch, placedTick } of this.#pending.values()) {
       if (placedIn !== term) continue;
-      if (epoch < this.#epoch) isAsked = true;
-      else if (this.#suspects || this.#ticks - placedTick >= silenceMax) isSilent = true;
+      if (epoch < this.#epoch) isUnconfirmed = true;
+      else if (this.#suspectsLoss || this.#ticks - placedTick >= silenceMax) isSilent = true;
     }
-    this.#suspects = false;
+    this.#suspectsLoss = false;
     // The answer has arrived; its index is not applied here yet.
-    if (this.#answers.some((answer) => answer.term === term && answer.epoch >= this.#epoch)) isAsked = false;
-    if (!isAsked && !isSilent) return undefined;
+    if (this.#barriers.some((barrier) => barrier.term === term && barrier.epoch >= this.#epoch)) isUnconfirmed = false;
+    if (!isUnconfirmed && !isSilent) return undefined;
     if (isSilent) this.#epoch += 1;
-    this.#askedTick = this.#ticks;
+    this.#flushedTick = this.#ticks;
     return this.#epoch;
   }
 
@@ -200,28 +162,28 @@ export class Proposals {
   roleChanged({ term, leaderId }: { readonly term: Term; readonly leaderId: NodeId | null }): void {
     if (leaderId === null) return;
     this.#leaderTerm = term;
-    this.#proposeRefused();
+    this.#retryRejected();
   }
 
   /** The leader of `barrier.term` has answered. */
   barrierReached(barrier: Barrier, appliedIndex: LogIndex): void {
     // An answer to a question that was not asked is ignored.
     if (barrier.epoch > this.#epoch) return;
-    if (this.#answers.length >= answersMax) this.#answers.shift();
-    this.#answers.push(barrier);
+    if (this.#barriers.length >= barriersMax) this.#barriers.shift();
+    this.#barriers.push(barrier);
     this.appliedTo(appliedIndex);
   }
 
   /** Everything up to `index` was applied, and `applied` was called for this run's proposals in it. */
   appliedTo(index: LogIndex): void {
-    if (this.#answers.length === 0) return;
-    const reached = this.#answers.filter((answer) => answer.index <= index);
+    if (this.#barriers.length === 0) return;
+    const reached = this.#barriers.filter((barrier) => barrier.index <= index);
     if (reached.length === 0) return;
-    this.#answers = this.#answers.filter((answer) => answer.index > index);
+    this.#barriers = this.#barriers.filter((barrier) => barrier.index > index);
     for (const [sequence, pending] of this.#pending) {
       if (!reached.some(({ term, epoch }) => pending.placedIn === term && pending.epoch < epoch)) continue;
       this.#pending.delete(sequence);
-      this.#wait(pending);
+      this.#requeue(pending);
     }
   }
 
@@ -238,13 +200,13 @@ export class Proposals {
       switch (refusal.reason) {
         case "noLeader":
         case "leadershipTransfer":
-          if (pending.placedIn !== null && pending.placedIn < this.#leaderTerm) this.#wait(pending);
-          else this.#refused.push({ ...pending, placedIn: null });
+          if (pending.placedIn !== null && pending.placedIn < this.#leaderTerm) this.#requeue(pending);
+          else this.#rejected.push({ ...pending, placedIn: null });
           break;
         case "uncommittedLimit":
         case "applyLag":
-          if (pending.urgency === "urgent") this.#refused.push({ ...pending, placedIn: null });
-          else this.#end(pending, { kind: "overloaded", limit: refusal.reason, max: refusal.max });
+          if (pending.isUrgent) this.#rejected.push({ ...pending, placedIn: null });
+          else pending.settle({ kind: "overloaded", limit: refusal.reason, max: refusal.max });
           break;
         default:
           unreachable(refusal.reason);
@@ -257,7 +219,7 @@ export class Proposals {
     const pending = this.#pending.get(sequence);
     if (pending === undefined) return;
     this.#pending.delete(sequence);
-    this.#end(pending, { kind: "applied", outcome });
+    pending.settle({ kind: "applied", outcome });
   }
 
   /** An entry of `term` was applied: what was placed in an earlier term and was not applied never will be. */
@@ -265,7 +227,7 @@ export class Proposals {
     for (const [sequence, pending] of this.#pending) {
       if (pending.placedIn === null || pending.placedIn >= term) continue;
       this.#pending.delete(sequence);
-      this.#wait(pending);
+      this.#requeue(pending);
     }
   }
 
@@ -274,7 +236,7 @@ export class Proposals {
     for (const [sequence, pending] of this.#pending) {
       if (pending.placedIn === null || pending.placedIn > term) continue;
       this.#pending.delete(sequence);
-      this.#end(pending, { kind: "outcomeUnknown" });
+      pending.settle({ kind: "outcomeUnknown" });
     }
   }
 
@@ -284,38 +246,34 @@ export class Proposals {
     for (const [sequence, pending] of this.#pending) {
       if (pending.deadlineMs > nowMs) continue;
       this.#pending.delete(sequence);
-      this.#end(pending, { kind: pending.placedIn === null ? "noLeader" : "outcomeUnknown" });
+      pending.settle({ kind: pending.placedIn === null ? "noLeader" : "outcomeUnknown" });
     }
-    const isDue = (pending: Pending) => pending.deadlineMs <= nowMs;
-    const due = [...this.#refused, ...this.#waiting].filter(isDue);
+    const isDue = (pending: Pending<Outcome>) => pending.deadlineMs <= nowMs;
+    const due = [...this.#rejected, ...this.#waiting].filter(isDue);
     if (due.length === 0) return;
-    this.#refused = this.#refused.filter((pending) => !isDue(pending));
+    this.#rejected = this.#rejected.filter((pending) => !isDue(pending));
     this.#waiting = this.#waiting.filter((pending) => !isDue(pending));
-    for (const pending of due) this.#end(pending, { kind: "noLeader" });
+    for (const pending of due) pending.settle({ kind: "noLeader" });
   }
 
   /** The node stops: ends all proposals. */
   close(): void {
-    for (const pending of [...this.#refused, ...this.#waiting]) this.#end(pending, { kind: "shuttingDown" });
-    for (const pending of this.#pending.values()) this.#end(pending, { kind: "outcomeUnknown" });
-    this.#refused = [];
+    for (const pending of [...this.#rejected, ...this.#waiting]) pending.settle({ kind: "shuttingDown" });
+    for (const pending of this.#pending.values()) pending.settle({ kind: "outcomeUnknown" });
+    this.#rejected = [];
     this.#waiting = [];
     this.#pending.clear();
   }
 
   /** Puts refused proposals before newer ones. */
-  #proposeRefused(): void {
-    if (this.#refused.length === 0) return;
-    this.#waiting = [...this.#refused, ...this.#waiting];
-    this.#refused = [];
+  #retryRejected(): void {
+    if (this.#rejected.length === 0) return;
+    this.#waiting = [...this.#rejected, ...this.#waiting];
+    this.#rejected = [];
   }
 
-  #wait(pending: Pending): void {
+  #requeue(pending: Pending<Outcome>): void {
     pending.placedIn = null;
     this.#waiting.push(pending);
-  }
-
-  #end(pending: Pending, end: CommandResult): void {
-    pending.settle(end);
   }
 }

@@ -7,18 +7,18 @@ import type { LogIndex, NodeId } from "../raft/types.ts";
 /** How the wait of a linearizable read ended; `ready` means that the state may be read in the same call. */
 export type ReadIndexResult = { readonly kind: "ready" } | { readonly kind: "noLeader" } | { readonly kind: "shuttingDown" };
 
-type Pending = { readonly deadlineMs: number; readonly settle: (end: ReadIndexResult) => void };
+export type PendingRead = { readonly deadlineMs: number; readonly settle: (result: ReadIndexResult) => void };
 
 /** Linearizable reads of this node that still wait. */
 export class ReadIndexQueue {
   /** Wait for the next request. */
-  #next: Pending[] = [];
+  #next: PendingRead[] = [];
   /** Were refused: they wait for the next tick, or for a leader, before they are asked again. */
-  #refused: Pending[] = [];
+  #dropped: PendingRead[] = [];
   /** Share the request that is out. */
-  #asked: { readonly readId: number; reads: Pending[]; ticks: number } | undefined;
+  #inFlight: { readonly readId: number; reads: PendingRead[]; ticks: number } | undefined;
   /** Have their index, wait for apply; in index order. */
-  #indexed: { readonly index: LogIndex; reads: Pending[] }[] = [];
+  #indexed: { readonly index: LogIndex; reads: PendingRead[] }[] = [];
   #nextReadId: number;
   readonly #ticksMax: number;
 
@@ -30,27 +30,27 @@ export class ReadIndexQueue {
 
   get count(): number {
     const indexed = this.#indexed.reduce((sum, group) => sum + group.reads.length, 0);
-    return this.#next.length + this.#refused.length + (this.#asked?.reads.length ?? 0) + indexed;
+    return this.#next.length + this.#dropped.length + (this.#inFlight?.reads.length ?? 0) + indexed;
   }
 
-  /** Calls `settle` once; with `ready`, a read within that call is linearizable. The caller limits how many are pending. */
-  add(read: Pending): void {
+  /** Calls `settle` once; with `ready`, a read within that call is linearizable. `Gate` has bounded how many may wait. */
+  add(read: PendingRead): void {
     this.#next.push(read);
   }
 
   /** The id of the request to make now, if one is needed and none is out. */
-  ask(): number | undefined {
-    if (this.#next.length === 0 || this.#asked !== undefined) return undefined;
+  nextRequest(): number | undefined {
+    if (this.#next.length === 0 || this.#inFlight !== undefined) return undefined;
     const readId = this.#nextReadId++;
-    this.#asked = { readId, reads: this.#next, ticks: 0 };
+    this.#inFlight = { readId, reads: this.#next, ticks: 0 };
     this.#next = [];
     return readId;
   }
 
   ready(readId: number, index: LogIndex, appliedIndex: LogIndex): void {
-    if (this.#asked?.readId !== readId) return;
-    const { reads } = this.#asked;
-    this.#asked = undefined;
+    if (this.#inFlight?.readId !== readId) return;
+    const { reads } = this.#inFlight;
+    this.#inFlight = undefined;
     if (index <= appliedIndex) for (const read of reads) read.settle({ kind: "ready" });
     else this.#indexed.push({ index, reads });
   }
@@ -60,14 +60,14 @@ export class ReadIndexQueue {
    * nothing else.
    */
   dropped(readId: number): void {
-    if (this.#asked?.readId !== readId) return;
-    this.#refused = this.#refused.concat(this.#asked.reads);
-    this.#asked = undefined;
+    if (this.#inFlight?.readId !== readId) return;
+    this.#dropped = this.#dropped.concat(this.#inFlight.reads);
+    this.#inFlight = undefined;
   }
 
   /** A leader is known: reads that were refused ask again. */
   roleChanged({ leaderId }: { readonly leaderId: NodeId | null }): void {
-    if (leaderId !== null) this.#askAgain();
+    if (leaderId !== null) this.#retryDropped();
   }
 
   applied(appliedIndex: LogIndex): void {
@@ -79,36 +79,36 @@ export class ReadIndexQueue {
 
   /** Gives up on a request that is out for `readTicksMax` ticks (its message or answer may be lost), and on reads past their deadline. */
   expire(nowMs: number): void {
-    if (this.#asked !== undefined && ++this.#asked.ticks >= this.#ticksMax) this.dropped(this.#asked.readId);
-    this.#askAgain();
+    if (this.#inFlight !== undefined && ++this.#inFlight.ticks >= this.#ticksMax) this.dropped(this.#inFlight.readId);
+    this.#retryDropped();
     this.#next = this.#withoutDue(this.#next, nowMs);
-    if (this.#asked !== undefined) this.#asked.reads = this.#withoutDue(this.#asked.reads, nowMs);
+    if (this.#inFlight !== undefined) this.#inFlight.reads = this.#withoutDue(this.#inFlight.reads, nowMs);
     for (const group of this.#indexed) group.reads = this.#withoutDue(group.reads, nowMs);
   }
 
   close(): void {
     const all = [
-      ...this.#refused,
+      ...this.#dropped,
       ...this.#next,
-      ...(this.#asked?.reads ?? []),
+      ...(this.#inFlight?.reads ?? []),
       ...this.#indexed.flatMap((group) => group.reads),
     ];
-    this.#refused = [];
+    this.#dropped = [];
     this.#next = [];
-    this.#asked = undefined;
+    this.#inFlight = undefined;
     this.#indexed = [];
     for (const read of all) read.settle({ kind: "shuttingDown" });
   }
 
   /** Puts refused reads before newer ones. */
-  #askAgain(): void {
-    if (this.#refused.length === 0) return;
-    this.#next = [...this.#refused, ...this.#next];
-    this.#refused = [];
+  #retryDropped(): void {
+    if (this.#dropped.length === 0) return;
+    this.#next = [...this.#dropped, ...this.#next];
+    this.#dropped = [];
   }
 
   /** Ends the reads that are past their deadline; returns the others. */
-  #withoutDue(reads: Pending[], nowMs: number): Pending[] {
+  #withoutDue(reads: PendingRead[], nowMs: number): PendingRead[] {
     if (reads.every((read) => read.deadlineMs > nowMs)) return reads;
     for (const read of reads) if (read.deadlineMs <= nowMs) read.settle({ kind: "noLeader" });
     return reads.filter((read) => read.deadlineMs > nowMs);

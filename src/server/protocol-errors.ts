@@ -1,6 +1,6 @@
 import { unreachable } from "../base/assert.ts";
 import { Repeats } from "../intake/repeats.ts";
-import type { ProtocolError } from "../replica/driver-options.ts";
+import type { ProtocolError } from "../replica/driver.ts";
 import type { NodeLogger } from "./host.ts";
 
 /** The same error from the same sender is logged once in this time. All are counted. */

@@ -26,7 +26,7 @@ import type { Clock } from "../replica/ports.ts";
 import type { ReadIndexResult } from "../replica/read-index.ts";
 import { contained } from "./contained.ts";
 import { type Overloaded, overloaded, releasing } from "./pending-limits.ts";
-import type { CallOptions, Proof, ServiceError, Unavailable } from "./service.ts";
+import type { CallOptions, Proof, ServiceError, Unavailable } from "./types.ts";
 
 /** `khk_`, the id of the token, and 256 random bits as base64url. */
 const tokenForm = /^khk_([0-9a-z]{1,64})_([\w-]{43})$/;

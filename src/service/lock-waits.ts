@@ -4,12 +4,11 @@
  */
 
 import { err, ok } from "../base/result.ts";
-import { thisNode } from "../machine/caller.ts";
 import type { Change, ChangeBatch } from "../machine/change.ts";
-import type { OutcomeOf } from "../machine/command.ts";
+import type { Answers, OutcomeOf } from "../machine/command.ts";
 import { leaseTtlMsMin, renewalsMax } from "../machine/limits.ts";
 import type { LeaseId, Ticket } from "../machine/types.ts";
-import type { Driver } from "../replica/driver.ts";
+import type { Timers } from "../replica/ports.ts";
 
 /** A place in a lock's queue for which a client waits here. */
 export type Wait = {
@@ -23,7 +22,7 @@ export type Wait = {
 };
 /** How a wait ended. */
 export type LockWaitResult = OutcomeOf<"lockAcquire">;
-type Settle = (end: LockWaitResult) => void;
+type Settle = (result: LockWaitResult) => void;
 type Waiter = {
   readonly wait: Wait;
   readonly settle: Settle;
@@ -35,27 +34,15 @@ type Waiter = {
 /** Renewals within one TTL: all but one may be lost. */
 const renewalsPerTtl = 4;
 /** Milliseconds between two looks at all waiters, of which there may be tens of thousands: a small part of the shortest TTL. */
-const lookMs = leaseTtlMsMin / 16;
+const scanIntervalMs = leaseTtlMsMin / 16;
 
 /** Renews leases, as many as one command holds; that is of no use after `deadlineMs`, on the monotonic clock. */
 type Renew = (leaseIds: readonly LeaseId[], deadlineMs: number) => void;
 
-/** Renewals in the name of this node. One that fails is followed by another within the TTL. */
-export function renewalsBy(driver: Pick<Driver, "propose">): Renew {
-  return (leaseIds, deadlineMs) =>
-    driver.propose({
-      body: { kind: "leaseRenew", leaseIds },
-      caller: thisNode,
-      request: null,
-      deadlineMs,
-      settle: () => undefined,
-    });
-}
-
 /** The clients that wait in queues through this node. */
 export class LockWaits {
   readonly #waits = new Map<string, Set<Waiter>>();
-  #lookAtMs = Number.NEGATIVE_INFINITY;
+  #nextScanMs = Number.NEGATIVE_INFINITY;
 
   get count(): number {
     return this.#waits.size;
@@ -79,10 +66,38 @@ export class LockWaits {
     };
   }
 
+  /**
+   * Holds a request until its wait ends. Settles with the unchanged queue position instead if `holdMs` passes, the client
+   * disconnects, or the result is lost. The client stays in the queue then, and can resume the wait on any node.
+   */
+  longPoll(
+    wait: Wait,
+    poll: {
+      readonly queued: Answers["lockAcquire"];
+      readonly holdMs: number;
+      readonly signal: AbortSignal;
+      readonly timers: Pick<Timers, "after">;
+    },
+    settle: Settle,
+  ): void {
+    const { queued, holdMs, signal, timers } = poll;
+    const finish: Settle = (result) => {
+      cancelTimer();
+      signal.removeEventListener("abort", giveUp);
+      waiter.cancel();
+      settle(result);
+    };
+    const giveUp = () => finish(ok(queued));
+    const cancelTimer = timers.after(holdMs, giveUp);
+    const waiter = this.add(wait, finish, giveUp);
+    if (signal.aborted) giveUp();
+    else signal.addEventListener("abort", giveUp, { once: true });
+  }
+
   /** Renews the leases that are due for it at `nowMs`. To be called once a tick. */
   renewDue(nowMs: number, renew: Renew): void {
-    if (this.#waits.size === 0 || nowMs < this.#lookAtMs) return;
-    this.#lookAtMs = nowMs + lookMs;
+    if (this.#waits.size === 0 || nowMs < this.#nextScanMs) return;
+    this.#nextScanMs = nowMs + scanIntervalMs;
     const due = new Map<LeaseId, number>();
     for (const waiters of this.#waits.values()) {
       for (const waiter of waiters) {
@@ -103,7 +118,7 @@ export class LockWaits {
 
   publish(batches: readonly ChangeBatch[]): void {
     if (this.#waits.size === 0) return;
-    for (const { changes } of batches) for (const change of changes) this.#tell(change);
+    for (const { changes } of batches) for (const change of changes) this.#notify(change);
   }
 
   /** A snapshot replaced the state, so grants may have been missed: all waits end as `lost`. */
@@ -122,7 +137,7 @@ export class LockWaits {
     for (const { lost } of all) lost();
   }
 
-  #tell(change: Change): void {
+  #notify(change: Change): void {
     if (change.kind !== "lockGranted" && change.kind !== "lockDequeued") return;
     if (change.ticket === null) return;
     const key = keyOf(change.name, change.ticket);

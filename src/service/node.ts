@@ -2,44 +2,41 @@
  * This file is a running node: the driver with its clocks and timers, behind the service that the API calls.
  */
 
-import { extended } from "../base/extended.ts";
 import { own } from "../base/own.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import type { Scheduler } from "../flow/scheduler.ts";
 import { Semaphore } from "../flow/semaphore.ts";
 import type { AccessRefusal, Caller } from "../machine/caller.ts";
 import type { WatchTarget } from "../machine/change.ts";
-import type { Answers, CommandBody, OutcomeOf } from "../machine/command.ts";
+import type { Answers, CommandBody } from "../machine/command.ts";
 import { clusterPermissions } from "../machine/identity/permissions.ts";
 import type { Query, QueryAnswers } from "../machine/query.ts";
 import { readMeta } from "../machine/state/meta.ts";
 import type { Revision } from "../machine/types.ts";
 import { membersOf } from "../raft/index.ts";
-import type { MemberAddress, Membership, MembershipChange, Message, NodeId, Role, SnapshotMeta, Term } from "../raft/types.ts";
-import { Driver } from "../replica/driver.ts";
-import type { DriverEvents, DriverOptions, DriverPorts, ProtocolError } from "../replica/driver-options.ts";
+import type { MemberAddress, Membership, MembershipChange, Message, NodeId, SnapshotMeta, Term } from "../raft/types.ts";
+import type { Driver, DriverEvents, DriverPorts } from "../replica/driver.ts";
 import type { LeadershipTransferResult } from "../replica/leadership-transfers.ts";
-import { loggedInstances } from "../replica/members/logged-instances.ts";
-import { publicationOf } from "../replica/members/publication.ts";
-import type { MembershipResult } from "../replica/membership-changes.ts";
-import type { SchemaChecks, Snapshots, Timers } from "../replica/ports.ts";
-import { type CommandResult, resultOf } from "../replica/proposals.ts";
+import type { Snapshots, Timers } from "../replica/ports.ts";
 import type { ReadIndexResult } from "../replica/read-index.ts";
 import type { SnapshotTransfer } from "../replica/snapshots/snapshot-transfer.ts";
 import { Authorizer } from "./authorization.ts";
-import { ClusterChanges } from "./cluster/cluster-changes.ts";
-import { type GenesisView, genesisOf, instanceOf, isRemoved } from "./cluster/instances.ts";
-import type { SelfPublication } from "./cluster/self-publication.ts";
+import { changeMembership, transferLeadership } from "./cluster/cluster-changes.ts";
+import { type GenesisView, genesisOf, isRemoved, loggedInstances } from "./cluster/instances.ts";
+import { SelfPublication } from "./cluster/self-publication.ts";
 import { otherLeaderUrl, stalenessMs, statusOf } from "./cluster/status.ts";
 import { contained } from "./contained.ts";
-import { LockWaits, renewalsBy } from "./lock-waits.ts";
-import { awaitTicket } from "./locks/long-poll-acquire.ts";
-import { type Overloaded, overloaded, PendingWrites, releasing } from "./pending-limits.ts";
+import { LockWaits } from "./lock-waits.ts";
+import { type Overloaded, overloaded, type PendingLimits, PendingWrites, releasing } from "./pending-limits.ts";
 import { ReadQueue, readPriorities } from "./reads/read-queue.ts";
 import { StateReader } from "./reads/state-reader.ts";
+import { Store, type StoreOptions } from "./store.ts";
+import { startTicks } from "./ticker.ts";
 import type {
   CallOptions,
+  CommandResult,
   KeyholdService,
+  MembershipResult,
   NodeStatus,
   Position,
   ReadOptions,
@@ -49,13 +46,14 @@ import type {
   WatchRefusal,
   WatchSnapshot,
   WriteOptions,
-} from "./service.ts";
-import { startTicks } from "./ticker.ts";
+} from "./types.ts";
+import { softwareVersion } from "./version-check.ts";
 import { AuthorizedWatches } from "./watches/authorized-watches.ts";
 import { changeLogOf } from "./watches/change-log.ts";
 import { historyPins } from "./watches/history-pins.ts";
 import { WatchHub } from "./watches/watch-hub.ts";
 import { openSnapshot } from "./watches/watch-snapshot.ts";
+import type { SchemaChecks } from "./writes/schema-checks.ts";
 import { ValidatingProposer } from "./writes/validating-proposer.ts";
 
 /** Often enough that an upgrade goes on at once, rarely enough to cost nothing. */
@@ -63,7 +61,7 @@ const ticksPerPublication = 10;
 
 /** The settings of one node. `tickMs` is the real length of a tick. */
 export type NodeOptions = {
-  readonly driver: DriverOptions;
+  readonly driver: StoreOptions & PendingLimits;
   readonly clusterId: string;
   readonly recentBatchesMax: number;
   readonly recentBytesMax: number;
@@ -74,25 +72,18 @@ export type NodeOptions = {
 };
 
 /** A node's world. `realTime` is the clock, turns and timers of a process; the simulator has its own. */
-export type NodePorts = Pick<DriverPorts, "disk" | "network" | "clock" | "turns"> & {
+export type NodePorts = Omit<DriverPorts, "snapshots"> & {
   readonly timers: Timers;
   readonly scheduler: Scheduler;
   readonly schemas: SchemaChecks;
   readonly snapshots: Snapshots & Pick<SnapshotTransfer, "progress">;
 };
 
-/** What a node reports to the process that runs it. Called at most once each: `onRemoved`, `onForeignInstance`, `onFatal`. */
-export type NodeEvents = {
-  readonly onRoleChanged: (change: { readonly role: Role; readonly term: Term; readonly leaderId: NodeId | null }) => void;
-  readonly onRemoved: () => void;
-  /** This node's id belongs to another data folder, so this one replaced one that was lost. It must stop. */
+export type NodeEvents = DriverEvents & {
+  /** This node's ID belongs to another data directory, so this one has replaced a lost one. The node must stop. Called once. */
   readonly onForeignInstance: () => void;
-  /** A message was refused; see `DriverEvents`. */
-  readonly onProtocolError: (fault: ProtocolError) => void;
-  /** The work for one client threw: it gets no answer, and the node goes on. This is an error of ours, to be logged. */
+  /** Work for one client threw an exception. This is a bug that should be logged. The node keeps running. */
   readonly onRequestFailed: (error: unknown) => void;
-  /** The node has stopped after a violated invariant or a failed write; the process should end. */
-  readonly onFatal: (error: unknown) => void;
 };
 
 type Acquire = Extract<CommandBody, { readonly kind: "lockAcquire" }>;
@@ -102,16 +93,16 @@ type AcquireOptions = Parameters<KeyholdService["acquire"]>[1];
 export class KeyholdNode implements KeyholdService {
   readonly #options: NodeOptions;
   readonly #events: NodeEvents;
-  readonly #driver: Driver;
+  readonly #store: Store;
+  readonly #driver: Store["driver"];
   readonly #hub: WatchHub;
   readonly #ports: NodePorts;
-  readonly #tickets = new LockWaits();
+  readonly #lockWaits = new LockWaits();
   readonly #readQueue: ReadQueue;
-  readonly #present: StateReader;
-  readonly #access: Authorizer;
-  readonly #proposals: ValidatingProposer;
-  readonly #guarded: AuthorizedWatches;
-  readonly #changes: ClusterChanges;
+  readonly #reader: StateReader;
+  readonly #authorizer: Authorizer;
+  readonly #proposer: ValidatingProposer;
+  readonly #watches: AuthorizedWatches;
   /** Writes without an end, and reads without an answer, whatever each waits for. */
   readonly #writes: PendingWrites;
   readonly #reads: Semaphore<Overloaded>;
@@ -127,36 +118,39 @@ export class KeyholdNode implements KeyholdService {
     this.#readQueue = new ReadQueue(ports);
     this.#writes = new PendingWrites(options.driver);
     this.#reads = new Semaphore({ count: overloaded("pendingReadsMax", options.driver.pendingReadsMax) });
-    const driverEvents: DriverEvents = {
+    this.#store = new Store(options.driver, ports, {
       ...events,
       onBatches: (batches) => {
-        this.#present.publish(batches);
-        this.#tickets.publish(batches);
+        this.#reader.publish(batches);
+        this.#lockWaits.publish(batches);
         this.#hub.publish(batches);
       },
       onStateReplaced: () => {
-        this.#present.stateReplaced();
-        this.#tickets.stateReplaced();
+        this.#reader.stateReplaced();
+        this.#lockWaits.stateReplaced();
         this.#hub.stateReplaced();
       },
-    };
-    this.#driver = new Driver(options.driver, ports, driverEvents);
-    const [{ tables }, { clock }] = [this.#driver, ports];
-    this.#access = new Authorizer(this.#driver, clock);
-    this.#proposals = new ValidatingProposer(this.#driver, { ...ports, pendingWrites: this.#writes.usual });
-    this.#present = new StateReader(this.#driver, { clock, scheduler: ports.scheduler, access: this.#access });
-    this.#guarded = new AuthorizedWatches(this.#access);
-    const execute: KeyholdService["execute"] = (command, asked) => this.execute(command, asked);
-    this.#changes = new ClusterChanges({ access: this.#access, driver: this.#driver, clock, execute });
-    this.#hub = new WatchHub({ ...options, changeLog: changeLogOf(tables), soon: (task) => ports.turns.soon(task) });
-    this.#pinHistory = historyPins(options.driver.raft.id, { hub: this.#hub, driver: this.#driver });
-    this.#publication = publicationOf(options, { driver: this.#driver, clock: ports.clock, events });
+    });
+    const { driver } = this.#store;
+    const { clock } = ports;
+    const { id } = options.driver.raft;
+    this.#driver = driver;
+    this.#authorizer = new Authorizer(driver, clock);
+    this.#proposer = new ValidatingProposer(this.#store, { ...ports, pendingWrites: this.#writes.usual });
+    this.#reader = new StateReader(driver, { clock, scheduler: ports.scheduler, authorizer: this.#authorizer });
+    this.#watches = new AuthorizedWatches(this.#authorizer);
+    this.#hub = new WatchHub({ ...options, changeLog: changeLogOf(driver.tables), soon: (task) => ports.turns.soon(task) });
+    this.#pinHistory = historyPins(id, { hub: this.#hub, store: this.#store });
+    const { instanceId, stateBytesMax } = options;
+    const version = (options.driver.software ?? softwareVersion).supported;
+    if (instanceId !== null)
+      this.#publication = new SelfPublication({ id, instanceId, version, stateBytesMax }, this.#store, events.onForeignInstance);
   }
 
   start(): void {
     this.#driver.start();
     const { raft, tables } = this.#driver;
-    const isAwaited = () => this.#writes.count + this.#reads.count + this.#tickets.count > 0;
+    const isAwaited = () => this.#writes.count + this.#reads.count + this.#lockWaits.count > 0;
     this.#stopTicking = startTicks({ raft, tables, isAwaited, tick: (ticks) => this.#tick(ticks) }, this.#ports);
   }
 
@@ -167,7 +161,7 @@ export class KeyholdNode implements KeyholdService {
   stop(): void {
     this.#stopTicking();
     this.#readQueue.close();
-    this.#tickets.close();
+    this.#lockWaits.close();
     this.#driver.stop();
   }
 
@@ -178,7 +172,7 @@ export class KeyholdNode implements KeyholdService {
 
   /** Committed entries that held no readable command and were skipped. Should always be 0. */
   get skippedEntries(): number {
-    return this.#driver.commands.skipped;
+    return this.#store.skippedEntries;
   }
 
   snapshotReceived(received: { readonly from: NodeId; readonly term: Term; readonly snapshot: SnapshotMeta }): void {
@@ -197,48 +191,52 @@ export class KeyholdNode implements KeyholdService {
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
   ): Promise<Result<Answers[Kind], ServiceError>> {
-    return this.#access.whenAllowed(command, options, (left) => this.#execute<Kind>(command, left));
+    return this.#authorizer.whenAllowed(command, options, (remaining) => this.#write<Kind>(command, remaining));
   }
 
-  #execute<Kind extends CommandBody["kind"]>(
+  acquire(command: Acquire, options: AcquireOptions): Promise<Result<Answers["lockAcquire"], ServiceError>> {
+    return this.#authorizer.whenAllowed(command, options, (remaining) => {
+      // A pause of the process before the long poll starts must not make the request last longer.
+      const deadlineMs = this.#nowMs() + remaining.timeoutMs + options.holdMs;
+      return this.#write<"lockAcquire">(command, remaining, (queued, respond) => {
+        if (queued.kind === "granted" || options.holdMs === 0) return false;
+        const { ticket, leaseId } = queued;
+        const ownTtlMs = command.lease.kind === "own" ? queued.ttlMs : null;
+        const isAllowed = () => this.#authorizer.allows(options.caller, command);
+        const holdMs = Math.max(0, Math.min(options.holdMs, deadlineMs - this.#nowMs()));
+        const poll = { queued, holdMs, signal: options.signal, timers: this.#ports.timers };
+        this.#lockWaits.longPoll({ name: command.name, ticket, leaseId, ownTtlMs, isAllowed }, poll, respond);
+        return true;
+      });
+    });
+  }
+
+  /**
+   * Admits and proposes an authorized command. If it succeeds, `hold` can take over the response by returning true. `hold` runs
+   * before any later change is published, so a long poll cannot miss its grant.
+   */
+  #write<Kind extends CommandBody["kind"]>(
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
+    hold?: (value: Answers[Kind], respond: (result: Result<Answers[Kind], ServiceError>) => void) => boolean,
   ): Promise<Result<Answers[Kind], ServiceError>> {
     const permit = this.#writes.tryAcquire(command, options.caller);
     if (!permit.ok) return Promise.resolve(permit);
     return new Promise((settled, failed) => {
       const [resolve, reject] = [releasing(permit.value, settled), releasing(permit.value, failed)];
-      // Apply answers each command with the outcome of its own kind.
-      const settle = contained((end: CommandResult) => resolve(resultOf(end) as Result<Answers[Kind], ServiceError>), reject);
-      contained(() => this.#proposals.propose(command, options, settle, reject), reject)();
+      const settle = (ended: CommandResult) => {
+        // Apply returns the outcome that belongs to the command's kind.
+        const result = (ended.kind === "applied" ? ended.outcome : err(ended)) as Result<Answers[Kind], ServiceError>;
+        // A held request frees its slot. The length of the lock's queue limits those.
+        if (result.ok && hold?.(result.value, resolve) === true) permit.value();
+        else resolve(result);
+      };
+      contained(() => this.#proposer.propose(command, options, contained(settle, reject), reject), reject)();
     });
   }
 
   check(command: CommandBody, options: CallOptions): Promise<Result<null, ServiceError>> {
-    return this.#access.whileAllowed(command, options, (left) => this.#proposals.check(command, left));
-  }
-
-  acquire(command: Acquire, options: AcquireOptions): Promise<Result<Answers["lockAcquire"], ServiceError>> {
-    return this.#access.whenAllowed(command, options, (left) => this.#acquire(command, left));
-  }
-
-  #acquire(command: Acquire, options: AcquireOptions): Promise<Result<Answers["lockAcquire"], ServiceError>> {
-    const endsByMs = this.#nowMs() + options.timeoutMs + options.holdMs;
-    const permit = this.#writes.tryAcquire(command, options.caller);
-    if (!permit.ok) return Promise.resolve(permit);
-    return new Promise((settled, failed) => {
-      const [resolve, reject] = [releasing(permit.value, settled), releasing(permit.value, failed)];
-      const settle = (end: CommandResult) => {
-        const result = resultOf(end) as OutcomeOf<"lockAcquire"> | Result<never, ServiceError>;
-        if (!result.ok || result.value.kind === "granted" || options.holdMs === 0) return resolve(result);
-        // Waits in a queue are bounded by the length of the queue.
-        permit.value();
-        // In the same call, before anything that follows the enqueueing is published: the grant cannot be missed.
-        const held = { tickets: this.#tickets, access: this.#access, ...this.#ports };
-        awaitTicket(held, extended(options, { command, endsByMs, queued: result.value }), resolve);
-      };
-      contained(() => this.#proposals.propose(command, options, contained(settle, reject), reject), reject)();
-    });
+    return this.#authorizer.whileAllowed(command, options, (remaining) => this.#proposer.check(command, remaining));
   }
 
   read<Kind extends Query["kind"]>(
@@ -249,7 +247,7 @@ export class KeyholdNode implements KeyholdService {
     const priority = readPriorities[query.kind];
     if (options.consistency === "stale" && options.minRevision === null && this.#readQueue.admit(priority))
       return new Promise((resolve) =>
-        resolve(this.#isRecovering ? err({ kind: "recovering" }) : this.#present.answer<Kind>(query, options)),
+        resolve(this.#isRecovering ? err({ kind: "recovering" }) : this.#reader.answer<Kind>(query, options)),
       );
     const deadlineMs = this.#nowMs() + options.timeoutMs;
     const permit = this.#reads.tryAcquire();
@@ -261,7 +259,7 @@ export class KeyholdNode implements KeyholdService {
       const fail = (error: ServiceError) => resolve(err(error));
       const serve = (call: () => void) =>
         this.#readQueue.add({ priority, deadlineMs, timeoutMs, isWanted, reject: fail, run: contained(call, reject) });
-      const answer = () => resolve(this.#present.answer<Kind>(query, options));
+      const answer = () => resolve(this.#reader.answer<Kind>(query, options));
       const serveConsistently = contained(() => {
         const answerStale = () => (this.#isRecovering ? resolve(err({ kind: "recovering" })) : answer());
         if (options.consistency === "stale") return serve(answerStale);
@@ -274,16 +272,16 @@ export class KeyholdNode implements KeyholdService {
       const notReached = () =>
         resolve(err({ kind: "revisionNotReached", wanted: minRevision, actual: this.position().revision }));
       const settle = (reached: boolean) => (reached ? serveConsistently() : contained(notReached, reject)());
-      this.#driver.whenRevision({ revision: minRevision, deadlineMs, settle });
+      this.#store.whenRevision({ revision: minRevision, deadlineMs, settle });
     });
   }
 
   changeMembership(change: MembershipChange, options: CallOptions): Promise<MembershipResult | AccessRefusal> {
-    return this.#changes.changeMembership(change, options);
+    return changeMembership(this.#parts, change, options);
   }
 
   transferLeadership(to: NodeId | null, options: CallOptions): Promise<LeadershipTransferResult | AccessRefusal> {
-    return this.#changes.transferLeadership(to, options);
+    return transferLeadership(this.#parts, to, options);
   }
 
   openWatch(options: WatchOptions): Result<Watch, WatchRefusal> {
@@ -291,34 +289,34 @@ export class KeyholdNode implements KeyholdService {
     const present = readMeta(this.#driver.tables).storeId;
     if (this.#isRecovering) return err({ kind: "recovering" });
     if (storeId !== null && storeId !== present) return err({ kind: "storeChanged", storeId: present });
-    const rights = this.#guarded.check(options);
+    const rights = this.#watches.check(options);
     if (!rights.ok) return rights;
     // Called from a timer: an error would end the process.
     const guarded = { ...options, onReady: contained(onReady, this.#events.onRequestFailed) };
     const opened = this.#hub.open(guarded);
-    return opened.ok ? ok(this.#guarded.watch(opened.value, guarded)) : opened;
+    return opened.ok ? ok(this.#watches.watch(opened.value, guarded)) : opened;
   }
 
   openSnapshot(targets: readonly WatchTarget[], { caller }: { readonly caller: Caller }): Result<WatchSnapshot, WatchRefusal> {
     if (this.#isRecovering) return err({ kind: "recovering" });
-    const rights = this.#guarded.check({ caller, targets });
+    const rights = this.#watches.check({ caller, targets });
     if (!rights.ok) return rights;
-    return ok(this.#guarded.snapshot(openSnapshot(this.#driver.tables, { targets, rights: rights.value }), { caller, targets }));
+    return ok(this.#watches.snapshot(openSnapshot(this.#driver.tables, { targets, rights: rights.value }), { caller, targets }));
   }
 
   readonly visibleTargets: KeyholdService["visibleTargets"] = (targets, options) =>
-    this.#access.caughtUp(options, () => this.#guarded.visible(targets, options));
+    this.#authorizer.caughtUp(options, () => this.#watches.visible(targets, options));
 
-  readonly identify: KeyholdService["identify"] = (proof, options) => this.#access.identify(proof, options);
+  readonly identify: KeyholdService["identify"] = (proof, options) => this.#authorizer.identify(proof, options);
 
-  readonly permissionsOf: KeyholdService["permissionsOf"] = (caller) => this.#access.rights(caller, []);
+  readonly permissionsOf: KeyholdService["permissionsOf"] = (caller) => this.#authorizer.rights(caller, []);
 
-  readonly isNoOp: KeyholdService["isNoOp"] = (command, caller) => this.#access.isNoOp(command, caller);
+  readonly isNoOp: KeyholdService["isNoOp"] = (command, caller) => this.#authorizer.isNoOp(command, caller);
 
-  readonly catchUp: KeyholdService["catchUp"] = (options) => this.#access.catchUp(options);
+  readonly catchUp: KeyholdService["catchUp"] = (options) => this.#authorizer.catchUp(options);
 
   statusFor({ caller }: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal> {
-    const rights = this.#access.rights(caller, clusterPermissions("look"));
+    const rights = this.#authorizer.rights(caller, clusterPermissions("look"));
     return rights.ok ? ok(this.status()) : rights;
   }
 
@@ -326,15 +324,13 @@ export class KeyholdNode implements KeyholdService {
     const permit = this.#reads.tryAcquire();
     if (!permit.ok) return Promise.resolve(false);
     const deadlineMs = this.#nowMs() + options.timeoutMs;
-    return new Promise((settled) =>
-      this.#driver.whenRevision({ revision, deadlineMs, settle: releasing(permit.value, settled) }),
-    );
+    return new Promise((settled) => this.#store.whenRevision({ revision, deadlineMs, settle: releasing(permit.value, settled) }));
   }
 
-  readonly remainingMs: KeyholdService["remainingMs"] = (leaseId, holds = []) => this.#present.remainingMs(leaseId, holds);
+  readonly remainingMs: KeyholdService["remainingMs"] = (leaseId, holds = []) => this.#reader.remainingMs(leaseId, holds);
 
   position(): Position {
-    const { revision, storeId, appliedIndex } = this.#present.meta;
+    const { revision, storeId, appliedIndex } = this.#reader.meta;
     const { options, status } = this.#driver.raft;
     const heard = { stalenessMs: stalenessMs(status, this.#nowMs()), leaderUrl: otherLeaderUrl(status) };
     return { nodeId: options.id, revision, term: status.currentTerm, storeId, appliedIndex, ...heard };
@@ -349,7 +345,7 @@ export class KeyholdNode implements KeyholdService {
 
   /** The data folder of `id`, from the applied state or the log after it; undefined when neither has one. */
   instanceOf(id: NodeId): string | undefined {
-    return instanceOf(this.#driver.tables, id) ?? loggedInstances(this.#driver).get(id);
+    return this.#driver.tables.get("nodes", id)?.instanceId ?? loggedInstances(this.#driver).get(id);
   }
 
   /** The membership in force here. */
@@ -381,6 +377,10 @@ export class KeyholdNode implements KeyholdService {
     return this.#driver;
   }
 
+  get #parts() {
+    return { authorizer: this.#authorizer, driver: this.#driver, clock: this.#ports.clock, service: this };
+  }
+
   #nowMs(): number {
     return this.#ports.clock.monotonicMs();
   }
@@ -393,11 +393,13 @@ export class KeyholdNode implements KeyholdService {
   #tick(ticks: number): void {
     this.#driver.tick(ticks);
     this.#readQueue.expire(this.#nowMs());
-    this.#tickets.renewDue(this.#nowMs(), renewalsBy(this.#driver));
-    this.#guarded.tick();
+    this.#lockWaits.renewDue(this.#nowMs(), (leaseIds, deadlineMs) =>
+      this.#store.proposeAsNode({ kind: "leaseRenew", leaseIds }, deadlineMs),
+    );
+    this.#watches.tick();
     this.#ticks = (this.#ticks % ticksPerPublication) + ticks;
     if (this.#ticks < ticksPerPublication) return;
-    this.#publication?.check();
+    this.#publication?.check(this.#nowMs());
     this.#pinHistory(this.#nowMs());
   }
 }

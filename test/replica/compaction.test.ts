@@ -39,10 +39,10 @@ function core(options: {
 
 function cut(
   raft: CompactedCore,
-  options: { readonly durable: number; readonly sending?: readonly number[]; readonly weight?: LogSize },
+  options: { readonly durable: number; readonly sending?: readonly number[]; readonly size?: LogSize },
 ) {
-  const { durable, sending = [], weight = new LogSize() } = options;
-  return compactionIndex(raft, limits, { cuttableIndex: toLogIndex(durable), sending: sending.map(toLogIndex), weight });
+  const { durable, sending = [], size = new LogSize() } = options;
+  return compactionIndex(raft, limits, { cuttableIndex: toLogIndex(durable), sending: sending.map(toLogIndex), size });
 }
 
 describe("by count", () => {
@@ -94,7 +94,7 @@ describe("for followers", () => {
   });
 });
 
-describe("by weight", () => {
+describe("by size", () => {
   const MIB = 1024 * 1024;
   /** What an entry weighs beside its command: head, proposal, and the name of its run. */
   const aroundCommand = 64 + 16 + 5;
@@ -102,43 +102,43 @@ describe("by weight", () => {
     Array.from({ length: to - from + 1 }, (_, i) => command(from + i, 1, MIB - aroundCommand));
 
   test("few large entries are cut to half of the limit", () => {
-    const weight = new LogSize();
-    weight.add(large(1, 8));
-    expect(cut(core({ applied: 8 }), { durable: 8, weight })).toBe(undefined);
-    weight.add(large(9, 9));
-    expect(cut(core({ applied: 9 }), { durable: 9, weight })).toBe(5);
+    const size = new LogSize();
+    size.add(large(1, 8));
+    expect(cut(core({ applied: 8 }), { durable: 8, size })).toBe(undefined);
+    size.add(large(9, 9));
+    expect(cut(core({ applied: 9 }), { durable: 9, size })).toBe(5);
   });
 
   test("what was cut does not weigh any more", () => {
-    const weight = new LogSize();
-    weight.add(large(1, 12));
-    expect(weight.bytesAfter(toLogIndex(0))).toBe(12 * MIB);
-    expect(weight.bytesAfter(toLogIndex(5))).toBe(7 * MIB);
-    expect(weight.bytesAfter(toLogIndex(5))).toBe(7 * MIB);
-    expect(cut(core({ base: 5, applied: 12 }), { durable: 12, weight })).toBe(undefined);
-    expect(weight.bytesAfter(toLogIndex(12))).toBe(0);
+    const size = new LogSize();
+    size.add(large(1, 12));
+    expect(size.bytesAfter(toLogIndex(0))).toBe(12 * MIB);
+    expect(size.bytesAfter(toLogIndex(5))).toBe(7 * MIB);
+    expect(size.bytesAfter(toLogIndex(5))).toBe(7 * MIB);
+    expect(cut(core({ base: 5, applied: 12 }), { durable: 12, size })).toBe(undefined);
+    expect(size.bytesAfter(toLogIndex(12))).toBe(0);
   });
 
-  test("nothing that is not on disk is cut for its weight", () => {
-    const weight = new LogSize();
-    weight.add(large(1, 20));
-    expect(cut(core({ applied: 20 }), { durable: 3, weight })).toBe(3);
+  test("nothing that is not on disk is cut for its size", () => {
+    const size = new LogSize();
+    size.add(large(1, 20));
+    expect(cut(core({ applied: 20 }), { durable: 3, size })).toBe(3);
   });
 
   test("many small entries share marks, and the total stays exact", () => {
-    const weight = new LogSize();
-    weight.add(Array.from({ length: 10_000 }, (_, i) => command(i + 1, 1, 128 - aroundCommand)));
-    expect(weight.bytesAfter(toLogIndex(0))).toBe(1_280_000);
+    const size = new LogSize();
+    size.add(Array.from({ length: 10_000 }, (_, i) => command(i + 1, 1, 128 - aroundCommand)));
+    expect(size.bytesAfter(toLogIndex(0))).toBe(1_280_000);
     // 2048 entries of 128 bytes are one mark.
-    expect(weight.indexBefore(600_000)).toBe(6144);
-    expect(weight.bytesAfter(toLogIndex(6144))).toBe(1_280_000 - 6144 * 128);
+    expect(size.indexBefore(600_000)).toBe(6144);
+    expect(size.bytesAfter(toLogIndex(6144))).toBe(1_280_000 - 6144 * 128);
   });
 
   test("a log of which nothing is known weighs nothing", () => {
-    const weight = new LogSize();
-    expect(weight.bytesAfter(toLogIndex(10))).toBe(0);
-    expect(weight.indexBefore(100)).toBe(0);
-    weight.add([command(11, 1, 100 - aroundCommand)]);
-    expect(weight.bytesAfter(toLogIndex(10))).toBe(100);
+    const size = new LogSize();
+    expect(size.bytesAfter(toLogIndex(10))).toBe(0);
+    expect(size.indexBefore(100)).toBe(0);
+    size.add([command(11, 1, 100 - aroundCommand)]);
+    expect(size.bytesAfter(toLogIndex(10))).toBe(100);
   });
 });

@@ -7,7 +7,6 @@ import { describe, expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import type { LeaseId, Revision, Ticket } from "../../src/machine/types.ts";
 import { toNodeId } from "../../src/raft/types.ts";
-import { WaitList } from "../../src/replica/wait-list.ts";
 import { LockWaits } from "../../src/service/lock-waits.ts";
 import { DriverCluster, type Machine } from "./driver-cluster.ts";
 
@@ -23,7 +22,7 @@ type Kind = {
 
 const n4 = toNodeId("n4");
 const write = (machine: Machine, deadlineMs: number, tell: Tell) =>
-  machine.driver.propose({
+  machine.store.propose({
     caller: anyone,
     body: { kind: "lockBreak", name: "l" },
     request: null,
@@ -36,7 +35,7 @@ const renew =
   (machine: Machine, deadlineMs: number, tell: Tell): void => {
     for (let time = 1; time <= times; time++) {
       const isLast = time === times;
-      machine.driver.propose({
+      machine.store.propose({
         caller: anyone,
         body: { kind: "leaseRenew", leaseIds: ["l1" as LeaseId] },
         request: null,
@@ -59,8 +58,8 @@ const kinds: readonly Kind[] = [
   {
     name: "a revision that does not come",
     at: "n1",
-    begin: ({ driver }, deadlineMs, tell) =>
-      driver.whenRevision({ revision: 1000 as Revision, deadlineMs, settle: (reached) => tell(String(reached)) }),
+    begin: ({ store }, deadlineMs, tell) =>
+      store.whenRevision({ revision: 1000 as Revision, deadlineMs, settle: (reached) => tell(String(reached)) }),
     expires: "false",
     closes: "false",
   },
@@ -136,19 +135,4 @@ describe("what waits ends", () => {
     waits.close();
     expect([lost, waits.count]).toEqual([1, 0]);
   });
-});
-
-test("a list tells each kind in it, in the order in which it came", () => {
-  const list = new WaitList();
-  const told: string[] = [];
-  for (const name of ["a", "b"]) {
-    const waits = {
-      expire: (nowMs: number) => void told.push(`${name} ${nowMs}`),
-      close: () => void told.push(`${name} closes`),
-    };
-    expect(list.add(waits)).toBe(waits);
-  }
-  list.expire(7);
-  list.close();
-  expect(told).toEqual(["a 7", "b 7", "a closes", "b closes"]);
 });

@@ -2,12 +2,13 @@
  * This file runs drivers in memory: their turns, writes and messages happen one by one, when the test lets them. Snapshots
  * travel when the test says so.
  */
+
 import { anyone } from "../../src/machine/caller.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { type Membership, type NodeId, type Term, toNodeId } from "../../src/raft/types.ts";
-import { Driver } from "../../src/replica/driver.ts";
 import type { Network, Snapshots } from "../../src/replica/ports.ts";
-import type { CommandResult } from "../../src/replica/proposals.ts";
+import { Store } from "../../src/service/store.ts";
+import type { CommandResult } from "../../src/service/types.ts";
 import { type SoftwareVersion, softwareVersion } from "../../src/service/version-check.ts";
 import { MemoryHub } from "../contracts/memory-network.ts";
 import { type DurableImage, emptyImage, type MemorySnapshot, MemoryStorage } from "../contracts/memory-storage.ts";
@@ -35,7 +36,7 @@ const limits = { logEntriesMax: 20, logEntriesKept: 5, logBytesMax: 1_000_000_00
 export class Machine {
   readonly id: NodeId;
   storage: MemoryStorage;
-  driver: Driver;
+  store: Store;
   /** In the order in which they happened: `replaced`, or the number of batches that were published. */
   readonly told: string[] = [];
   /** Whether offered snapshots were taken. */
@@ -50,7 +51,7 @@ export class Machine {
   #writes: (() => void)[] = [];
   #turnsDue: (() => void)[] = [];
   #runs = 0;
-  readonly #boot: (software: SoftwareVersion, genesis: Membership) => Driver;
+  readonly #boot: (software: SoftwareVersion, genesis: Membership) => Store;
 
   constructor(id: string, world: World) {
     this.id = toNodeId(id);
@@ -75,7 +76,7 @@ export class Machine {
     const clock = { monotonicMs: () => this.nowMs, wallTimeMs: () => 0 };
     const turns = { soon: (turn: () => void) => void this.#turnsDue.push(turn) };
     this.#boot = (software, genesis) =>
-      new Driver(
+      new Store(
         { ...driverOptions(this.id, ++this.#runs), software, genesis },
         { disk: this.storage, network, snapshots, clock, turns },
         {
@@ -87,7 +88,7 @@ export class Machine {
           onFatal: (error) => this.fatal.push(error),
         },
       );
-    this.driver = this.#boot(world.software, world.membership);
+    this.store = this.#boot(world.software, world.membership);
     this.driver.start();
   }
 
@@ -95,7 +96,7 @@ export class Machine {
   restart(software: SoftwareVersion): void {
     this.driver.stop();
     this.#turnsDue = [];
-    this.driver = this.#boot(software, this.storage.log.base.membership);
+    this.store = this.#boot(software, this.storage.log.base.membership);
     this.driver.start();
   }
 
@@ -112,12 +113,16 @@ export class Machine {
     const image = emptyImage(genesis);
     image.hardState = { ...hardState, lostLog: { lastIndex: log.lastIndex, term: hardState.currentTerm } };
     this.storage = this.#storageOf(image);
-    this.driver = this.#boot(softwareVersion, genesis);
+    this.store = this.#boot(softwareVersion, genesis);
     this.driver.start();
   }
 
   #storageOf(image: DurableImage): MemoryStorage {
     return new MemoryStorage({ image, schedule: (complete) => this.#writes.push(complete) });
+  }
+
+  get driver() {
+    return this.store.driver;
   }
 
   get hash(): string {
@@ -236,7 +241,7 @@ export class DriverCluster {
   /** Proposes `body` at `machine`; the end comes when it comes. */
   propose(machine: Machine, body: CommandBody): CommandResult[] {
     const ends: CommandResult[] = [];
-    machine.driver.propose({
+    machine.store.propose({
       caller: anyone,
       body,
       request: null,

@@ -107,7 +107,7 @@ describe("while a snapshot is being installed", () => {
     const { cluster, n1, n3 } = installing();
     const seen: unknown[] = [];
     const wanted = revisionOf(n1);
-    n3.driver.whenRevision({ revision: wanted, deadlineMs: 1e9, settle: (reached) => seen.push([reached, revisionOf(n3)]) });
+    n3.store.whenRevision({ revision: wanted, deadlineMs: 1e9, settle: (reached) => seen.push([reached, revisionOf(n3)]) });
     n3.driver.readIndex({ deadlineMs: 1e9, settle: (end) => seen.push([end.kind, revisionOf(n3)]) });
     cluster.tick(3);
     expect(seen).toEqual([]);

@@ -80,11 +80,11 @@ function setUp() {
 
 test("what several turns ordered while a write was under way is one write, with the newest vote and the newest log", () => {
   const { writer, storage, logWrites, persisted, complete } = setUp();
-  writer.order(order(1, { hardState: vote(1, null), entries: [noop(1, 1)] }));
+  writer.enqueue(order(1, { hardState: vote(1, null), entries: [noop(1, 1)] }));
   writer.write();
-  writer.order(order(2, { hardState: vote(2, "b"), entries: [noop(2, 1), noop(3, 1)] }));
-  writer.order(order(3, { entries: [noop(3, 2)] }));
-  writer.order(order(4, { hardState: vote(3, null) }));
+  writer.enqueue(order(2, { hardState: vote(2, "b"), entries: [noop(2, 1), noop(3, 1)] }));
+  writer.enqueue(order(3, { entries: [noop(3, 2)] }));
+  writer.enqueue(order(4, { hardState: vote(3, null) }));
   writer.write();
   expect(logWrites).toHaveLength(1);
   complete("log");
@@ -99,7 +99,7 @@ test("what several turns ordered while a write was under way is one write, with 
 test("orders share a write up to some megabytes, so that the disk answers however much waits", () => {
   const { writer, logWrites, persisted, complete } = setUp();
   for (let index = 1; index <= 7; index++) {
-    writer.order(order(index, { hardState: vote(index, null), entries: [command(index, 1, 850_000)] }));
+    writer.enqueue(order(index, { hardState: vote(index, null), entries: [command(index, 1, 850_000)] }));
   }
   writer.write();
   for (let i = 0; i < 4; i++) complete("log");
@@ -110,11 +110,11 @@ test("orders share a write up to some megabytes, so that the disk answers howeve
 
 test("a snapshot takes the place of everything that was ordered before it, however much that is", () => {
   const { writer, storage, logWrites, persisted, complete } = setUp();
-  writer.order(order(1, { entries: [noop(1, 1)] }));
+  writer.enqueue(order(1, { entries: [noop(1, 1)] }));
   writer.write();
   storage.receiveSnapshot({ meta: baseAt(9, 1), tables: new MemoryTables() });
-  for (const index of [2, 3, 4]) writer.order(order(index, { entries: [command(index, 1, 2_000_000)] }));
-  writer.order(order(5, { snapshot: baseAt(9, 1) }));
+  for (const index of [2, 3, 4]) writer.enqueue(order(index, { entries: [command(index, 1, 2_000_000)] }));
+  writer.enqueue(order(5, { snapshot: baseAt(9, 1) }));
   complete("log");
   expect(logWrites).toHaveLength(1);
   complete("log");
@@ -124,7 +124,7 @@ test("a snapshot takes the place of everything that was ordered before it, howev
 describe("the state", () => {
   /** Entries up to `index` are in the log on disk. */
   const logged = ({ writer, complete }: ReturnType<typeof setUp>, index: number) => {
-    writer.order(order(index, { entries: Array.from({ length: index }, (_, i) => noop(i + 1, 1)) }));
+    writer.enqueue(order(index, { entries: Array.from({ length: index }, (_, i) => noop(i + 1, 1)) }));
     writer.write();
     complete("log");
   };
@@ -163,13 +163,13 @@ describe("the state", () => {
     const { writer, storage, apply, pass, underWay, complete } = world;
     logged(world, 3);
     // A new leader replaced entries 2 and 3, and they were committed by the others before this disk had them.
-    writer.order(order(4, { entries: [noop(2, 2), noop(3, 2)] }));
+    writer.enqueue(order(4, { entries: [noop(2, 2), noop(3, 2)] }));
     writer.write();
     apply(3, 2);
     pass(500);
     expect(underWay.tables).toHaveLength(0);
     apply(4, 2);
-    writer.order(order(5, { entries: [noop(4, 2)] }));
+    writer.enqueue(order(5, { entries: [noop(4, 2)] }));
     complete("log");
     expect(underWay.tables).toHaveLength(1);
     complete("tables");
@@ -200,7 +200,7 @@ describe("the state", () => {
     apply(1, 1);
     pass(250);
     storage.receiveSnapshot({ meta: baseAt(7, 3), tables: new MemoryTables() });
-    writer.order(order(2, { snapshot: baseAt(7, 3) }));
+    writer.enqueue(order(2, { snapshot: baseAt(7, 3) }));
     apply(2, 1);
     pass(500);
     expect([underWay.tables.length, underWay.log.length]).toEqual([1, 0]);
@@ -216,8 +216,8 @@ describe("the state", () => {
 test("entries that were ordered before a snapshot are not written after it, those ordered after it are", () => {
   const { writer, storage, persisted, complete } = setUp();
   storage.receiveSnapshot({ meta: baseAt(7, 3), tables: new MemoryTables() });
-  writer.order(order(1, { hardState: vote(3, null), entries: [noop(1, 1), noop(2, 1)] }));
-  writer.order(order(2, { snapshot: baseAt(7, 3), entries: [noop(8, 3)] }));
+  writer.enqueue(order(1, { hardState: vote(3, null), entries: [noop(1, 1), noop(2, 1)] }));
+  writer.enqueue(order(2, { snapshot: baseAt(7, 3), entries: [noop(8, 3)] }));
   writer.write();
   complete("log");
   expect([persisted, storage.log.base.lastIncludedIndex, storage.log.lastIndex]).toEqual([[2], 7, 8]);

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { type Membership, type MembershipChange, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import type { LeadershipTransferResult } from "../../src/replica/leadership-transfers.ts";
-import { MembershipChanges, type MembershipResult } from "../../src/replica/membership-changes.ts";
+import { type ChangeResult, MembershipChanges } from "../../src/replica/membership-changes.ts";
 import { DriverCluster, type Machine } from "./driver-cluster.ts";
 
 const [n1, n2, n3, n4] = [toNodeId("n1"), toNodeId("n2"), toNodeId("n3"), toNodeId("n4")];
@@ -25,11 +25,11 @@ const holding = (membership: Membership) => ({ kind: "membership", membership })
 
 describe("a membership change", () => {
   /** One change, accepted at index 5 in term 2 unless told otherwise. */
-  function begin({ accepted = true, changed = true } = {}): { changes: MembershipChanges; ends: MembershipResult[]; id: number } {
+  function begin({ accepted = true, changed = true } = {}): { changes: MembershipChanges; ends: ChangeResult[]; id: number } {
     const changes = new MembershipChanges();
-    const ends: MembershipResult[] = [];
+    const ends: ChangeResult[] = [];
     const id = changes.add({ change: remove, deadlineMs: 100, settle: (end) => ends.push(end) });
-    if (accepted) changes.answered({ kind: "membershipAccepted", changeId: id, ...at(5, 2), changed });
+    if (accepted) changes.decided({ kind: "membershipAccepted", changeId: id, ...at(5, 2), changed });
     return { changes, ends, id };
   }
 
@@ -91,7 +91,7 @@ describe("a membership change", () => {
 
   test("is refused with the core's reason", () => {
     const { changes, ends, id } = begin({ accepted: false });
-    changes.answered({ kind: "membershipRefused", changeId: id, refusal: { kind: "notCaughtUp", lagEntries: 9 } });
+    changes.decided({ kind: "membershipRefused", changeId: id, refusal: { kind: "notCaughtUp", lagEntries: 9 } });
     expect(ends).toEqual([{ kind: "refused", refusal: { kind: "notCaughtUp", lagEntries: 9 } }]);
   });
 
@@ -119,8 +119,8 @@ describe("a membership change", () => {
 });
 
 describe("on a cluster of drivers", () => {
-  function change(cluster: DriverCluster, machine: Machine, what: MembershipChange): MembershipResult[] {
-    const ends: MembershipResult[] = [];
+  function change(cluster: DriverCluster, machine: Machine, what: MembershipChange): ChangeResult[] {
+    const ends: ChangeResult[] = [];
     machine.driver.changeMembership({ change: what, deadlineMs: machine.nowMs + 10_000, settle: (end) => ends.push(end) });
     cluster.tick(5);
     return ends;

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { ok } from "../../src/base/result.ts";
 import { toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { type CommandResult, Proposals } from "../../src/replica/proposals.ts";
+import { Proposals } from "../../src/replica/proposals.ts";
 
 const outcome = ok({ revision: 7 as never });
 
@@ -15,7 +15,7 @@ function setUp() {
     proposals.add({
       command: new Uint8Array(options.bytes ?? 10),
       deadlineMs: options.deadlineMs ?? 1000,
-      settle: (end: CommandResult) => ends.push(`${name}: ${end.kind}`),
+      settle: (end) => ends.push(`${name}: ${end.kind}`),
     });
   const take = () =>
     proposals
@@ -255,7 +255,12 @@ describe("a proposal that may be lost on its way to the leader", () => {
 test("an urgent proposal that the leader has no room for is proposed again at the next tick", () => {
   const { proposals, ends, add, take } = setUp();
   add("put");
-  proposals.add({ command: new Uint8Array(1), deadlineMs: 1000, settle: ({ kind }) => ends.push(`renewal: ${kind}`) }, "urgent");
+  proposals.add({
+    command: new Uint8Array(1),
+    deadlineMs: 1000,
+    settle: ({ kind }) => ends.push(`renewal: ${kind}`),
+    isUrgent: true,
+  });
   proposals.refused(take(), { reason: "uncommittedLimit", max: 1 });
   expect(take()).toEqual([]);
   proposals.tick(null, { silenceMax: 10, repeat: 10 });

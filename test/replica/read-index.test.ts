@@ -16,7 +16,7 @@ describe("a linearizable read", () => {
   test("is served at once when its index is applied already", () => {
     const { reads, ends, add } = setUp();
     add("a");
-    expect(reads.ask()).toBe(100);
+    expect(reads.nextRequest()).toBe(100);
     reads.ready(100, toLogIndex(5), toLogIndex(5));
     expect(ends).toEqual(["a: ready"]);
   });
@@ -24,7 +24,7 @@ describe("a linearizable read", () => {
   test("waits until its index is applied", () => {
     const { reads, ends, add } = setUp();
     add("a");
-    reads.ask();
+    reads.nextRequest();
     reads.ready(100, toLogIndex(5), toLogIndex(4));
     reads.applied(toLogIndex(4));
     expect(ends).toEqual([]);
@@ -35,25 +35,25 @@ describe("a linearizable read", () => {
   test("that comes while a request is out shares the next request, not this one", () => {
     const { reads, ends, add } = setUp();
     add("a");
-    expect(reads.ask()).toBe(100);
+    expect(reads.nextRequest()).toBe(100);
     add("b");
-    expect(reads.ask()).toBeUndefined();
+    expect(reads.nextRequest()).toBeUndefined();
     reads.ready(100, toLogIndex(1), toLogIndex(1));
     expect(ends).toEqual(["a: ready"]);
-    expect(reads.ask()).toBe(101);
+    expect(reads.nextRequest()).toBe(101);
   });
 
   test("asks again when its request was dropped or stays without an answer, and a late answer is void", () => {
     const { reads, ends, add } = setUp(2);
     add("a");
-    reads.ask();
+    reads.nextRequest();
     reads.dropped(100);
     reads.roleChanged({ leaderId: toNodeId("n2") });
-    expect(reads.ask()).toBe(101);
+    expect(reads.nextRequest()).toBe(101);
     reads.expire(0);
-    expect(reads.ask()).toBeUndefined();
+    expect(reads.nextRequest()).toBeUndefined();
     reads.expire(0);
-    expect(reads.ask()).toBe(102);
+    expect(reads.nextRequest()).toBe(102);
     reads.ready(101, toLogIndex(1), toLogIndex(9));
     expect(ends).toEqual([]);
     reads.ready(102, toLogIndex(1), toLogIndex(9));
@@ -63,12 +63,12 @@ describe("a linearizable read", () => {
   test("that was refused is asked again at a tick or when a leader is known, not before", () => {
     const { reads, ends, add } = setUp();
     add("a");
-    reads.ask();
+    reads.nextRequest();
     reads.dropped(100);
     reads.roleChanged({ leaderId: null });
-    expect([reads.ask(), reads.count]).toEqual([undefined, 1]);
+    expect([reads.nextRequest(), reads.count]).toEqual([undefined, 1]);
     reads.expire(0);
-    expect(reads.ask()).toBe(101);
+    expect(reads.nextRequest()).toBe(101);
     reads.dropped(101);
     add("b");
     expect(reads.count).toBe(2);
@@ -79,10 +79,10 @@ describe("a linearizable read", () => {
   test("ends at its deadline also while it waits for an answer, or for its index to be applied", () => {
     const { reads, ends, add } = setUp();
     add("indexed", 10);
-    reads.ask();
+    reads.nextRequest();
     reads.ready(100, toLogIndex(9), toLogIndex(1));
     add("asked", 20);
-    reads.ask();
+    reads.nextRequest();
     reads.expire(10);
     expect(ends).toEqual(["indexed: noLeader"]);
     reads.expire(20);

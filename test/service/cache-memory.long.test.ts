@@ -26,7 +26,10 @@ test("an entry that is remembered does not keep the request that its key was cut
   const clock = { monotonicMs: () => 0, wallTimeMs: () => 0 };
   const access = new Authorizer({ tables, readIndex: () => undefined }, clock);
   const scheduler = { charge: () => undefined };
-  const present = new StateReader({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, scheduler, access });
+  const present = new StateReader(
+    { tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 },
+    { clock, scheduler, authorizer: access },
+  );
   const read = (key: string) => present.answer<"config">({ kind: "config", key, revision: null }, { caller: anyone });
   const bytes = heapKeptBy(() => {
     for (const key of keys) read(cutFromHead(key));

@@ -13,7 +13,7 @@ test("history is pinned for a watcher that lags, at once for a slower one, again
   let slowest = published;
   const look = historyPins(toNodeId("n1"), {
     hub: { published, slowest: () => slowest },
-    driver: { propose: ({ body }) => void (body.kind === "historyPin" && pinned.push(body.revision)) },
+    store: { proposeAsNode: (body) => void (body.kind === "historyPin" && pinned.push(body.revision)) },
   });
   const story = [
     [0, published - 10],

@@ -7,7 +7,7 @@ import { encodeCommand } from "../../src/codec/command-codec.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { createRaftNode, type RaftView } from "../../src/raft/node.ts";
 import { type Entry, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { loggedInstances } from "../../src/replica/members/logged-instances.ts";
+import { loggedInstances } from "../../src/service/cluster/instances.ts";
 import { make } from "../machine/machine-fixture.ts";
 import { createMemoryDisk, readerOf } from "../raft/memory-disk.ts";
 import { membershipWith } from "../raft/node-fixture.ts";

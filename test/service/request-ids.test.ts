@@ -37,9 +37,9 @@ for (const by of ["n1", "n2"] as const) {
     cluster.fill(1, 2);
     Object.assign(counts, { written: 0, read: 0 });
     const ends: string[] = [];
-    const { driver, nowMs } = cluster[by];
+    const { store, nowMs } = cluster[by];
     const request = { id: "r-1", since: null };
-    driver.propose({ body, caller: anyone, request, deadlineMs: nowMs + 1000, settle: ({ kind }) => ends.push(kind) });
+    store.propose({ body, caller: anyone, request, deadlineMs: nowMs + 1000, settle: ({ kind }) => ends.push(kind) });
     cluster.tick(3);
     expect(ends).toEqual(["applied"]);
     expect(counts).toEqual({ written: 1, read: 3 });

@@ -24,7 +24,10 @@ test("an entry that is remembered is the same for all who may read it, as long a
   const access = new Authorizer({ tables, readIndex: () => undefined }, clock);
   const looks: unknown[] = [];
   const scheduler = { charge: (cost: unknown) => void looks.push(cost) };
-  const present = new StateReader({ tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 }, { clock, scheduler, access });
+  const present = new StateReader(
+    { tables, appliedIndex: toLogIndex(1), appliedAtMs: 0 },
+    { clock, scheduler, authorizer: access },
+  );
   const read = (caller: Caller) => present.answer<"config">({ kind: "config", key: "a", revision: null }, { caller });
   const [ada, bob, eve] = [callerNamed("ada"), callerNamed("bob"), callerNamed("eve")];
 

@@ -7,9 +7,9 @@ import type { Change } from "../../src/machine/change.ts";
 import type { LeaseId, Ticket } from "../../src/machine/types.ts";
 import { toFence, toRevision, toTicket } from "../../src/machine/types.ts";
 import { type Entry, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { PendingWrite } from "../../src/replica/pending-write.ts";
-import type { CommandResult } from "../../src/replica/proposals.ts";
+import { PendingWrite } from "../../src/replica/log-writer.ts";
 import { type LockWaitResult, LockWaits } from "../../src/service/lock-waits.ts";
+import type { CommandResult } from "../../src/service/types.ts";
 import { Renewals } from "../../src/service/writes/renewals.ts";
 
 const l1 = "l1" as LeaseId;

@@ -28,29 +28,30 @@ export type CompactedCore = {
 
 /**
  * A log this many times its limit is cut whatever is still needed of it: a follower that cannot keep up may cost disk, but
- * not all of it. Without this patience, a follower that has just taken a large snapshot would find the log cut after it, and
+ * not all of it. Without this overgrowthFactor, a follower that has just taken a large snapshot would find the log cut after it, and
  * need another, for ever.
  */
-const patience = 10;
+const overgrowthFactor = 10;
 
 /** Up to where to cut the log now; undefined while it is not worth it. `sending` are the snapshots on their way. */
 export function compactionIndex(
   raft: CompactedCore,
   limits: CompactionLimits,
-  state: { readonly cuttableIndex: LogIndex; readonly weight: LogSize; readonly sending: Iterable<LogIndex> },
+  state: { readonly cuttableIndex: LogIndex; readonly size: LogSize; readonly sending: Iterable<LogIndex> },
 ): LogIndex | undefined {
-  const { cuttableIndex, weight, sending } = state;
+  const { cuttableIndex, size, sending } = state;
   const { logEntriesMax, logEntriesKept, logBytesMax, logBytesCeiling } = limits;
   const { baseIndex: first, appliedIndex } = raft.status;
   const entries = cuttableIndex - first;
-  const bytes = weight.bytesAfter(first);
+  const bytes = size.bytesAfter(first);
   if (entries <= logEntriesMax && bytes <= logBytesMax) return undefined;
   const byEntries = entries > logEntriesMax ? cuttableIndex - logEntriesKept : 0;
-  const byBytes = bytes > logBytesMax ? weight.indexBefore(logBytesMax / 2) : 0;
+  const byBytes = bytes > logBytesMax ? size.indexBefore(logBytesMax / 2) : 0;
   // The core may not know yet what was applied last.
   const wanted = Math.min(Math.max(byEntries, byBytes), cuttableIndex, appliedIndex);
-  const patient = entries <= patience * logEntriesMax && bytes <= Math.min(patience * logBytesMax, logBytesCeiling);
-  const target = patient ? Math.min(wanted, ...sending, ...neededByFollowers(raft)) : wanted;
+  const canWait =
+    entries <= overgrowthFactor * logEntriesMax && bytes <= Math.min(overgrowthFactor * logBytesMax, logBytesCeiling);
+  const target = canWait ? Math.min(wanted, ...sending, ...neededByFollowers(raft)) : wanted;
   // Not in small steps after a follower that catches up.
   return target - first < Math.max(1, (wanted - first) / 4) ? undefined : toLogIndex(target);
 }

@@ -1,40 +1,61 @@
-/**
- * This file reads from the applied state what a node that wants to join needs to know, and which members were removed.
- */
+// An instance ID identifies a data directory. A node ID belongs permanently to the first instance that is published under it.
+
+import { decodeCommand, mayBeOfKind } from "../../codec/command-codec.ts";
 import { genesisKey, membersKey } from "../../machine/state/keys.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
-import { membersOf } from "../../raft/index.ts";
-import type { Membership, NodeId } from "../../raft/types.ts";
+import { membersOf, type RaftView } from "../../raft/index.ts";
+import { type Membership, type NodeId, toLogIndex } from "../../raft/types.ts";
 
-/** What a joining node begins with, and by which it recognizes replaced folders. */
+/** What a joining node needs to build the initial state and to recognize a replaced data directory. */
 export type GenesisView = {
   /** The membership before the first entry. */
   readonly membership: Membership;
-  /** By node id: the data folders (instances) of its members. */
+  /** The instance ID of each initial member, by node ID. */
   readonly first: Readonly<Record<string, string>>;
-  /** By node id: its data folder (instance), also of members that were removed. */
+  /** The instance ID of every current or former member, by node ID. */
   readonly instances: Readonly<Record<string, string>>;
   readonly removed: readonly NodeId[];
 };
 
-/** The view of the applied state; undefined in a state that was never written to. */
+/** Returns undefined if the state is empty. */
 export function genesisOf(tables: TableReader): GenesisView | undefined {
   const membership = tables.get("members", genesisKey);
   if (membership === undefined) return undefined;
   const instances: Record<string, string> = {};
   for (const [id, { instanceId }] of tables.range("nodes", {})) instances[id] = instanceId;
-  // An id belongs for ever to its first data folder, so a first member's present folder is the one it began with.
   const first = Object.fromEntries(Object.entries(instances).filter(([id]) => membership.voters.some((voter) => voter === id)));
   return { membership, first, instances, removed: tables.get("members", membersKey)?.removed ?? [] };
 }
 
-/** The data folder (instance) of `id` in the applied state; undefined when it has none. */
-export function instanceOf(tables: TableReader, id: NodeId): string | undefined {
-  return tables.get("nodes", id)?.instanceId;
-}
-
-/** Whether `id` was a member once, and its removal is applied here, so committed. */
+/** Whether the removal of `id` has been applied on this node, and is therefore committed. */
 export function isRemoved(tables: TableReader, id: NodeId): boolean {
   const membership = tables.get("members", membersKey);
   return membership?.removed.includes(id) === true && !membersOf(membership).includes(id);
+}
+
+const readBytesMax = 1024 * 1024;
+
+/**
+ * Finds the first instance ID that the unapplied entries publish for each node.
+ *
+ * A membership takes effect when it is appended, before it is applied. A learner is promoted only after it has published its
+ * instance. So the instance of every voter is either in the applied state or in these entries.
+ */
+export function loggedInstances(node: { readonly raft: RaftView; readonly appliedIndex: number }): ReadonlyMap<NodeId, string> {
+  const instances = new Map<NodeId, string>();
+  const { baseIndex, lastIndex } = node.raft.status;
+  for (let from = Math.max(node.appliedIndex, baseIndex) + 1; from <= lastIndex; ) {
+    const entries = node.raft.entries({ from: toLogIndex(from), to: lastIndex, bytesMax: readBytesMax });
+    from += entries.length;
+    for (const { payload } of entries) {
+      if (payload.kind !== "command" || !mayBeOfKind(payload.command, "memberHello")) continue;
+      try {
+        const { body } = decodeCommand(payload.command);
+        if (body.kind === "memberHello" && !instances.has(body.id)) instances.set(body.id, body.instanceId);
+      } catch {
+        // Apply will skip this malformed command too.
+      }
+    }
+  }
+  return instances;
 }

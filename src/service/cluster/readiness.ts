@@ -1,8 +1,7 @@
 /**
  * This file decides whether a node should get traffic: what is checked, and what a failed check means for the operator.
  */
-import { unrecoverableLogAdvice } from "../../replica/members/lost-for-good.ts";
-import type { NodeStatus } from "../service.ts";
+import type { NodeStatus } from "../types.ts";
 
 /** Entries by which apply may lag behind commit on a node that is ready: less than it applies in a second. */
 export const readyLagMax = 1_000;
@@ -53,4 +52,25 @@ export function readinessOf(
 
 function withAdvice(detail: string, advice: string | undefined): string {
   return advice === undefined ? detail : `${detail}: ${advice}`;
+}
+
+/**
+ * Advice for the operator: what it means, and the way out. Undefined as long as another member may bring back what was lost. A node that
+ * lost its log knows the members that its cluster began with; of later ones it learns when it hears one as leader.
+ */
+export function unrecoverableLogAdvice({
+  nodeId,
+  quarantined,
+  leaderId,
+  members,
+}: Pick<NodeStatus, "nodeId" | "quarantined" | "leaderId" | "members">): string | undefined {
+  const voters = members.filter(({ kind }) => kind !== "learner");
+  // A node that joined begins without any member: the cluster that added it calls it again.
+  const isOnlyVoter = voters.length > 0 && voters.every(({ id }) => id === nodeId);
+  if (!quarantined || leaderId !== null || !isOnlyVoter) return undefined;
+  return (
+    "part of the log was lost, and no other node can restore it, because this node knows no other voter. It will never be ready unless a " +
+    "member that was added later connects. Restore its data directory from a backup taken while it was stopped (later writes are lost, and " +
+    "their fencing tokens will be issued again), or start a new cluster with an empty data directory"
+  );
 }

@@ -1,62 +1,55 @@
-/**
- * This file publishes a node in its cluster's log: under its id, which data folder it runs on (the instance), which version it supports and
- * how much state it can hold. A node that finds its id published with another instance has replaced a folder that was lost.
- */
 import { membersKey } from "../../machine/state/keys.ts";
-import type { TableReader } from "../../machine/state/tables.ts";
 import { membersOf } from "../../raft/index.ts";
 import type { NodeId } from "../../raft/types.ts";
+import type { Store } from "../store.ts";
 
-/** What a node publishes of itself. */
-export type SelfPublicationOptions = {
+type Self = {
   readonly id: NodeId;
-  /** Chosen at random when the data folder was made. */
+  /** Identifies the data directory. Chosen at random when the directory is created. */
   readonly instanceId: string;
-  /** The newest cluster version that it supports. */
+  /** The newest cluster version that this node supports. */
   readonly version: number;
-  /** Bytes of state that its map can hold. */
+  /** How much state this node's LMDB map can hold. */
   readonly stateBytesMax: number;
 };
 
-/** What the publication reads and calls. */
-export type SelfPublicationPorts = {
-  readonly tables: TableReader;
-  /** Settles when the command has an end, whatever that is. Does not reject. */
-  readonly publish: (self: SelfPublicationOptions) => Promise<void>;
-  /** The id belongs to another instance. Called once; nothing is published afterwards. */
-  readonly onForeignInstance: (published: string) => void;
-};
+/** A publication that has not been applied after this long is retried. */
+const timeoutMs = 5000;
 
-/** Publishes when the applied state differs from what this node is; one command at a time. */
+/** Keeps this node's record in the replicated state up to date, with one `memberHello` command at a time. */
 export class SelfPublication {
-  readonly #self: SelfPublicationOptions;
-  readonly #ports: SelfPublicationPorts;
-  #underWay = false;
-  #ended = false;
+  readonly #self: Self;
+  readonly #store: Store;
+  readonly #onForeignInstance: () => void;
+  #state: "idle" | "publishing" | "stopped" = "idle";
 
-  constructor(self: SelfPublicationOptions, ports: SelfPublicationPorts) {
+  /**
+   * `onForeignInstance` is called once if the node ID is registered with another instance ID. This data directory has then replaced
+   * a lost one, and nothing more is published.
+   */
+  constructor(self: Self, store: Store, onForeignInstance: () => void) {
     this.#self = self;
-    this.#ports = ports;
+    this.#store = store;
+    this.#onForeignInstance = onForeignInstance;
   }
 
-  /** Compares what is published with what this node is, and publishes if they differ. To be called every few ticks. */
-  check(): void {
-    if (this.#ended || this.#underWay) return;
+  /** Publishes if the record is missing or outdated. Call it every few ticks. */
+  check(nowMs: number): void {
+    if (this.#state !== "idle") return;
     const { id, instanceId, version, stateBytesMax } = this.#self;
-    const { tables } = this.#ports;
+    const { tables } = this.#store.driver;
     const published = tables.get("nodes", id);
     if (published !== undefined && published.instanceId !== instanceId) {
-      this.#ended = true;
-      this.#ports.onForeignInstance(published.instanceId);
+      this.#state = "stopped";
+      this.#onForeignInstance();
       return;
     }
     if (published?.version === version && published.stateBytesMax === stateBytesMax) return;
     const membership = tables.get("members", membersKey);
-    // Only members publish.
     if (membership === undefined || !membersOf(membership).includes(id)) return;
-    this.#underWay = true;
-    void this.#ports.publish(this.#self).finally(() => {
-      this.#underWay = false;
+    this.#state = "publishing";
+    this.#store.proposeAsNode({ kind: "memberHello", ...this.#self }, nowMs + timeoutMs, () => {
+      this.#state = "idle";
     });
   }
 }

@@ -5,16 +5,23 @@ import { own } from "../../base/own.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
 import { membersOf, type RaftStatus } from "../../raft/index.ts";
-import { type LogIndex, type Membership, type NodeId, toLogIndex } from "../../raft/types.ts";
+import { type LogIndex, type Membership, type NodeId, toLogIndex, type VoteWithheld } from "../../raft/types.ts";
 import type { Driver } from "../../replica/driver.ts";
-import { withheldVoteText } from "../../replica/members/withheld-vote.ts";
-import type { MemberStatus, NodeStatus } from "../service.ts";
+import type { MemberStatus, NodeStatus } from "../types.ts";
+
+/** Why a running node does not vote, and what ends that, as the log, `/readyz` and `keyhold doctor` show it. */
+const withheldVoteText: Readonly<Record<VoteWithheld, string>> = {
+  quarantined:
+    "it is quarantined after losing part of its log, until a leader elected by a quorum of the other voters has restored it",
+  diskStalled: "a write to its disk has not completed within an election timeout",
+  leasePromise: "it is waiting for a read lease that it granted before its restart to expire",
+};
 
 type Waiting = "pendingProposals" | "pendingReads" | "watches";
 type Rest = Pick<NodeStatus, "clusterId" | Waiting | "snapshotsSending" | "snapshotReceiving">;
 
 /** The status, from the driver and from `rest`, which the node's other parts know. */
-export function statusOf(driver: Driver, rest: Rest): NodeStatus {
+export function statusOf(driver: Pick<Driver, "raft" | "tables" | "appliedIndex">, rest: Rest): NodeStatus {
   const { raft, tables } = driver;
   const { status } = raft;
   const { membership } = status;

@@ -1,7 +1,7 @@
 import type { Scheduler, Task } from "../../flow/scheduler.ts";
 import type { Query } from "../../machine/query.ts";
 import type { Clock } from "../../replica/ports.ts";
-import type { Unavailable } from "../service.ts";
+import type { Unavailable } from "../types.ts";
 
 /** A read whose consistency requirement is met. The queue calls either `run` or `reject`, once. Neither may throw. */
 export type ReadyRead = {

@@ -18,7 +18,7 @@ import type { LeaseId } from "../../machine/types.ts";
 import type { LogIndex } from "../../raft/types.ts";
 import type { Clock } from "../../replica/ports.ts";
 import type { Authorizer } from "../authorization.ts";
-import type { ReadOptions } from "../service.ts";
+import type { ReadOptions } from "../types.ts";
 import { EntryCache } from "./entry-cache.ts";
 
 /** A high estimate of the time to serialize and send a row, and a byte in it. */
@@ -31,7 +31,7 @@ type Newest = { readonly tables: TableReader; readonly appliedIndex: LogIndex; r
 type PresentPorts = {
   readonly clock: Clock;
   readonly scheduler: Pick<Scheduler, "charge">;
-  readonly access: Pick<Authorizer, "rights">;
+  readonly authorizer: Pick<Authorizer, "rights">;
 };
 
 /** What is asked of the present of one node. It must be told of every change. */
@@ -63,9 +63,9 @@ export class StateReader {
     const asked: Query = query;
     const key = asked.kind === "config" && asked.revision === null ? asked.key : null;
     const hot = key === null ? undefined : this.#hot.get(key);
-    const { clock, scheduler, access } = this.#ports;
+    const { clock, scheduler, authorizer } = this.#ports;
     // What is remembered may have been read for others. A query with a key asks for an entry; tsc cannot carry that through.
-    if (hot !== undefined && (isTrusted(caller) || access.rights(caller, queryPermissions(asked)).ok))
+    if (hot !== undefined && (isTrusted(caller) || authorizer.rights(caller, queryPermissions(asked)).ok))
       return ok(hot as QueryAnswers[Kind]);
     const elapsedMs = Math.max(0, clock.monotonicMs() - this.#newest.appliedAtMs);
     const { result, cost } = measuredAnswer<Kind>(this.#newest.tables, query, {

@@ -8,7 +8,7 @@ import type { WatchTarget } from "../../machine/change.ts";
 import { visibleTargets } from "../../machine/identity/authorize.ts";
 import { watchPermissions } from "../../machine/identity/permissions.ts";
 import type { Authorizer, Checked } from "../authorization.ts";
-import type { NarrowingOptions, Watch, WatchSnapshot } from "../service.ts";
+import type { NarrowingOptions, Watch, WatchSnapshot } from "../types.ts";
 
 /** What a caller reads for as long as it may. */
 type Guarded = { readonly caller: Caller; readonly targets: readonly WatchTarget[]; readonly onReady: () => void };

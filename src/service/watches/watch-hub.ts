@@ -9,7 +9,7 @@ import type { Change, ChangeBatch, WatchTarget } from "../../machine/change.ts";
 import type { QueryRefusal } from "../../machine/query.ts";
 import type { StoredChange } from "../../machine/state/records.ts";
 import { type Revision, toRevision } from "../../machine/types.ts";
-import type { Watch, WatchSelection } from "../service.ts";
+import type { Watch, WatchSelection } from "../types.ts";
 import { batchBytes } from "./batch-bytes.ts";
 import { RecentBatches } from "./recent-batches.ts";
 import { type Selection, Selections } from "./selections.ts";

@@ -18,7 +18,7 @@ import type { PastView } from "../../machine/state/past-rows.ts";
 import { scanSelected } from "../../machine/state/scan.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
 import { parseLeaseId, type Revision, valueBytesOf } from "../../machine/types.ts";
-import type { SnapshotPage, WatchSnapshot } from "../service.ts";
+import type { SnapshotPage, WatchSnapshot } from "../types.ts";
 import { type SnapshotSection, sectionsOf } from "./snapshot-sections.ts";
 
 /** Rows that one page looks at, whether or not they are part of it: one or two milliseconds. */

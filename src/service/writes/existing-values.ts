@@ -11,8 +11,7 @@ import { scanSelected } from "../../machine/state/scan.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
 import type { Revision } from "../../machine/types.ts";
 import { type ConfigRecord, valueBytesOf } from "../../machine/types.ts";
-import type { SchemaChecks } from "../../replica/ports.ts";
-import { type Schema, type Value, violationsOf } from "./schema-checks.ts";
+import { type Schema, type SchemaChecks, type Value, violationsOf } from "./schema-checks.ts";
 
 /** Values that are checked at a time. */
 const pageLengthMax = 64;

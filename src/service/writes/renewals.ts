@@ -8,7 +8,7 @@ import { err, ok } from "../../base/result.ts";
 import type { PrincipalCaller } from "../../machine/caller.ts";
 import type { Answers, LeaseRenewal, OutcomeOf } from "../../machine/command.ts";
 import type { LeaseId } from "../../machine/types.ts";
-import type { CommandResult } from "../../replica/proposals.ts";
+import type { CommandResult } from "../types.ts";
 
 type Renewal = {
   /** Whose rights it takes; null: everybody's. */

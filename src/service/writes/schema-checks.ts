@@ -1,8 +1,31 @@
 /**
  * This file checks values against one schema.
  */
+import type { Result } from "../../base/result.ts";
 import type { SchemaViolation } from "../../machine/command.ts";
-import type { SchemaChecks, Unchecked } from "../../replica/ports.ts";
+
+/** What is wrong with a value; `path` leads to the place in it, as a JSON pointer. */
+type SchemaFault = { readonly path: string; readonly message: string };
+
+/** Why values were not checked against a schema. */
+export type Unchecked =
+  /** The schema cannot be used, or not for these values. */
+  | { readonly kind: "unusable"; readonly why: string }
+  /** Nothing was tried, so nothing is known of the values; it can be tried again after so many milliseconds. */
+  | { readonly kind: "putOff"; readonly retryMs: number };
+
+/** Holds values against JSON Schemas. */
+export interface SchemaChecks {
+  /**
+   * For each value what is wrong with it, null when nothing is; or why they were not checked. A check that is not wanted any more when its turn
+   * comes is put off. Never rejects.
+   */
+  check(
+    schema: string,
+    values: readonly Uint8Array[],
+    isWanted?: () => boolean,
+  ): Promise<Result<readonly (SchemaFault | null)[], Unchecked>>;
+}
 
 /** The text of a schema, and what the keys begin with that it is for. */
 export type Schema = { readonly prefix: string; readonly text: string };

@@ -13,10 +13,9 @@ import { readMeta } from "../../machine/state/meta.ts";
 import { scanSelected } from "../../machine/state/scan.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
 import type { Revision } from "../../machine/types.ts";
-import type { SchemaChecks } from "../../replica/ports.ts";
-import type { Unavailable } from "../service.ts";
+import type { Unavailable } from "../types.ts";
 import { ExistingValues, type Found } from "./existing-values.ts";
-import { type Schema, type Value, violationsOf, whyUnchecked } from "./schema-checks.ts";
+import { type Schema, type SchemaChecks, type Value, violationsOf, whyUnchecked } from "./schema-checks.ts";
 
 /** Violations that are told. */
 const violationsMax = 16;

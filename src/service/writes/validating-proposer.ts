@@ -9,12 +9,12 @@ import { Semaphore } from "../../flow/semaphore.ts";
 import type { CommandBody } from "../../machine/command.ts";
 import { commandSize, keysPut, writesOf } from "../../machine/commands/table.ts";
 import { policyRoot, policyScope, schemaRoot, schemaScope } from "../../machine/rule-keys.ts";
-import type { Driver } from "../../replica/driver.ts";
-import type { Clock, SchemaChecks, Timers } from "../../replica/ports.ts";
-import type { CommandResult, ProposalRequest } from "../../replica/proposals.ts";
+import type { Clock, Timers } from "../../replica/ports.ts";
 import type { ReadIndexResult } from "../../replica/read-index.ts";
 import type { Overloaded } from "../pending-limits.ts";
-import type { CallOptions, ServiceError, WriteOptions } from "../service.ts";
+import type { CommandRequest, Store } from "../store.ts";
+import type { CallOptions, CommandResult, ServiceError, WriteOptions } from "../types.ts";
+import type { SchemaChecks } from "./schema-checks.ts";
 import { type Examined, type Late, SchemaValidator } from "./schema-validator.ts";
 
 /** How often a command is examined and proposed. */
@@ -28,19 +28,19 @@ type Ports = {
   readonly schemas: SchemaChecks;
   readonly pendingWrites: Semaphore<Overloaded>;
 };
-type Asked = Omit<ProposalRequest, "checked" | "settle">;
+type Asked = Omit<CommandRequest, "checked" | "settle">;
 
 /** The commands that this node proposes for clients. */
 export class ValidatingProposer {
-  readonly #driver: Pick<Driver, "propose" | "readIndex">;
+  readonly #store: Store;
   readonly #ports: Ports;
   readonly #examination: SchemaValidator;
   readonly #mutexes = new Semaphore({ countPerKey: { max: 1 } });
 
-  constructor(driver: Pick<Driver, "propose" | "readIndex" | "tables">, ports: Ports) {
-    this.#driver = driver;
+  constructor(store: Store, ports: Ports) {
+    this.#store = store;
     this.#ports = ports;
-    this.#examination = new SchemaValidator(driver.tables, ports.schemas);
+    this.#examination = new SchemaValidator(store.driver.tables, ports.schemas);
   }
 
   /** Calls `settle` once with the end of the command, or `failed` with an error of ours. Throws MalformedCommand, as `Driver.propose` does. */
@@ -58,7 +58,7 @@ export class ValidatingProposer {
     // The first schema may have come meanwhile, or not have reached this node yet.
     const ended = (end: CommandResult) => (refusalOf(end) === "checkOutdated" ? examine() : settle(end));
     if (this.#examination.concerns(body)) examine();
-    else this.#driver.propose(extended(asked, { settle: ended }));
+    else this.#store.propose(extended(asked, { settle: ended }));
   }
 
   /** Only examines, by a state that holds all that was answered before. */
@@ -69,7 +69,7 @@ export class ValidatingProposer {
 
   async #check(body: CommandBody, { timeoutMs }: CallOptions): Promise<Result<null, ServiceError>> {
     const deadlineMs = this.#ports.clock.monotonicMs() + timeoutMs;
-    const end = await new Promise<ReadIndexResult>((settle) => this.#driver.readIndex({ deadlineMs, settle }));
+    const end = await new Promise<ReadIndexResult>((settle) => this.#store.driver.readIndex({ deadlineMs, settle }));
     if (end.kind !== "ready") return err(end);
     const examined = await this.#examined({ body, deadlineMs }, false);
     if ("kind" in examined) return err(examined);
@@ -98,7 +98,7 @@ export class ValidatingProposer {
       const examined = await this.#examined(asked, force);
       if ("kind" in examined) return examined;
       const { checked, violations } = examined;
-      const end = await new Promise<CommandResult>((settle) => this.#driver.propose({ ...asked, checked, settle }));
+      const end = await new Promise<CommandResult>((settle) => this.#store.propose({ ...asked, checked, settle }));
       const refusal = refusalOf(end);
       // Apply knows that there are violations, and not which.
       if (refusal === "schemaViolation") return { kind: "applied", outcome: err({ kind: "schemaViolation", violations }) };

@@ -6,7 +6,7 @@ export const storageMutants: readonly Mutant[] = [
     why: "A group commit stores the older of two hard states.",
     edits: [
       {
-        file: "src/replica/pending-write.ts",
+        file: "src/replica/log-writer.ts",
         find: "persist.hardState ?? this.#hardState;",
         replace: "this.#hardState ?? persist.hardState;",
       },

@@ -6,7 +6,7 @@ import type { CallNode, NodeCall } from "../../../api/ports.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
 import type { Membership, NodeId, Role, Term } from "../../../src/raft/types.ts";
 import { type StateWriteLimits, stateWriteLimits } from "../../../src/replica/checkpointer.ts";
-import type { ProtocolError } from "../../../src/replica/driver-options.ts";
+import type { ProtocolError } from "../../../src/replica/driver.ts";
 import type { KeyholdNode, NodeOptions } from "../../../src/service/node.ts";
 import type { FirstMember, GenesisResponse } from "../../../src/transport/genesis.ts";
 import type { Report } from "../checks/finding.ts";

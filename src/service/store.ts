@@ -1,0 +1,155 @@
+import { assert } from "../base/assert.ts";
+import { encodeCommand } from "../codec/command-codec.ts";
+import { type Applied, applyEntries } from "../machine/apply.ts";
+import type { Origin } from "../machine/audit.ts";
+import { type Caller, loggedCaller, thisNode } from "../machine/caller.ts";
+import type { ChangeBatch } from "../machine/change.ts";
+import type { Checked, CommandBody, CommandName } from "../machine/command.ts";
+import { readMeta, writeInitialState } from "../machine/state/meta.ts";
+import { pastRowsMaxDefault, StagedTables } from "../machine/state/staged-tables.ts";
+import type { Entry, Membership } from "../raft/types.ts";
+import { Driver, type DriverEvents, type DriverOptions, type DriverPorts } from "../replica/driver.ts";
+import type { StateMachine } from "../replica/state-machine.ts";
+import { urgencyOf } from "./pending-limits.ts";
+import { type RevisionWait, RevisionWaits } from "./reads/revision-waits.ts";
+import type { CommandResult } from "./types.ts";
+import { type SoftwareVersion, softwareVersion, VersionGate } from "./version-check.ts";
+import { Commands } from "./writes/commands.ts";
+import { leavesBacklog, wantsClockEntry } from "./writes/lease-clock.ts";
+import { Renewals } from "./writes/renewals.ts";
+
+export type StoreOptions = DriverOptions & {
+  /** Part of the initial state, so it must be the same on every node. */
+  readonly storeId: string;
+  /** The membership before the first entry. Default: the log's base membership, which is correct unless the log was lost. */
+  readonly genesis?: Membership;
+  /** The instance ID of each initial member, by node ID. It must be the same on every node. Default: none. */
+  readonly firstInstances?: Readonly<Record<string, string>>;
+  /** Default: the version of this release. */
+  readonly software?: SoftwareVersion;
+  readonly renewalsPerCommandMax: number;
+  /** Limits the old lock and lease rows that are kept for open watch snapshots. Default: `pastRowsMaxDefault`. */
+  readonly pastRowsMax?: number;
+};
+
+export type StoreEvents = DriverEvents & {
+  /** The changes of one applied entry, in revision order. */
+  readonly onBatches: (batches: readonly ChangeBatch[]) => void;
+  /** A snapshot replaced the state, so some changes were never reported to `onBatches`. */
+  readonly onStateReplaced: () => void;
+};
+
+export type CommandRequest = {
+  readonly body: CommandBody;
+  readonly caller: Caller;
+  readonly origin?: Origin;
+  /** The client's request ID, if it sent one. */
+  readonly request: CommandName | null;
+  /** The result of schema validation, if the command needed it. */
+  readonly checked?: Checked | undefined;
+  readonly deadlineMs: number;
+  readonly settle: (result: CommandResult) => void;
+};
+
+/** Apply yields after writing about this many rows, which takes about 5 ms. The last entry can add up to 1,000 more. */
+const rowsPerStep = 1_500;
+
+/** The replicated store: Keyhold's state machine on a Raft driver. Commands are encoded and decoded here. */
+export class Store {
+  readonly driver: Driver<Applied>;
+  readonly #versions: VersionGate;
+  readonly #commands: Commands;
+  readonly #renewals: Renewals;
+  readonly #revisionWaits = new RevisionWaits();
+
+  constructor(options: StoreOptions, ports: DriverPorts, events: StoreEvents) {
+    const { disk } = ports;
+    const tables = new StagedTables(disk.tables, { pastRowsMax: options.pastRowsMax ?? pastRowsMaxDefault });
+    if (readMeta(tables).storeId === "") {
+      assert(disk.log.base.lastIncludedIndex === 0, "the log is compacted, but there is no state");
+      const membership = options.genesis ?? disk.log.base.membership;
+      writeInitialState(tables, { storeId: options.storeId, membership, instances: options.firstInstances ?? {} });
+    }
+    this.#versions = new VersionGate(options.raft.id, options.software ?? softwareVersion);
+    this.#versions.checkState(tables);
+    this.#commands = new Commands(this.#versions);
+    this.#renewals = new Renewals({ leaseIdsMax: options.renewalsPerCommandMax });
+    this.driver = new Driver(options, ports, this.#stateMachine(tables, events), events);
+  }
+
+  /** Committed entries that were skipped because they held no readable command. Should always be 0. */
+  get skippedEntries(): number {
+    return this.#commands.skipped;
+  }
+
+  /** Proposes a command. Throws `MalformedCommand` for one that could not be decoded, because every node would skip it. */
+  propose(request: CommandRequest): void {
+    const { driver } = this;
+    const { request: name, checked, body, deadlineMs, settle } = request;
+    const caller = loggedCaller(request.caller);
+    const origin = this.#versions.originOf(request, driver.tables);
+    const command = encodeCommand({ caller, request: name, ...(checked === undefined ? {} : { checked }), ...origin, body });
+    const error = driver.isStopped ? { kind: "shuttingDown" as const } : this.#versions.refusal({ caller, body }, driver);
+    if (error !== undefined) settle(error);
+    else if (body.kind === "leaseRenew") {
+      // A duplicate renewal is harmless, so its request ID is dropped and it can share an entry with others.
+      this.#renewals.add({ caller, leaseIds: body.leaseIds, deadlineMs, settle });
+      driver.scheduleStep();
+    } else driver.propose({ command, isUrgent: urgencyOf(body) === "urgent", deadlineMs, settle });
+  }
+
+  /** Proposes a command on this node's own behalf. It bypasses the limits on client requests. */
+  proposeAsNode(body: CommandBody, deadlineMs: number, settle: () => void = () => undefined): void {
+    this.propose({ body, caller: thisNode, request: null, deadlineMs, settle });
+  }
+
+  /** Settles with true once this node has reached the revision, or with false at the deadline or at shutdown. */
+  whenRevision(wait: RevisionWait): void {
+    if (readMeta(this.driver.tables).revision >= wait.revision) wait.settle(true);
+    else if (this.driver.isStopped) wait.settle(false);
+    else this.#revisionWaits.add(wait);
+  }
+
+  #stateMachine(tables: StagedTables, events: StoreEvents): StateMachine<Applied> {
+    const renewals = this.#renewals;
+    return {
+      tables,
+      validate: (message) => this.#commands.faultIn(message),
+      apply: (entries) => applyEntries(tables, this.#decode(entries), rowsPerStep),
+      publish: ({ batches }) => {
+        if (batches.length > 0) events.onBatches(batches);
+      },
+      restored: () => {
+        this.#versions.checkState(tables);
+        events.onStateReplaced();
+      },
+      caughtUp: () => this.#revisionWaits.reached(readMeta(tables).revision),
+      buffer: {
+        get ready() {
+          return renewals.ready;
+        },
+        take: (nowMs) =>
+          renewals.take(nowMs).map(({ caller, leaseIds, deadlineMs, settle }) => {
+            const command = encodeCommand({ caller, request: null, body: { kind: "leaseRenew", leaseIds } });
+            return { command, isUrgent: true, deadlineMs, settle };
+          }),
+      },
+      wantsClockEntry: (nowMs) => wantsClockEntry(this.driver.raft, tables, nowMs),
+      hasBacklog: () => leavesBacklog(this.driver.raft, tables),
+      versionToPropose: () => this.#versions.wanted(this.driver),
+      expire: (nowMs) => {
+        renewals.expire(nowMs);
+        this.#revisionWaits.expire(nowMs);
+      },
+      close: () => {
+        renewals.close();
+        this.#revisionWaits.close();
+      },
+    };
+  }
+
+  /** Decodes lazily, because apply may stop before the last entry. */
+  *#decode(entries: readonly Entry[]) {
+    for (const entry of entries) yield this.#commands.open(entry);
+  }
+}
