@@ -1,42 +1,37 @@
-/**
- * This file transfers leadership (§3.10): it picks the successor, and reports when it leads.
- */
 import type { RaftView } from "../raft/index.ts";
 import type { NodeId, Term } from "../raft/types.ts";
 
-/** How a requested transfer of leadership ended. */
 export type LeadershipTransferResult =
-  /** This one leads now. A transfer to the node that leads already changes nothing. */
+  /** Also the result of a transfer to the current leader. */
   | { readonly kind: "transferred"; readonly leaderId: NodeId; readonly term: Term }
   | { readonly kind: "notLeader"; readonly leaderId: NodeId | null }
-  /** There is no successor, or the one asked for is no voter or has not answered within an election timeout. */
+  /** No voter, or not the requested one, has responded within an election timeout. */
   | { readonly kind: "noTarget" }
   | { readonly kind: "inProgress" }
-  /** Given up after an election timeout; this node still leads. */
+  /** Aborted after an election timeout. This node is still the leader. */
   | { readonly kind: "timedOut" }
-  /** The deadline passed before the successor took over or was given up: it may still take over. */
+  /** The deadline passed first. The target may still take over. */
   | { readonly kind: "outcomeUnknown" }
   | { readonly kind: "shuttingDown" };
 
-/** A requested transfer. `deadlineMs` is monotonic. `settle` is called once. */
 export type LeadershipTransferRequest = {
-  /** Null picks the voter with the longest log. */
+  /** Null selects the voter with the longest log. */
   readonly to: NodeId | null;
   readonly deadlineMs: number;
   readonly settle: (result: LeadershipTransferResult) => void;
 };
 
-/** The transfer that is under way, one at most. */
+/** Tracks the leadership transfer (§3.10) in progress, of which there is at most one. */
 export class LeadershipTransfers {
   readonly #raft: RaftView;
-  /** `begun` once the core was seen to have taken it up. */
+  /** `begun` is set once the core has been seen to work on it. */
   #pending: (LeadershipTransferRequest & { readonly term: Term; begun: boolean }) | undefined;
 
   constructor(raft: RaftView) {
     this.#raft = raft;
   }
 
-  /** Returns the successor to hand to the core; undefined when the request has already ended. */
+  /** Returns the target to pass to the core, or undefined if the request has been settled already. */
   add(request: LeadershipTransferRequest): NodeId | undefined {
     const raft = this.#raft;
     const { role, leaderId, currentTerm } = raft.status;
@@ -88,8 +83,8 @@ export class LeadershipTransfers {
 }
 
 /**
- * The voter asked for, or the one with the longest log, which takes over fastest. Only voters that answered within an election
- * timeout count: while the leader waits for a dead successor, nothing is written.
+ * Selects the requested voter, or else the one with the longest log, which takes over fastest. The target must have responded
+ * within an election timeout, because the leader accepts no writes while it waits for a dead one.
  */
 function successor(raft: RaftView, wanted: NodeId | null): NodeId | undefined {
   const { electionTicks, id: self } = raft.options;

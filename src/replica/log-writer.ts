@@ -1,24 +1,20 @@
-/**
- * This file writes to disk: one write of the log at a time, and what was ordered while it was under way goes into the next one, up to
- * some megabytes. The state follows on its own (`state-writer.ts`); a snapshot replaces both, and nothing else is written meanwhile.
- */
 import { assert } from "../base/assert.ts";
 import type { StagedTables } from "../machine/state/staged-tables.ts";
 import { type Effect, type Entry, entryBytes, type HardState, type LogIndex, type SnapshotMeta } from "../raft/types.ts";
 import { type StateEntriesMax, type StateWriteLimits, StateWriter } from "./checkpointer.ts";
 import type { Disk, LogWrite } from "./ports.ts";
 
-/** What the writer reports, each within the completion of a write. */
+/** Listeners run inside the completion callback of a write. */
 export type LogWriterEvents = {
-  /** A write ended: what waited for the disk may go on. */
+  /** A log write or a checkpoint has completed. */
   readonly onWritten: () => void;
-  /** All orders up to `sequence` are on disk. */
+  /** All persist effects up to `sequence` are durable. */
   readonly onPersisted: (sequence: number) => void;
-  /** A snapshot is the whole state now. Called before its `onPersisted`. */
+  /** A snapshot has replaced the state. Called before the corresponding `onPersisted`. */
   readonly onInstalled: (snapshot: SnapshotMeta) => void;
 };
 
-/** What was written since the start: how much shares a write shows how well a node gathers. */
+/** Counters since startup. Entries per log write show how well group commit works. */
 export type WriteStats = {
   readonly logWrites: number;
   readonly logEntries: number;
@@ -29,17 +25,19 @@ export type WriteStats = {
 type Persist = Extract<Effect, { readonly kind: "persist" }>;
 
 /**
- * Bytes of the entries that orders may have to share a write. A disk from which nothing comes back for an election timeout costs a leader its place,
- * so however much is ordered, something must come back sooner.
+ * Limits the size of one log write. A leader steps down if its disk completes nothing for an election timeout, so a backlog must
+ * not become one long write.
  */
 const groupCommitBytesMax = 2 * 1024 * 1024;
 
-/** Writes log and state to the disk. */
+/**
+ * Executes the core's persist effects with group commit: one log write is in flight at a time, and the effects that arrive
+ * meanwhile share the next. Checkpoints run concurrently with log writes. Installing a snapshot excludes both.
+ */
 export class LogWriter {
   readonly #disk: Disk;
   readonly #events: LogWriterEvents;
   readonly #state: StateWriter;
-  /** In order. */
   #queued: Persist[] = [];
   #compactTo: SnapshotMeta | undefined;
   #writing = false;
@@ -58,12 +56,12 @@ export class LogWriter {
     this.#events = events;
   }
 
-  /** The applied index of the state on disk. */
+  /** The applied index of the newest checkpoint. */
   get durableAppliedIndex(): LogIndex {
     return this.#state.durableAppliedIndex;
   }
 
-  /** The log may be cut up to here. */
+  /** The highest index up to which the log can be compacted safely. */
   get cuttableIndex(): LogIndex {
     return this.#state.cuttableIndex;
   }
@@ -72,21 +70,20 @@ export class LogWriter {
     return { logWrites: this.#logWrites, logEntries: this.#logEntries, ...this.#state.written };
   }
 
-  /** Takes a persist effect of the core. */
   enqueue(persist: Persist): void {
     this.#queued.push(persist);
-    // It replaces the log, which needs no cut then.
+    // A snapshot replaces the whole log, so there is nothing left to compact.
     if (persist.snapshot !== undefined) this.#compactTo = undefined;
   }
 
-  /** Orders the log to be cut; the core must not read below any more. */
+  /** Compacts the log with the next write. The core must no longer read entries up to `base`. */
   compact(base: SnapshotMeta): void {
     const { lastIncludedIndex: index } = base;
     assert(index <= this.cuttableIndex, `a cut at ${index}, but the state may go back to ${this.cuttableIndex}`);
     this.#compactTo = base;
   }
 
-  /** To be called once a tick: changed state is written when it has waited long enough. */
+  /** Call once per tick, so that changes are checkpointed when they reach their age limit. */
   tick(nowMs: number): void {
     this.#state.tick(nowMs);
   }
@@ -95,14 +92,14 @@ export class LogWriter {
     this.#stopped = true;
   }
 
-  /** Starts what waits and can be written now. */
+  /** Starts every queued write that can start now. */
   write(): void {
     if (this.#stopped || this.#installing) return;
     const snapshot = this.#queued.findLast((persist) => persist.snapshot !== undefined)?.snapshot;
     if (snapshot === undefined) this.#state.write(() => this.#written());
     if (this.#writing || (this.#queued.length === 0 && this.#compactTo === undefined)) return;
     if (snapshot === undefined) this.#writeLog();
-    // Else the end of the state's write comes back here.
+    // If a checkpoint is in flight, its completion calls `write` again.
     else if (!this.#state.isWriting) this.#install(snapshot);
   }
 
@@ -134,7 +131,7 @@ export class LogWriter {
     });
   }
 
-  /** One write of the next orders: the first one, and those that fit into `bytesMax` with it. */
+  /** Merges the first queued effect, and the following ones that fit into `bytesMax`, into one write. */
   #take(bytesMax: number): PendingWrite {
     const pending = new PendingWrite();
     let bytes = 0;
@@ -155,12 +152,12 @@ export class LogWriter {
   #written(): void {
     if (this.#stopped) return;
     this.#events.onWritten();
-    // At once, not with the next turn: the disk should never wait.
+    // Do not wait for the next step, because the disk would be idle until then.
     this.write();
   }
 }
 
-/** The next write, as far as it is ordered. */
+/** Merges persist effects into one log write. */
 export class PendingWrite {
   #sequence: number | undefined;
   #hardState: HardState | undefined;
@@ -168,22 +165,21 @@ export class PendingWrite {
   #compactTo: SnapshotMeta | undefined;
   #snapshot: SnapshotMeta | undefined;
 
-  /** The newest persist effect that the write completes; undefined when it completes none. */
+  /** The sequence of the newest effect in this write, if there is one. */
   get sequence(): number | undefined {
     return this.#sequence;
   }
 
-  /** Set when the write installs a snapshot. */
+  /** The snapshot that this write installs, if any. */
   get snapshot(): SnapshotMeta | undefined {
     return this.#snapshot;
   }
 
-  /** Adds a persist effect of the core; a later one replaces what it contradicts. */
+  /** A later effect overrides the parts of earlier ones that it conflicts with. */
   add(persist: Persist): void {
     this.#sequence = persist.sequence;
     this.#hardState = persist.hardState ?? this.#hardState;
     if (persist.snapshot !== undefined) {
-      // The snapshot replaces the whole log and state.
       this.#snapshot = persist.snapshot;
       this.#entries = [];
       this.#compactTo = undefined;
@@ -198,7 +194,6 @@ export class PendingWrite {
     this.#compactTo = base;
   }
 
-  /** What is to be written. */
   get write(): LogWrite {
     return { hardState: this.#hardState, entries: this.#entries, compactTo: this.#compactTo };
   }

@@ -1,21 +1,15 @@
-/**
- * This file follows membership changes that this node was asked for to their end. A change is made when its own entry,
- * and the one that ends its joint phase, are applied here; other applied memberships prove nothing.
- */
 import type { Effect, Entry, LogIndex, Membership, MembershipChange, MembershipRefusal, Term } from "../raft/types.ts";
 
-/** How a requested change of the membership ended on this node. */
 export type ChangeResult<Refusal = MembershipRefusal> =
   | { readonly kind: "made"; readonly membership: Membership }
-  /** There was nothing to change, and a majority has confirmed that since. */
+  /** The membership was already as requested, and a quorum has confirmed that. */
   | { readonly kind: "unchanged" }
   | { readonly kind: "refused"; readonly refusal: Refusal }
-  /** Its entry was overwritten by another leader's; nothing changed. */
+  /** Another leader overwrote the entry. Nothing changed. */
   | { readonly kind: "lost" }
   | { readonly kind: "outcomeUnknown" }
   | { readonly kind: "shuttingDown" };
 
-/** A requested change. `deadlineMs` is monotonic; after it `settle` gets `outcomeUnknown`. `settle` is called once. */
 export type MembershipRequest = {
   readonly change: MembershipChange;
   readonly deadlineMs: number;
@@ -23,43 +17,45 @@ export type MembershipRequest = {
 };
 
 type Pending = MembershipRequest & {
-  /** Where it stands in the log. */
+  /** Its position in the log, once the core has appended it. */
   accepted: { readonly index: LogIndex; readonly term: Term; readonly changed: boolean } | undefined;
-  /** Whether its own entry was applied and began a joint phase. */
+  /** Whether its entry has been applied and started a joint configuration. */
   joint: boolean;
 };
 
-/** The membership changes of this node that have not ended yet. */
+/**
+ * Tracks the membership changes requested on this node. A change is complete when its own entry, and the entry that leaves its
+ * joint configuration, have been applied. Another entry with the same membership proves nothing about this request.
+ */
 export class MembershipChanges {
   readonly #pending = new Map<number, Pending>();
   #nextId = 1;
 
-  /** The id under which the core will effect. */
+  /** Returns the ID that the core's effects will refer to. */
   add(request: MembershipRequest): number {
     const id = this.#nextId++;
     this.#pending.set(id, { ...request, accepted: undefined, joint: false });
     return id;
   }
 
-  /** The core accepted or refused a change. */
   decided(effect: Extract<Effect, { readonly kind: "membershipAccepted" | "membershipRefused" }>): void {
     const pending = this.#pending.get(effect.changeId);
     if (effect.kind === "membershipRefused") this.#settle(effect.changeId, { kind: "refused", refusal: effect.refusal });
     else if (pending !== undefined) pending.accepted = { index: effect.index, term: effect.term, changed: effect.changed };
   }
 
-  /** An entry was applied; to be called for each one, in order. */
+  /** Call for each applied entry, in order. */
   applied({ index, term, payload }: Pick<Entry, "index" | "term" | "payload">): void {
     for (const [changeId, pending] of this.#pending) {
       const { accepted } = pending;
       if (accepted === undefined) continue;
       if (pending.joint) {
-        // The joint phase is part of the change: until it is over, the old majority is still needed, and no other change begins.
+        // Until the joint configuration ends, the old quorum is still needed and no other change can start.
         if (payload.kind === "membership") this.#membershipApplied(changeId, payload.membership);
       } else if (accepted.index < index) {
         this.#settle(changeId, { kind: "outcomeUnknown" });
       } else if (term > accepted.term) {
-        // Terms never fall along a log: with a later term at or before its index, the entry of the change is lost.
+        // Terms never decrease along a log, so a later term at or before its index means that the entry was overwritten.
         this.#settle(changeId, { kind: "lost" });
       } else if (accepted.index === index) {
         if (!accepted.changed) this.#settle(changeId, { kind: "unchanged" });
@@ -69,7 +65,7 @@ export class MembershipChanges {
     }
   }
 
-  /** A snapshot up to `index` replaced the state: whether a change was among those entries is unknown. */
+  /** A snapshot up to `index` replaced the state. Whether it contains a pending change is unknown. */
   replaced(index: LogIndex): void {
     for (const [changeId, { accepted }] of this.#pending) {
       if (accepted !== undefined && accepted.index <= index) this.#settle(changeId, { kind: "outcomeUnknown" });

@@ -1,11 +1,10 @@
-/**
- * This file decides to which nodes a node keeps streams.
- */
 import { own } from "../base/own.ts";
 import { membersOf, type RaftStatus } from "../raft/index.ts";
 import type { MemberAddress, NodeId } from "../raft/types.ts";
 
-/** All members but this node: those in force, and those whose removal is not applied yet, so that they receive it. */
+/**
+ * The nodes to stay connected to. A removed member stays a peer until its removal is applied, so that it learns of the removal.
+ */
 export function peersOf(status: Pick<RaftStatus, "id" | "appliedIndex" | "memberships">): ReadonlyMap<NodeId, MemberAddress> {
   const peers = new Map<NodeId, MemberAddress>();
   const settled = status.memberships.findLastIndex((candidate) => candidate.index <= status.appliedIndex);

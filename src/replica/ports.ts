@@ -1,85 +1,78 @@
-/**
- * This file declares what a node needs from the world: a disk, a network, clocks, turns and timers. Production and the
- * simulator each implement all of it; the node cannot tell which one it runs on. Nothing here returns a promise, so
- * that a run is decided by the order of calls alone; but for checks by schemas, of which there are none where there are no schemas.
- */
+// Everything that a node needs from its environment. Production and the simulator each implement these ports. No method returns a
+// promise, so the order of calls alone determines a run.
 import type { TableReader, TableWrite } from "../machine/state/tables.ts";
 import type { Entry, HardState, LogReader, MemberAddress, Message, NodeId, SnapshotMeta, Term } from "../raft/types.ts";
 
-/** One durable, atomic write of the log; its parts are carried out in this order. */
+/** One atomic, durable log write. Its parts take effect in this order. */
 export type LogWrite = {
   readonly hardState: HardState | undefined;
-  /** Contiguous; they replace everything stored from the first one's index on. */
+  /** Contiguous entries. They replace every stored entry from the first one's index on. */
   readonly entries: readonly Entry[];
-  /** Cuts the log up to and including `lastIncludedIndex`. */
+  /** Removes the entries up to and including `lastIncludedIndex`. */
   readonly compactTo: SnapshotMeta | undefined;
 };
 
 /**
- * The durable state of one node: a log, and the tables that its entries lead to, each written for itself. Reads see completed writes
- * only. A write that fails never calls back: the process ends, and restart recovers from disk.
+ * A node's durable state: the log and the tables, which are written independently. Reads see only completed writes. A failed
+ * write never calls back. The process exits instead, and a restart recovers from disk.
  */
 export interface Disk {
   readonly log: LogReader;
-  /** Bytes of the log when it was opened, by `entryBytes`. */
+  /** The size of the log when it was opened, as measured by `entryBytes`. */
   readonly logBytes: number;
   readonly hardState: HardState;
   readonly tables: TableReader;
-  /** Calls `done` once the write is on disk (fsync included). One write of the log is under way at a time. */
+  /** Calls `done` after the fsync. At most one log write is in flight. */
   writeLog(write: LogWrite, done: () => void): void;
   /**
-   * Writes what applied entries changed, including the applied index, in one transaction, and calls `done` once it is on disk. One is
-   * under way at a time, beside a write of the log. After a crash the newest transaction may be gone, as if it had never been made; an
-   * installed snapshot may not.
+   * Writes a checkpoint, including the applied index, in one transaction, and calls `done` once it is durable. At most one is in
+   * flight, concurrently with a log write. A crash may undo the newest checkpoint, but never an installed snapshot.
    */
   writeTables(writes: readonly TableWrite[], done: () => void): void;
   /**
-   * One write, with no other under way: makes the snapshot that was received last the whole state, with `entries` as the whole log
-   * after it. A crash leaves the old state or the new one. Calls `done` once it is on disk and reads see it.
+   * Replaces the state with the last received snapshot, and the log with `entries`. No other write may be in flight. A crash
+   * leaves either the old state or the new one. Calls `done` once the new one is durable and visible to reads.
    */
   installSnapshot(batch: Pick<LogWrite, "hardState" | "entries">, done: () => void): void;
 }
 
-/** Whole states on their way between nodes, apart from the messages. What is received goes to `Driver.snapshotReceived`. */
+/** Transfers snapshots, separately from Raft messages. A received snapshot is reported to `Driver.snapshotReceived`. */
 export interface Snapshots {
-  /**
-   * Sends the state that is on disk now, which `meta` describes. Calls `done` once, never within the call: with true
-   * when the receiver has all of it.
-   */
+  /** Sends the checkpoint that is on disk now, which `meta` describes. Calls `done` once, and never synchronously. */
   send(
     order: { readonly to: NodeId; readonly term: Term; readonly meta: SnapshotMeta },
     done: (delivered: boolean) => void,
   ): void;
-  /** The snapshot received last has become the state (true), or is not wanted (false). The next one may come. */
+  /** Reports whether the last received snapshot was installed. After that, the next one can be received. */
   settle(taken: boolean): void;
 }
 
-/** Ordered, lossy delivery to other nodes; a message arrives at most once. */
+/** Delivers messages in order and at most once. */
 export interface Network {
-  /** Never blocks. What cannot be sent is dropped and reported as `peerUnreachable`. */
+  /** Never blocks. A message that cannot be sent is dropped and reported as `peerUnreachable`. */
   send(message: Message): void;
-  /** The nodes to keep streams to; called at start and whenever the membership changes. */
+  /** Sets the nodes to stay connected to. Called at startup and after each membership change. */
   setPeers(peers: ReadonlyMap<NodeId, MemberAddress>): void;
 }
 
-/** The time of a node. Deadlines count on the monotonic clock; wall time is only stamped for people. */
+/** Deadlines use the monotonic clock. Wall time is used only for timestamps and for the expiry of credentials. */
 export interface Clock {
-  /** Milliseconds, never falling, fractions allowed; its zero means nothing. */
+  /** Never decreases, and may be fractional. Its origin is arbitrary. */
   monotonicMs(): number;
   /** Unix time in milliseconds. */
   wallTimeMs(): number;
 }
 
-/** Lets a node collect inputs before it takes a turn. */
+/** Defers work to a later event-loop iteration, which lets the driver batch its inputs. */
 export interface Turns {
-  /** Runs `task` after the present call, and after everything that has already happened was delivered. */
+  /** Runs `task` after the current call has returned and all pending I/O events have been delivered. */
   soon(task: () => void): void;
 }
 
-/** Timers on the monotonic clock; production's are those of the process. A process that was paused runs what is overdue once. */
+/** Timers on the monotonic clock. After a pause of the process, each overdue timer fires once. */
 export interface Timers {
-  /** Runs `run` once, after `delayMs` (>= 0). The function returned cancels it; cancelling late does nothing. */
+  /** Calls `run` once after `delayMs` (>= 0). Returns a cancel function, which does nothing after the timer has fired. */
   after(delayMs: number, run: () => void): () => void;
-  /** Runs `run` every `periodMs` (> 0), until the function returned is called. Missed turns are not made up for. */
+  /** Calls `run` every `periodMs` (> 0), skipping missed periods. Returns a cancel function. */
   every(periodMs: number, run: () => void): () => void;
 }

@@ -1,14 +1,3 @@
-/**
- * This file follows each proposal of this node to one of its three ends: committed (the outcome of apply), definitely not
- * accepted, or unknown.
- *
- * What makes "definitely not" knowable: a leader appends a forwarded proposal only in the term it was sent to. So once an
- * entry of a later term is applied here and the proposal was not applied, no log can hold it, and it may be proposed
- * again, under a new number, until its deadline. Within a term, a proposal may be lost on its way to the leader. A
- * barrier finds that out (`raft/barrier.ts`); it is requested when the stream to the leader broke, or when a proposal
- * takes as long as an election.
- */
-
 import { unreachable } from "../base/assert.ts";
 import type { RaftStatus } from "../raft/index.ts";
 import type { Effect, LogIndex, NodeId, Proposal, RefusalReason, Term } from "../raft/types.ts";
@@ -37,35 +26,45 @@ type Pending<Outcome> = NewProposal<Outcome> & {
   placedTick: number;
 };
 
-/** Ticks until the leader is asked about a placed proposal, and until it is asked again. */
+/** A flush starts when a proposal has been pending for `silenceMax` ticks, and is retried every `repeat` ticks. */
 type BarrierTicks = { readonly silenceMax: number; readonly repeat: number };
 
 type Barrier = Pick<Extract<Effect, { readonly kind: "barrierReached" }>, "epoch" | "term" | "index">;
 
-/** Barrier answers that wait until this node has applied their index; the oldest are dropped first, and asked for again. */
+/** Limits the flush responses that wait for apply. The oldest is dropped first, and requested again. */
 const barriersMax = 16;
-/** Proposals in one message: no more than its receiver accepts, however small they are. */
+/** A receiver limits the number of proposals in a message, however small they are. */
 const chunkLengthMax = 4096;
-/** Messages of one turn, about: what they hold is also written to the disk at once, and sent to every member. */
+/** Limits the proposals in one step, because the leader writes and replicates all of them at once. */
 const chunksPerStep = 2;
 
-/** All proposals of this run that have no end yet. */
+/**
+ * Tracks each proposal of this incarnation until it is applied, is known to have failed, or reaches its deadline.
+ *
+ * A proposal is retried only when no log can contain it, so it is applied at most once. A leader appends a forwarded proposal
+ * only in the term that it was sent in, which gives two proofs of loss:
+ *
+ * 1. An entry of a later term has been applied, and the proposal has not.
+ *
+ * 2. Within a term, a proposal flush (`raft/barrier.ts`) has returned an index, that index has been applied, and the proposal has
+ * not. A follower requests a flush when its connection to the leader breaks, or when a proposal takes an election timeout.
+ */
 export class Proposals<Outcome> {
   readonly #runId: string;
-  /** By the sequence of their latest placement, in that order. */
+  /** Passed to the core, by the sequence number of their latest attempt, in that order. */
   readonly #pending = new Map<number, Pending<Outcome>>();
-  /** Not handed to the core yet, or refused by it. */
+  /** Ready to be passed to the core. */
   #waiting: Pending<Outcome>[] = [];
-  /** Refused without a leader: they wait for the next tick, or for a leader of a later term. */
+  /** Rejected, and retried at the next tick or when a leader becomes known. */
   #rejected: Pending<Outcome>[] = [];
-  /** The term of the newest leader that this node knows of. */
+  /** The term of the newest known leader. */
   #leaderTerm = 0;
   #nextSequence = 1;
-  /** Rises with each question about what was placed before. */
+  /** Incremented for each new flush, which covers the proposals of all earlier epochs. */
   #epoch = 0;
   #ticks = 0;
   #flushedTick = Number.NEGATIVE_INFINITY;
-  /** Whether a message to the leader, or from it, may be lost. */
+  /** Whether a message to or from the leader may have been lost. */
   #suspectsLoss = false;
   #barriers: Barrier[] = [];
 
@@ -77,27 +76,25 @@ export class Proposals<Outcome> {
     return this.#pending.size + this.#waiting.length + this.#rejected.length;
   }
 
-  /** Whether proposals wait to be handed to the core. */
   get waiting(): boolean {
     return this.#waiting.length > 0;
   }
 
-  /** Whether some can be handed to the core. Without a leader they wait here, since it would only refuse them. */
+  /** Without a leader, proposals stay here, because the core would only reject them. */
   isReady({ leaderId }: Pick<RaftStatus, "leaderId">): boolean {
     return this.waiting && leaderId !== null;
   }
 
-  /** Takes a command; `settle` is called exactly once, by `deadlineMs` (monotonic) at the latest. `Gate` has bounded how many may wait. */
+  /** The caller must limit the number of pending proposals. */
   add({ command, isUrgent, deadlineMs, settle }: NewProposal<Outcome>): void {
     this.#waiting.push({ command, isUrgent, deadlineMs, settle, placedIn: null, epoch: 0, placedTick: 0 });
   }
 
-  /** The epoch that requests carry from now on. */
   get epoch(): number {
     return this.#epoch;
   }
 
-  /** The next waiting proposals, numbered anew, for the core, in a few chunks of about `bytesMax`; the others wait for the next turn. */
+  /** Numbers and returns the next waiting proposals, in a few chunks of about `bytesMax`. The rest wait for the next step. */
   take(bytesMax: number): Proposal[][] {
     const chunks: Proposal[][] = [];
     let chunk: Proposal[] = [];
@@ -129,15 +126,12 @@ export class Proposals<Outcome> {
     }
   }
 
-  /** The stream to or from the leader broke: proposals under way may be lost. */
+  /** The connection to the leader broke, so proposals in flight may have been lost. */
   suspectLoss(): void {
     this.#suspectsLoss = true;
   }
 
-  /**
-   * One tick, with the term of the leader that this node follows, null without one. Returns the epoch with which that leader is
-   * to be asked now what became of what was placed before.
-   */
+  /** Call once per tick with the term of the leader that this node follows, or null. Returns an epoch if a flush is due. */
   tick(term: Term | null, { silenceMax, repeat }: BarrierTicks): number | undefined {
     this.#ticks += 1;
     this.#retryRejected();
@@ -150,7 +144,7 @@ export class Proposals<Outcome> {
       else if (this.#suspectsLoss || this.#ticks - placedTick >= silenceMax) isSilent = true;
     }
     this.#suspectsLoss = false;
-    // The answer has arrived; its index is not applied here yet.
+    // No retry is needed if the response has arrived and only waits for apply.
     if (this.#barriers.some((barrier) => barrier.term === term && barrier.epoch >= this.#epoch)) isUnconfirmed = false;
     if (!isUnconfirmed && !isSilent) return undefined;
     if (isSilent) this.#epoch += 1;
@@ -158,23 +152,22 @@ export class Proposals<Outcome> {
     return this.#epoch;
   }
 
-  /** A leader is known: proposals that were refused are proposed again. */
   roleChanged({ term, leaderId }: { readonly term: Term; readonly leaderId: NodeId | null }): void {
     if (leaderId === null) return;
     this.#leaderTerm = term;
     this.#retryRejected();
   }
 
-  /** The leader of `barrier.term` has answered. */
+  /** The leader has responded to a flush. */
   barrierReached(barrier: Barrier, appliedIndex: LogIndex): void {
-    // An answer to a question that was not asked is ignored.
+    // Ignore a response to a flush that was never requested.
     if (barrier.epoch > this.#epoch) return;
     if (this.#barriers.length >= barriersMax) this.#barriers.shift();
     this.#barriers.push(barrier);
     this.appliedTo(appliedIndex);
   }
 
-  /** Everything up to `index` was applied, and `applied` was called for this run's proposals in it. */
+  /** Retries the proposals that a flush proves lost. `applied` must have been called for all entries up to `index`. */
   appliedTo(index: LogIndex): void {
     if (this.#barriers.length === 0) return;
     const reached = this.#barriers.filter((barrier) => barrier.index <= index);
@@ -188,9 +181,10 @@ export class Proposals<Outcome> {
   }
 
   /**
-   * Definitely not accepted: those refused without a leader try again, those refused by a limit end unless they are urgent. They do not try again at once,
-   * unless there is a later leader than the one that refused: two nodes that each believe the other to be the leader would do nothing
-   * else.
+   * The leader did not append these proposals. If it is overloaded, they fail unless they are urgent. Otherwise they are retried.
+   *
+   * The retry waits for a tick unless a newer leader is known. Two nodes that each take the other for the leader would otherwise
+   * forward proposals back and forth in a busy loop.
    */
   refused(sequences: readonly number[], refusal: { readonly reason: RefusalReason; readonly max: number }): void {
     for (const sequence of sequences) {
@@ -214,7 +208,7 @@ export class Proposals<Outcome> {
     }
   }
 
-  /** One of this run's proposals was applied. It may already have ended as unknown. */
+  /** A proposal of this incarnation was applied. It may have timed out already. */
   applied(sequence: number, outcome: Outcome): void {
     const pending = this.#pending.get(sequence);
     if (pending === undefined) return;
@@ -222,7 +216,7 @@ export class Proposals<Outcome> {
     pending.settle({ kind: "applied", outcome });
   }
 
-  /** An entry of `term` was applied: what was placed in an earlier term and was not applied never will be. */
+  /** An entry of `term` was applied, so the remaining proposals of earlier terms never will be. */
   termApplied(term: Term): void {
     for (const [sequence, pending] of this.#pending) {
       if (pending.placedIn === null || pending.placedIn >= term) continue;
@@ -231,7 +225,7 @@ export class Proposals<Outcome> {
     }
   }
 
-  /** A snapshot replaced the state: proposals placed up to its term end as unknown, since they may be in it. */
+  /** A snapshot that ends in `term` replaces the state. It may contain proposals up to that term, so their outcome is unknown. */
   stateReplaced(term: Term): void {
     for (const [sequence, pending] of this.#pending) {
       if (pending.placedIn === null || pending.placedIn > term) continue;
@@ -240,7 +234,6 @@ export class Proposals<Outcome> {
     }
   }
 
-  /** Ends what is past its deadline. */
   expire(nowMs: number): void {
     if (this.count === 0) return;
     for (const [sequence, pending] of this.#pending) {
@@ -256,7 +249,6 @@ export class Proposals<Outcome> {
     for (const pending of due) pending.settle({ kind: "noLeader" });
   }
 
-  /** The node stops: ends all proposals. */
   close(): void {
     for (const pending of [...this.#rejected, ...this.#waiting]) pending.settle({ kind: "shuttingDown" });
     for (const pending of this.#pending.values()) pending.settle({ kind: "outcomeUnknown" });
@@ -265,7 +257,7 @@ export class Proposals<Outcome> {
     this.#pending.clear();
   }
 
-  /** Puts refused proposals before newer ones. */
+  /** Retries go ahead of newer proposals. */
   #retryRejected(): void {
     if (this.#rejected.length === 0) return;
     this.#waiting = [...this.#rejected, ...this.#waiting];

@@ -1,28 +1,28 @@
-/**
- * This file makes linearizable reads wait for the right moment: the leader names an index (ReadIndex, §6.4), and the read
- * is served here once that index is applied. Reads that arrive while a request is out share the next one.
- */
 import type { LogIndex, NodeId } from "../raft/types.ts";
 
-/** How the wait of a linearizable read ended; `ready` means that the state may be read in the same call. */
+/** After `ready`, a read of the applied state is linearizable. */
 export type ReadIndexResult = { readonly kind: "ready" } | { readonly kind: "noLeader" } | { readonly kind: "shuttingDown" };
 
 export type PendingRead = { readonly deadlineMs: number; readonly settle: (result: ReadIndexResult) => void };
 
-/** Linearizable reads of this node that still wait. */
+/**
+ * Implements ReadIndex (§6.4): the leader confirms its commit index, and a read proceeds once this node has applied that index.
+ *
+ * One request is in flight at a time. Reads that arrive meanwhile share the next one. They cannot join the current one, whose
+ * index may predate a write that they must see.
+ */
 export class ReadIndexQueue {
-  /** Wait for the next request. */
+  /** Waiting for the next request. */
   #next: PendingRead[] = [];
-  /** Were refused: they wait for the next tick, or for a leader, before they are asked again. */
+  /** Retried at the next tick or when a leader becomes known. */
   #dropped: PendingRead[] = [];
-  /** Share the request that is out. */
   #inFlight: { readonly readId: number; reads: PendingRead[]; ticks: number } | undefined;
-  /** Have their index, wait for apply; in index order. */
+  /** Waiting for apply, in index order. */
   #indexed: { readonly index: LogIndex; reads: PendingRead[] }[] = [];
   #nextReadId: number;
   readonly #ticksMax: number;
 
-  /** `firstReadId` keeps the ids of different runs of a node apart; a request that is out for `readTicksMax` ticks is given up. */
+  /** See `DriverOptions`. */
   constructor(options: { readonly firstReadId: number; readonly readTicksMax: number }) {
     this.#ticksMax = options.readTicksMax;
     this.#nextReadId = options.firstReadId;
@@ -33,12 +33,12 @@ export class ReadIndexQueue {
     return this.#next.length + this.#dropped.length + (this.#inFlight?.reads.length ?? 0) + indexed;
   }
 
-  /** Calls `settle` once; with `ready`, a read within that call is linearizable. `Gate` has bounded how many may wait. */
+  /** The caller must limit the number of pending reads. */
   add(read: PendingRead): void {
     this.#next.push(read);
   }
 
-  /** The id of the request to make now, if one is needed and none is out. */
+  /** Returns the ID of a new request if reads are waiting and no request is in flight. */
   nextRequest(): number | undefined {
     if (this.#next.length === 0 || this.#inFlight !== undefined) return undefined;
     const readId = this.#nextReadId++;
@@ -56,8 +56,8 @@ export class ReadIndexQueue {
   }
 
   /**
-   * No answer will come: the reads ask again, but not at once: two nodes that each believe the other to be the leader would do
-   * nothing else.
+   * The request will get no response. The retry is delayed, because two nodes that each take the other for the leader would
+   * otherwise forward it back and forth in a busy loop.
    */
   dropped(readId: number): void {
     if (this.#inFlight?.readId !== readId) return;
@@ -65,7 +65,6 @@ export class ReadIndexQueue {
     this.#inFlight = undefined;
   }
 
-  /** A leader is known: reads that were refused ask again. */
   roleChanged({ leaderId }: { readonly leaderId: NodeId | null }): void {
     if (leaderId !== null) this.#retryDropped();
   }
@@ -77,7 +76,7 @@ export class ReadIndexQueue {
     }
   }
 
-  /** Gives up on a request that is out for `readTicksMax` ticks (its message or answer may be lost), and on reads past their deadline. */
+  /** Call once per tick. Retries a request that seems lost, and fails the reads whose deadline has passed. */
   expire(nowMs: number): void {
     if (this.#inFlight !== undefined && ++this.#inFlight.ticks >= this.#ticksMax) this.dropped(this.#inFlight.readId);
     this.#retryDropped();
@@ -100,14 +99,14 @@ export class ReadIndexQueue {
     for (const read of all) read.settle({ kind: "shuttingDown" });
   }
 
-  /** Puts refused reads before newer ones. */
+  /** Retries go ahead of newer reads. */
   #retryDropped(): void {
     if (this.#dropped.length === 0) return;
     this.#next = [...this.#dropped, ...this.#next];
     this.#dropped = [];
   }
 
-  /** Ends the reads that are past their deadline; returns the others. */
+  /** Fails the expired reads and returns the others. */
   #withoutDue(reads: PendingRead[], nowMs: number): PendingRead[] {
     if (reads.every((read) => read.deadlineMs > nowMs)) return reads;
     for (const read of reads) if (read.deadlineMs <= nowMs) read.settle({ kind: "noLeader" });

@@ -1,39 +1,32 @@
-/**
- * This file decides where the log is cut: after state that is on disk for good. Some entries are kept for followers that lag a
- * little, and all that a follower still needs while it catches up, as long as the disk has room for that.
- */
 import { at } from "../../base/at.ts";
 import type { MemberProgress, RaftStatus } from "../../raft/index.ts";
 import { type Entry, entryBytes, type LogIndex, toLogIndex } from "../../raft/types.ts";
 
-/** When the log is cut, and how much of it is kept. Bytes are those of `entryBytes`. */
+/** Sizes are measured by `entryBytes`. */
 export type CompactionLimits = {
-  /** The log is cut when it holds more applied entries than this, to `logEntriesKept` of them. */
+  /** With more checkpointed entries than this, the log is compacted to `logEntriesKept`. */
   readonly logEntriesMax: number;
   readonly logEntriesKept: number;
-  /** The log is cut when its applied entries weigh more than this, to half of it. */
+  /** With more bytes of applied entries than this, the log is compacted to half of it. */
   readonly logBytesMax: number;
-  /** A log with more bytes than this is cut whoever still needs it: the disk has no more room for it. */
+  /** Above this size, the log is compacted even if a follower still needs it. */
   readonly logBytesCeiling: number;
 };
 
-/** What compaction reads of a leader's view of a member. */
 export type FollowerProgress = Pick<MemberProgress, "id" | "recentActive" | "matchIndex" | "nextIndex" | "flow">;
 
-/** What is asked of the core. */
 export type CompactedCore = {
   readonly status: Pick<RaftStatus, "id" | "appliedIndex" | "baseIndex">;
   progress(): readonly FollowerProgress[];
 };
 
 /**
- * A log this many times its limit is cut whatever is still needed of it: a follower that cannot keep up may cost disk, but
- * not all of it. Without this overgrowthFactor, a follower that has just taken a large snapshot would find the log cut after it, and
- * need another, for ever.
+ * While a follower needs old entries, the log may grow to this multiple of its limits. Otherwise a follower that has just
+ * installed a large snapshot would find the following entries gone, and would need another snapshot, forever.
  */
 const overgrowthFactor = 10;
 
-/** Up to where to cut the log now; undefined while it is not worth it. `sending` are the snapshots on their way. */
+/** Returns the index up to which to compact the log now, if any. `sending` has the last index of each snapshot in flight. */
 export function compactionIndex(
   raft: CompactedCore,
   limits: CompactionLimits,
@@ -47,16 +40,16 @@ export function compactionIndex(
   if (entries <= logEntriesMax && bytes <= logBytesMax) return undefined;
   const byEntries = entries > logEntriesMax ? cuttableIndex - logEntriesKept : 0;
   const byBytes = bytes > logBytesMax ? size.indexBefore(logBytesMax / 2) : 0;
-  // The core may not know yet what was applied last.
+  // The core may not have been notified of the latest apply yet.
   const wanted = Math.min(Math.max(byEntries, byBytes), cuttableIndex, appliedIndex);
   const canWait =
     entries <= overgrowthFactor * logEntriesMax && bytes <= Math.min(overgrowthFactor * logBytesMax, logBytesCeiling);
   const target = canWait ? Math.min(wanted, ...sending, ...neededByFollowers(raft)) : wanted;
-  // Not in small steps after a follower that catches up.
+  // Do not trail a follower that is catching up with many small compactions.
   return target - first < Math.max(1, (wanted - first) / 4) ? undefined : toLogIndex(target);
 }
 
-/** For each follower that answers and can still be served from the log, the last entry that it does not need. */
+/** Yields the last entry that is no longer needed by each active follower that can still be served from the log. */
 function* neededByFollowers(raft: CompactedCore): Iterable<LogIndex> {
   const { id: self, baseIndex } = raft.status;
   for (const { id, recentActive, flow, matchIndex, nextIndex } of raft.progress()) {
@@ -66,18 +59,17 @@ function* neededByFollowers(raft: CompactedCore): Iterable<LogIndex> {
   }
 }
 
-/** How exactly sizes are remembered: one mark for so many bytes. */
+/** The granularity at which sizes are tracked. */
 const markBytes = 256 * 1024;
 
-/** The bytes of the applied entries of the log, by index. */
+/** Tracks the cumulative size of the applied entries by index. */
 export class LogSize {
-  /** `bytes` are those of all entries up to `index`; both rise. */
+  /** `bytes` is the total size of the entries up to `index`. Both increase along the array. */
   #marks: { index: LogIndex; bytes: number }[] = [];
   #total = 0;
-  /** The mark that stands for what was on disk. */
   readonly #stored: { index: LogIndex; bytes: number } | undefined;
 
-  /** `stored` is what is on disk when the process starts: its entries count as one block, the last of which is `index`. */
+  /** `stored` describes the log at startup, which is tracked as a single block that ends at `index`. */
   constructor(stored: { readonly index: LogIndex; readonly bytes: number } = { index: toLogIndex(0), bytes: 0 }) {
     if (stored.bytes === 0) return;
     this.#total = stored.bytes;
@@ -85,7 +77,7 @@ export class LogSize {
     this.#marks.push(this.#stored);
   }
 
-  /** These were applied, next in order. */
+  /** Call with the applied entries, in order. */
   add(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const last = this.#marks.at(-1);
@@ -100,16 +92,19 @@ export class LogSize {
     }
   }
 
-  /** Bytes of the entries after `index`, to a multiple of 256 KiB. Marks up to there are forgotten, because the log is cut there. */
+  /**
+   * The size of the entries after `index`, to within `markBytes`. `index` must be the log's base, because older marks are
+   * dropped.
+   */
   bytesAfter(index: LogIndex): number {
     let passed = 0;
     while (passed < this.#marks.length && at(this.#marks, passed).index <= index) passed++;
-    // The last one passed is what the others are counted from.
+    // Keep the last of them as the origin.
     if (passed > 1) this.#marks.splice(0, passed - 1);
     return this.#total - (passed === 0 ? 0 : at(this.#marks, 0).bytes);
   }
 
-  /** The index of the first mark with at most `bytes` after it; 0 when there is none. */
+  /** The first index that is followed by at most `bytes`, or 0 if there is none. */
   indexBefore(bytes: number): LogIndex {
     return this.#marks.find((mark) => this.#total - mark.bytes <= bytes)?.index ?? toLogIndex(0);
   }

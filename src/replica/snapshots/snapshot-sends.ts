@@ -1,33 +1,30 @@
-/**
- * This file remembers which snapshots are being sent to which nodes: the log after them must not be cut before the receiver can
- * follow it.
- */
 import type { Input, LogIndex, NodeId } from "../../raft/types.ts";
 import type { Snapshots } from "../ports.ts";
 
-type Order = Parameters<Snapshots["send"]>[0];
+type Transfer = Parameters<Snapshots["send"]>[0];
 
-/** The snapshots under way, one for each receiver. */
+/** Tracks the snapshot in flight to each follower, so that compaction keeps the entries that come after it. */
 export class SnapshotSends {
-  readonly #sending = new Map<NodeId, Order>();
+  readonly #sending = new Map<NodeId, Transfer>();
 
-  /** Sends what `meta` describes; `tell` gets the end, unless a newer transfer to the same node took its place. */
-  begin(order: Order, snapshots: Pick<Snapshots, "send">, tell: (input: Input) => void): void {
-    const { to, meta } = order;
-    this.#sending.set(to, order);
-    snapshots.send(order, (delivered) => {
-      // Not compared by state: a node that leads again may send the same one, and the end of the older transfer would end the newer.
-      if (this.#sending.get(to) !== order) return;
-      tell({ kind: "snapshotSent", to, index: meta.lastIncludedIndex, delivered });
+  /** Starts a transfer. `report` receives its result unless a newer transfer to the same node has replaced it. */
+  begin(transfer: Transfer, snapshots: Pick<Snapshots, "send">, report: (input: Input) => void): void {
+    const { to, meta } = transfer;
+    this.#sending.set(to, transfer);
+    snapshots.send(transfer, (delivered) => {
+      // Compare by identity. A re-elected leader may send the same snapshot again, and the old result must not end the new
+      // transfer.
+      if (this.#sending.get(to) !== transfer) return;
+      report({ kind: "snapshotSent", to, index: meta.lastIncludedIndex, delivered });
     });
   }
 
-  /** Forgets transfers whose end the core has taken: from there on the core's Progress keeps the log. */
+  /** Drops the transfers whose result the core has received. The follower's progress protects the log from then on. */
   forget(inputs: readonly Input[]): void {
     for (const input of inputs) if (input.kind === "snapshotSent") this.#sending.delete(input.to);
   }
 
-  /** The last entries that the snapshots hold. */
+  /** The last index of each snapshot in flight. */
   get indexes(): readonly LogIndex[] {
     return [...this.#sending.values()].map(({ meta }) => meta.lastIncludedIndex);
   }

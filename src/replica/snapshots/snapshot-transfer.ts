@@ -1,15 +1,10 @@
-/**
- * This file moves whole states between nodes, chunk by chunk. The receiver names the chunk that it wants next, so a
- * transfer that broke off goes on where it stopped, and one whose chunks do not fit starts over. Memory holds one chunk of each
- * transfer. A node sends to several others at a time, to each but once, and receives from one.
- */
 import type { NodeId, SnapshotMeta, Term } from "../../raft/types.ts";
 import type { Clock, Snapshots, Timers } from "../ports.ts";
 
-/** A state being read; `read` returns any chunk by its number, also again, and null after the last one. */
+/** `read` returns any chunk, also repeatedly, and null after the last. */
 export type SnapshotSource = { read(sequence: number): Uint8Array | null; close(): void };
 
-/** A state being written beside the present one. `write` takes chunk `nextSequence` and rejects a chunk that it cannot use. */
+/** Stages a snapshot next to the current state. `write` expects chunk `nextSequence`, and rejects an invalid one. */
 export type SnapshotSink = {
   readonly nextSequence: number;
   readonly complete: boolean;
@@ -17,27 +12,23 @@ export type SnapshotSink = {
   write(chunk: Uint8Array): Promise<void>;
 };
 
-/** What storage offers to a transfer: a state to read, and a place for a received one. */
 export interface SnapshotStore {
   openSnapshot(options: { readonly meta: SnapshotMeta; readonly chunkBytesMax: number }): SnapshotSource;
   beginSnapshot(): SnapshotSink;
   discardSnapshot(): Promise<void>;
 }
 
-/** Names a chunk; `transferId` names one reading of one state by one sender. */
+/** `transferId` identifies one attempt by one sender to send one snapshot. */
 export type ChunkHeader = { readonly transferId: string; readonly term: Term; readonly sequence: number };
-/** The receiver's answer to a chunk: which one it wants next, or that it refuses the transfer. */
 export type ChunkResponse =
   | { readonly kind: "next"; readonly sequence: number; readonly complete: boolean }
   | { readonly kind: "refused"; readonly reason: string };
 
-/** Sends one chunk to another node and brings its answer. */
 export interface SnapshotChannel {
-  /** Resolves with the receiver's answer; rejects when it cannot be reached within `timeoutMs`. */
+  /** Rejects if there is no response within `timeoutMs`. */
   sendChunk(to: NodeId, header: ChunkHeader, chunk: Uint8Array, timeoutMs: number): Promise<ChunkResponse>;
 }
 
-/** What a transfer uses of the world. */
 export type SnapshotTransferPorts = {
   readonly store: SnapshotStore;
   readonly channel: SnapshotChannel;
@@ -45,44 +36,43 @@ export type SnapshotTransferPorts = {
   readonly timers: Timers;
 };
 
-/** The limits of transfers; `composition/start-node.ts` sets them, with reasons. */
+/** `server/node-options.ts` has the production values. */
 export type SnapshotTransferOptions = {
   readonly chunkBytesMax: number;
   readonly chunkTimeoutMs: number;
-  /** A chunk that could not be delivered this often in a row ends the transfer; so does starting over this often. */
+  /** A transfer fails after this many consecutive attempts at one chunk, or after this many restarts. */
   readonly attemptsMax: number;
-  /** Between two attempts at a chunk. */
+  /** The delay between attempts at one chunk. */
   readonly retryDelayMs: number;
   /**
-   * Before a transfer that failed is reported, because the leader begins the next one at once: it begins at `retryDelayMs` and
-   * doubles up to this with each failure in a row, so that a receiver that cannot take a state does not keep the disk busy.
+   * A failure is reported after a backoff, because the leader starts the next transfer immediately. The backoff doubles from
+   * `retryDelayMs` up to this limit, so that a receiver that rejects every snapshot does not keep the disk busy.
    */
   readonly failureDelayMsMax: number;
-  /** A transfer that takes longer is given up: as long as a state is read, LMDB cannot reuse its pages. */
+  /** Limits a whole transfer, on both sides. LMDB cannot reuse pages while a snapshot is being read. */
   readonly transferMsMax: number;
-  /** What was received of a transfer is given up when nothing was added to it for this long, or `transferMsMax` after it began. */
+  /** The receiver discards a partial snapshot after this long without a new chunk. */
   readonly idleMsMax: number;
-  /** Bytes that a transfer may bring in all: no more than fits into the receiver's map. */
+  /** Limits a received snapshot to what fits into the receiver's LMDB map. */
   readonly receivedBytesMax: number;
-  /** Unique over all transfers of all runs. */
+  /** Must be unique across restarts. */
   readonly newTransferId: () => string;
 };
 
-/** What a transfer asks of the node, and reports to it. */
 export type SnapshotTransferEvents = {
   readonly currentTerm: () => Term;
-  /** The leader of that term, this node included; null while none is known. */
+  /** The leader of the current term, which may be this node, or null if none is known. */
   readonly leaderId: () => NodeId | null;
   readonly onReceived: (received: { readonly from: NodeId; readonly term: Term; readonly snapshot: SnapshotMeta }) => void;
   readonly onEvent?: (event: TransferEvent) => void;
 };
 
-/** For the log. `reason` is why a transfer ended without success; null when it succeeded. */
+/** For logging. `reason` is null after a successful transfer. */
 export type TransferEvent =
   | { readonly kind: "sendingStarted" | "receivingStarted"; readonly peer: NodeId }
   | ({ readonly kind: "sendingEnded" | "receivingEnded"; readonly reason: string | null } & TransferProgress);
 
-/** For status and metrics: what the receiver has of a transfer that is under way. */
+/** How much of a snapshot in flight the receiver has. */
 export type TransferProgress = { readonly peer: NodeId; readonly chunks: number; readonly bytes: number };
 
 type Sending = {
@@ -91,13 +81,13 @@ type Sending = {
   readonly term: Term;
   readonly source: SnapshotSource;
   readonly ended: AbortController;
-  /** Nothing more is sent: it succeeded, or failed and is reported after a delay, which `ended` cuts short. */
+  /** The transfer has succeeded, or has failed and is in its backoff, which `ended` can abort. */
   isOver: boolean;
   progress: TransferProgress;
 };
 
 type Receiving =
-  /** `taken` is the last transfer that ended with success; its last answer may have been lost. */
+  /** `taken` is the last installed transfer. Its sender may have missed the final response. */
   | { readonly kind: "idle"; readonly taken: string | null }
   | {
       readonly kind: "receiving";
@@ -108,22 +98,27 @@ type Receiving =
       cancelIdle: () => void;
       progress: TransferProgress;
     }
-  /** Complete, and offered to the node, which has yet to decide. */
+  /** Complete, and waiting for the driver to install or discard it. */
   | { readonly kind: "offered"; readonly transferId: string };
 
-/** Sends snapshots to other nodes and receives one. `close` before the store is closed. */
+/**
+ * Streams snapshots between nodes, holding one chunk per transfer in memory.
+ *
+ * Each response names the chunk that the receiver wants next, so an interrupted transfer resumes, and starts over if the receiver
+ * has lost its part. A node can send to several followers at once, but receives one snapshot at a time.
+ */
 export class SnapshotTransfer implements Snapshots {
   readonly #options: SnapshotTransferOptions;
   readonly #ports: SnapshotTransferPorts;
   readonly #events: SnapshotTransferEvents;
-  /** By receiver: the latest transfer, until it is reported. */
+  /** The latest transfer to each follower, until its result is reported. */
   readonly #sending = new Map<NodeId, Sending>();
-  /** Each settles when its transfer no longer uses the store. */
+  /** Each promise settles when its transfer has stopped using the store. */
   readonly #sends = new Set<Promise<void>>();
-  /** By receiver: how many transfers have failed in a row. */
+  /** Consecutive failures, by follower. */
   readonly #failures = new Map<NodeId, number>();
   #receiving: Receiving = { kind: "idle", taken: null };
-  /** Chunks are taken one after the other, whatever streams they come on. Never rejects. */
+  /** Serializes the received chunks, whichever connection they arrive on. Never rejects. */
   #lastChunk: Promise<unknown> = Promise.resolve();
   #closed = false;
 
@@ -133,14 +128,13 @@ export class SnapshotTransfer implements Snapshots {
     this.#events = events;
   }
 
-  /** Transfers under way, in both directions. */
   progress(): { readonly sending: readonly TransferProgress[]; readonly receiving: TransferProgress | null } {
     const receiving = this.#receiving.kind === "receiving" ? this.#receiving.progress : null;
     const sending = [...this.#sending.values()].filter(({ isOver }) => !isOver);
     return { sending: sending.map(({ progress }) => progress), receiving };
   }
 
-  /** A transfer to `to` that is still under way ends: this one is of a newer state. */
+  /** Aborts an older transfer to the same follower. */
   send(
     order: { readonly to: NodeId; readonly term: Term; readonly meta: SnapshotMeta },
     done: (delivered: boolean) => void,
@@ -152,7 +146,7 @@ export class SnapshotTransfer implements Snapshots {
       transferId: newTransferId(),
       to,
       term,
-      // Opened at once: `meta` describes what is on disk now.
+      // Open it synchronously, because `meta` describes the checkpoint that is on disk now.
       source: this.#ports.store.openSnapshot({ meta, chunkBytesMax }),
       ended: new AbortController(),
       isOver: false,
@@ -174,16 +168,16 @@ export class SnapshotTransfer implements Snapshots {
     else this.#lastChunk = this.#lastChunk.then(() => this.#discard());
   }
 
-  /** Takes a chunk from `from` and says what should come next. Never rejects: what cannot be used is refused. */
+  /** Stores a chunk and returns the response for its sender. Never rejects. */
   receiveChunk(from: NodeId, header: ChunkHeader, chunk: Uint8Array): Promise<ChunkResponse> {
-    const answer = this.#lastChunk
-      .then(() => this.#takeChunk(from, header, chunk))
-      .catch((error: unknown) => this.#giveUp(error));
-    this.#lastChunk = answer;
-    return answer;
+    const response = this.#lastChunk
+      .then(() => this.#storeChunk(from, header, chunk))
+      .catch((error: unknown) => this.#abortReceiving(error));
+    this.#lastChunk = response;
+    return response;
   }
 
-  /** Ends all transfers; resolves when none uses the store any more. */
+  /** Aborts all transfers. Await it before closing the store. */
   async close(): Promise<void> {
     this.#closed = true;
     for (const sending of this.#sending.values()) sending.ended.abort(new Error("shutting down"));
@@ -198,13 +192,13 @@ export class SnapshotTransfer implements Snapshots {
     sending.isOver = true;
     this.#events.onEvent?.({ kind: "sendingEnded", ...sending.progress, reason });
     if (reason === null) this.#failures.delete(to);
-    // One that was cut short says nothing about the receiver.
+    // An aborted transfer is not the receiver's failure.
     else if (!ended.signal.aborted) await this.#delay(this.#failureDelayMs(to), ended.signal);
     if (this.#sending.get(to) === sending) this.#sending.delete(to);
     return reason === null;
   }
 
-  /** Resolves after `delayMs`, at once when `signal` is aborted. */
+  /** Resolves after `delayMs`, or as soon as `signal` is aborted. */
   #delay(delayMs: number, signal: AbortSignal): Promise<void> {
     if (signal.aborted) return Promise.resolve();
     return new Promise((resolve) => {
@@ -224,33 +218,33 @@ export class SnapshotTransfer implements Snapshots {
     return Math.min(this.#options.retryDelayMs * 2 ** Math.min(failures, 16), this.#options.failureDelayMsMax);
   }
 
-  /** Sends until the receiver has all of it; returns null then, else why it does not. */
+  /** Returns null once the receiver has the whole snapshot, or else the reason for the failure. */
   async #sendAll(sending: Sending): Promise<string | null> {
     const { transferId, term, to, source } = sending;
     let sequence = 0;
-    let startsOver = 0;
+    let restarts = 0;
     const untilMs = this.#ports.clock.monotonicMs() + this.#options.transferMsMax;
     while (true) {
       if (this.#ports.clock.monotonicMs() > untilMs) return `timed out after ${this.#options.transferMsMax} ms`;
       const chunk = source.read(sequence);
       if (chunk === null) return `the receiver requested chunk ${sequence}, after the last`;
-      const answer = await this.#deliver(sending, { transferId, term, sequence }, chunk);
-      if (answer.kind === "refused") return `refused: ${answer.reason}`;
+      const response = await this.#deliver(sending, { transferId, term, sequence }, chunk);
+      if (response.kind === "refused") return `refused: ${response.reason}`;
       const { chunks, bytes } = sending.progress;
-      const taken = answer.sequence > sequence || answer.complete;
+      const taken = response.sequence > sequence || response.complete;
       if (taken) sending.progress = { peer: to, chunks: chunks + 1, bytes: bytes + chunk.byteLength };
-      if (answer.complete) return null;
-      if (answer.sequence > sequence + 1) return `the receiver requested chunk ${answer.sequence} after ${sequence}`;
-      if (answer.sequence <= sequence) {
-        // It lost what it had received, most likely in a restart.
-        if (++startsOver >= this.#options.attemptsMax) return `the receiver restarted the transfer ${startsOver} times`;
-        if (answer.sequence === 0) sending.progress = { peer: to, chunks: 0, bytes: 0 };
+      if (response.complete) return null;
+      if (response.sequence > sequence + 1) return `the receiver requested chunk ${response.sequence} after ${sequence}`;
+      if (response.sequence <= sequence) {
+        // The receiver has lost chunks, most likely in a restart.
+        if (++restarts >= this.#options.attemptsMax) return `the receiver restarted the transfer ${restarts} times`;
+        if (response.sequence === 0) sending.progress = { peer: to, chunks: 0, bytes: 0 };
       }
-      sequence = answer.sequence;
+      sequence = response.sequence;
     }
   }
 
-  /** Tries until there is an answer; rejects when there is none, or the transfer was ended. */
+  /** Sends one chunk, with retries. Rejects when they are exhausted or the transfer is aborted. */
   async #deliver({ to, ended }: Sending, header: ChunkHeader, chunk: Uint8Array): Promise<ChunkResponse> {
     const { attemptsMax, chunkTimeoutMs, retryDelayMs } = this.#options;
     const { signal } = ended;
@@ -260,16 +254,16 @@ export class SnapshotTransfer implements Snapshots {
         return await unlessAborted(signal, this.#ports.channel.sendChunk(to, header, chunk, chunkTimeoutMs));
       } catch (error) {
         if (attempt >= attemptsMax || signal.aborted) throw error;
-        // A receiver that is back says which chunk it wants, so trying again loses nothing.
+        // A retry is safe, because the receiver ignores duplicates and names the chunk that it wants.
         await this.#delay(retryDelayMs, signal);
       }
     }
   }
 
-  async #takeChunk(from: NodeId, header: ChunkHeader, chunk: Uint8Array): Promise<ChunkResponse> {
+  async #storeChunk(from: NodeId, header: ChunkHeader, chunk: Uint8Array): Promise<ChunkResponse> {
     await this.#discardOutdated();
-    const refusal = this.#refusal(from, header);
-    if (refusal !== null) return { kind: "refused", reason: refusal };
+    const rejection = this.#rejection(from, header);
+    if (rejection !== null) return { kind: "refused", reason: rejection };
     const receiving = this.#receiving;
     if (isTaken(receiving, header.transferId)) return { kind: "next", sequence: header.sequence + 1, complete: true };
     if (receiving.kind !== "receiving" || receiving.transferId !== header.transferId) {
@@ -279,20 +273,20 @@ export class SnapshotTransfer implements Snapshots {
     return this.#write(from, header, chunk);
   }
 
-  /** Discards what a leader of an older term began to send: it will not be completed, and takes room on the disk. */
+  /** Frees the disk space of a partial snapshot from an earlier term, which will never be completed. */
   async #discardOutdated(): Promise<void> {
     if (this.#receiving.kind !== "receiving" || this.#receiving.term >= this.#events.currentTerm()) return;
-    this.#noteEnd("the term is stale");
+    this.#endReceiving("the term is stale");
     await this.#discard();
   }
 
-  /** Why this transfer is refused; null when it is not. */
-  #refusal(from: NodeId, { term, transferId }: ChunkHeader): string | null {
+  /** Returns the reason to reject the chunk, or null. */
+  #rejection(from: NodeId, { term, transferId }: ChunkHeader): string | null {
     if (this.#closed) return "shutting down";
     const currentTerm = this.#events.currentTerm();
     if (term < currentTerm) return "the term is stale";
     const leaderId = this.#events.leaderId();
-    // A term has one leader (§3.4), and only that sends states.
+    // A term has one leader (§3.4), and only the leader sends snapshots.
     if (term === currentTerm && leaderId !== null && leaderId !== from) return "another node leads this term";
     const receiving = this.#receiving;
     if (receiving.kind === "idle") return null;
@@ -304,7 +298,7 @@ export class SnapshotTransfer implements Snapshots {
   }
 
   async #begin(from: NodeId, { transferId, term }: ChunkHeader): Promise<void> {
-    this.#noteEnd("superseded by another transfer");
+    this.#endReceiving("superseded by another transfer");
     await this.#discard();
     const sink = this.#ports.store.beginSnapshot();
     const cancelIdle = this.#expireLater(transferId);
@@ -318,7 +312,7 @@ export class SnapshotTransfer implements Snapshots {
     const receiving = this.#receiving;
     if (receiving.kind !== "receiving") return { kind: "next", sequence: 0, complete: false };
     const { sink } = receiving;
-    // Any other is a repeat whose answer was lost: the receiver has it already.
+    // Any other chunk is a duplicate whose response was lost.
     if (sequence === sink.nextSequence) {
       const { chunks, bytes: before } = receiving.progress;
       const bytes = before + chunk.byteLength;
@@ -331,23 +325,23 @@ export class SnapshotTransfer implements Snapshots {
       receiving.cancelIdle = this.#expireLater(transferId);
     }
     if (!sink.complete || sink.meta === undefined) return { kind: "next", sequence: sink.nextSequence, complete: false };
-    this.#noteEnd(null);
+    this.#endReceiving(null);
     this.#receiving = { kind: "offered", transferId };
     this.#events.onReceived({ from, term, snapshot: sink.meta });
     return { kind: "next", sequence: sink.nextSequence, complete: true };
   }
 
-  /** This node's disk or the sent data is bad: gives up what was received. */
-  async #giveUp(error: unknown): Promise<ChunkResponse> {
+  /** Discards the partial snapshot after a disk error or invalid data. */
+  async #abortReceiving(error: unknown): Promise<ChunkResponse> {
     const reason = textOf(error);
     if (this.#receiving.kind === "receiving") {
-      this.#noteEnd(reason);
+      this.#endReceiving(reason);
       await this.#discard();
     }
     return { kind: "refused", reason };
   }
 
-  /** Gives up what was received if nothing is added within `idleMsMax`; the function returned cancels that. Nothing once closed. */
+  /** Starts the idle timeout. Returns a cancel function. */
   #expireLater(transferId: string): () => void {
     if (this.#closed) return () => undefined;
     return this.#ports.timers.after(this.#options.idleMsMax, () => this.#expire(transferId));
@@ -356,19 +350,19 @@ export class SnapshotTransfer implements Snapshots {
   #expire(transferId: string): void {
     this.#lastChunk = this.#lastChunk.then(async () => {
       if (this.#closed || this.#receiving.kind !== "receiving" || this.#receiving.transferId !== transferId) return;
-      this.#noteEnd(`no chunk within ${this.#options.idleMsMax} ms`);
+      this.#endReceiving(`no chunk within ${this.#options.idleMsMax} ms`);
       await this.#discard();
     });
   }
 
-  /** The transfer that is being received ends here. */
-  #noteEnd(reason: string | null): void {
+  /** Cancels the idle timeout and logs the end of the incoming transfer. */
+  #endReceiving(reason: string | null): void {
     if (this.#receiving.kind !== "receiving") return;
     this.#receiving.cancelIdle();
     this.#events.onEvent?.({ kind: "receivingEnded", ...this.#receiving.progress, reason });
   }
 
-  /** A failure to remove it is ignored: the next transfer or the next start removes it. */
+  /** Ignores errors, because the next transfer or the next startup removes the files too. */
   async #discard(): Promise<void> {
     this.#receiving = { kind: "idle", taken: null };
     await this.#ports.store.discardSnapshot().catch(() => undefined);
@@ -380,7 +374,7 @@ function isTaken(receiving: Receiving, transferId: string): boolean {
   return receiving.kind === "offered" && receiving.transferId === transferId;
 }
 
-/** `promise`, or a rejection with the signal's reason once it is aborted. */
+/** Settles like `promise`, or rejects as soon as `signal` is aborted. */
 function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const abort = () => reject(signal.reason);
