@@ -134,8 +134,8 @@ function nextMessage<Message>(checker: ChildProcess): Promise<Message> {
       stop();
       reject(error);
     };
-    const onExit = () => onError(new Error(`it ended with ${checker.signalCode ?? checker.exitCode}`));
-    const timer = setTimeout(() => onError(new Error(`it said nothing for ${responseTimeoutMs} ms`)), responseTimeoutMs);
+    const onExit = () => onError(new Error(`it exited with ${checker.signalCode ?? checker.exitCode}`));
+    const timer = setTimeout(() => onError(new Error(`it did not respond within ${responseTimeoutMs} ms`)), responseTimeoutMs);
     checker.on("message", onMessage).on("exit", onExit).on("error", onError);
   });
 }

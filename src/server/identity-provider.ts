@@ -25,11 +25,11 @@ export async function openIdentityProvider(config: Config, logger: NodeLogger): 
     logger.warn({}, "JWT settings have no effect while authentication is off; set KEYHOLD_AUTH=required");
   const keys = await openKeySource(config.jwtKeys, logger);
   const repeats = new Repeats({ quietMs: 10_000, keysMax: 32 });
-  const onRefused = (why: string): void => {
+  const onRejected = (why: string): void => {
     const suppressed = repeats.note(why, monotonicMs());
     if (suppressed !== undefined) logger.warn({ why, suppressed }, "rejected a JWT");
   };
-  const verifier = new JwtVerifier({ issuer, audience, principalClaim, principalPrefix }, { keys, wallTimeMs, onRefused });
+  const verifier = new JwtVerifier({ issuer, audience, principalClaim, principalPrefix }, { keys, wallTimeMs, onRejected });
   return { verify: (token, source) => verifier.verify(token, source), reload: () => keys.reload(), close: () => keys.close() };
 }
 

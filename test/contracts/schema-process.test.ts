@@ -52,6 +52,6 @@ test("when somebody else ends it, nothing is said against the values, and anothe
   await Promise.resolve();
   child.kill("SIGINT");
   expect(await underWay).toMatchObject({ ok: false, error: { kind: "putOff" } });
-  expect(failures).toEqual(["it ended with SIGINT"]);
+  expect(failures).toEqual(["it exited with SIGINT"]);
   expect((await checks.check("{}", [])).ok).toBe(true);
 });

@@ -1,7 +1,7 @@
 /**
- * This file puts TLS between a port and the HTTP server that listens on it. A connection reaches the server when its handshake is over and its
- * caller may come in; until then only its first byte is looked at, by which TLS is told from plain HTTP. Who may not come in is answered
- * without reading the request.
+ * Terminates TLS in front of an HTTP server, on a port that also recognizes plain HTTP. A connection reaches the server only
+ * after its handshake has finished and its certificate is accepted. A rejected client gets its response without its request being
+ * read.
  */
 import { constants } from "node:crypto";
 import type { Server } from "node:http";
@@ -14,57 +14,58 @@ import { HandshakeTurns } from "./handshake-turns.ts";
 import { detectProtocol } from "./protocol-detection.ts";
 import { recordCaller } from "./verified-callers.ts";
 
-/** Whom a port lets in, and how it answers the others. */
 export type TlsPortOptions = {
   readonly credentials: ReplaceableCredentials;
   readonly versionMin: SecureVersion;
-  /** Whether callers are asked for a certificate of the CA, and whether they may have none. A wrong one is refused in any case. */
+  /** Whether a client certificate is requested, and whether it is required. An invalid one is always rejected. */
   readonly certificates: "unasked" | "optional" | "required";
-  /** Why a caller with these URIs in its certificate is not let in; undefined when it is. */
+  /** Returns why a client with these URIs in its certificate is rejected, or undefined to accept it. */
   readonly refuse: (uris: readonly string[]) => string | undefined;
-  /** From the connection to the end of the handshake. */
+  /** The timeout from accepting the connection to the end of its handshake. */
   readonly handshakeMsMax: number;
-  /** The connections without a finished handshake. */
+  /** Limits the connections that have not finished their handshake. */
   readonly waiting: UnprovenConnections;
-  /** A caller speaks plain HTTP: lets it in with `enter`, or answers it. Nothing that it sent was read. */
+  /**
+   * The client sent plain HTTP. Either pass it to the server with `enter`, or respond and close. Its request has not been parsed.
+   */
   readonly onPlain: (socket: Socket, enter: () => void) => void;
-  /** A caller has the wrong certificate, or none: to be answered and ended. Nothing is read of what it sends. */
+  /** The client's certificate is missing or rejected. Respond and close without reading. */
   readonly onWrongCertificate: (socket: TLSSocket, why: string) => void;
-  /** A connection ended because it was not TLS, or because of a fault in the handshake. */
+  /** A connection was closed because its protocol was unknown or its handshake failed. */
   readonly onFailed: (remote: string, why: string) => void;
 };
 
 /**
- * To be called when all listeners for connections of `server` are there, and before it listens: they are given the connections that come in, as
- * if these had just arrived. Certificates that are replaced count for new connections.
+ * Call after all `connection` listeners are added to `server`, and before it listens. They then receive only accepted
+ * connections. Replaced certificates apply to new connections.
  */
 export function terminateTls(server: Server, options: TlsPortOptions): void {
   const { waiting } = options;
-  const inner = server.listeners("connection");
+  const listeners = server.listeners("connection");
   server.removeAllListeners("connection");
   const enter = (socket: Socket) => {
-    for (const listener of inner) listener.call(server, socket);
+    for (const listener of listeners) listener.call(server, socket);
   };
   const turns = new HandshakeTurns();
-  /** By remote address and port: connections without a finished handshake. */
+  /** Connections that have not finished their handshake, by remote address and port. */
   const arriving = new Map<string, () => void>();
   const handshakes = createServer(tlsOptions(options.credentials.current, options));
   options.credentials.onChange((next) => handshakes.setSecureContext(tlsOptions(next, options)));
   handshakes.on("secureConnection", (socket) => {
     arriving.get(remoteOf(socket))?.();
-    // A caller of TLS 1.2 could change its certificate by it.
+    // Renegotiation would let a TLS 1.2 client change its certificate.
     socket.disableRenegotiation();
-    const judged = judge(socket, options);
-    if (typeof judged === "string") {
+    const verdict = verifyClient(socket, options);
+    if (typeof verdict === "string") {
       socket.on("error", ignore);
-      options.onWrongCertificate(socket, judged);
+      options.onWrongCertificate(socket, verdict);
       return;
     }
-    recordCaller(socket, judged);
+    recordCaller(socket, verdict);
     enter(socket);
   });
   handshakes.on("tlsClientError", (error, socket) => {
-    // Callers that go away are no fault, and health checks only connect.
+    // A disconnect is not an error, and TCP health checks only connect.
     if (codeOf(error) !== "ECONNRESET") options.onFailed(socket.remoteAddress ?? "unknown", codeOf(error));
     socket.destroy();
   });
@@ -86,11 +87,11 @@ export function terminateTls(server: Server, options: TlsPortOptions): void {
     arriving.set(remote, arrived);
     socket.once("close", arrived);
     socket.on("error", ignore);
-    detectProtocol(socket, (spoken, giveBack) => {
-      if (spoken.kind === "neither") {
-        options.onFailed(address, spoken.why);
+    detectProtocol(socket, (protocol, giveBack) => {
+      if (protocol.kind === "neither") {
+        options.onFailed(address, protocol.why);
         socket.destroy();
-      } else if (spoken.kind === "tls") {
+      } else if (protocol.kind === "tls") {
         const begin = () => {
           socket.unshift(giveBack());
           handshakes.emit("connection", socket);
@@ -101,7 +102,7 @@ export function terminateTls(server: Server, options: TlsPortOptions): void {
         const read = giveBack();
         options.onPlain(socket, () => {
           enter(socket);
-          // As if it arrived now, so that whatever stands before the parser sees it.
+          // Replay the bytes as new data, so that the limiters in front of the HTTP parser see them.
           socket.push(read);
         });
       }
@@ -110,23 +111,22 @@ export function terminateTls(server: Server, options: TlsPortOptions): void {
 }
 
 function tlsOptions({ cert, key, ca }: Credentials, { versionMin, certificates, handshakeMsMax }: TlsPortOptions): TlsOptions {
-  const isAsked = certificates !== "unasked";
+  const isRequested = certificates !== "unasked";
   return {
     cert,
     key,
     minVersion: versionMin,
-    // The deadline of the connection comes first.
+    // Longer than our own deadline, which must fire first.
     handshakeTimeout: 2 * handshakeMsMax,
     ALPNProtocols: ["http/1.1"],
-    // Wrong certificates are refused in `judge`, where the caller can be told why.
-    // Without tickets each connection shows its certificate, and none goes on with what an earlier one showed: a CA that was taken away counts
-    // no more.
-    ...(isAsked ? { ca, requestCert: true, rejectUnauthorized: false, secureOptions: constants.SSL_OP_NO_TICKET } : {}),
+    // `verifyClient` rejects invalid certificates after the handshake, so that the client can get a reason. Session tickets are
+    // off, because a resumed session would skip the certificate check and outlive the removal of its CA.
+    ...(isRequested ? { ca, requestCert: true, rejectUnauthorized: false, secureOptions: constants.SSL_OP_NO_TICKET } : {}),
   };
 }
 
-/** The URIs in the certificate of the caller, or why it is not let in. */
-function judge(socket: TLSSocket, { certificates, refuse }: TlsPortOptions): readonly string[] | string {
+/** The URIs in the client's certificate, or the reason for rejecting it. */
+function verifyClient(socket: TLSSocket, { certificates, refuse }: TlsPortOptions): readonly string[] | string {
   if (certificates === "unasked") return [];
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) return certificates === "required" ? "the client presented no certificate" : [];
@@ -135,7 +135,7 @@ function judge(socket: TLSSocket, { certificates, refuse }: TlsPortOptions): rea
   return refuse(uris) ?? uris;
 }
 
-/** The other end of a connection, which no other one has at the same time. */
+/** Unique among the open connections of a port. */
 function remoteOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

@@ -39,7 +39,7 @@ export const provider = newProvider("one");
 export function newVerifier(ports: Partial<JwtPorts> = {}, other: Partial<JwtRules> = {}): JwtVerifier {
   return new JwtVerifier(
     { ...rules, ...other },
-    { keys: { current: provider.keys }, wallTimeMs: Date.now, onRefused: () => undefined, ...ports },
+    { keys: { current: provider.keys }, wallTimeMs: Date.now, onRejected: () => undefined, ...ports },
   );
 }
 

@@ -39,7 +39,7 @@ test.each([
   ["nothing but dots", "..", "malformed"],
 ])("a token with %s is rejected, and the reason is logged", async (_, token, why) => {
   const told: string[] = [];
-  expect(await newVerifier({ onRefused: (reason) => told.push(reason) }).verify(token)).toEqual(nobody);
+  expect(await newVerifier({ onRejected: (reason) => told.push(reason) }).verify(token)).toEqual(nobody);
   expect(told).toEqual([expect.stringContaining(why)]);
 });
 
