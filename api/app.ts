@@ -1,10 +1,11 @@
 import type { IncomingMessage } from "node:http";
-import express from "express";
+import express, { type Express } from "express";
 import type { KeyholdService } from "../src/service/service.ts";
 import type { Authentication } from "./auth/authenticate.ts";
 import { JwtConnections } from "./auth/jwt-connections.ts";
 import type { Contract } from "./contract/contract.ts";
-import { type Problem, problemReply } from "./contract/problem.ts";
+import { normalizeKeyPath } from "./contract/key-path.ts";
+import { invalidRequest, type Problem, problemReply } from "./contract/problem.ts";
 import { bindEtcdRoutes } from "./etcd/routes.ts";
 import { createHeadCheck } from "./http/connection-errors.ts";
 import { preflightReply } from "./http/cors.ts";
@@ -78,7 +79,7 @@ export function createApp(options: AppOptions): App {
   const context = { ...shared, ...flow, closing, onClosing };
   const { version } = (document as { readonly info: { readonly version: string } }).info;
 
-  const routes = express();
+  const routes = createExpress();
   const classes = createNativeClasses(routes, ports.clock);
   bindRestRoutes(routes, context, { document, noLeaderAdvice, version, auth, certificateDaysLeft, hasPeerCertificate });
   if (options.pages !== undefined) bindPages(routes, options.pages, responder);
@@ -98,8 +99,11 @@ export function createApp(options: AppOptions): App {
         return;
       }
       const preflight = preflightReply(request);
-      if (preflight === undefined) routes(request, response);
-      else responder.send(response, preflight);
+      if (preflight !== undefined) return responder.send(response, preflight);
+      const url = normalizeKeyPath(request.method ?? "", request.url ?? "");
+      if (!url.ok) return responder.send(response, problemReply(invalidRequest(url.error, "path")));
+      request.url = url.value;
+      routes(request, response);
     },
     beginClosing() {
       isClosing = true;
@@ -110,6 +114,17 @@ export function createApp(options: AppOptions): App {
       jwts?.close();
     },
   };
+}
+
+function createExpress(): Express {
+  const app = express();
+  app.disable("x-powered-by");
+  app.disable("etag");
+  app.set("trust proxy", false);
+  app.set("query parser", false);
+  app.enable("strict routing");
+  app.enable("case sensitive routing");
+  return app;
 }
 
 function ownApiUrl(service: KeyholdService): string | undefined {

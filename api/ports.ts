@@ -1,7 +1,4 @@
-/**
- * This file declares what the API needs from the world besides the service: time, turns, ids, and calls to other nodes.
- * Production and the simulator each implement all of it, and the API cannot tell which one it runs on.
- */
+// The API's interface to the outside world, apart from the service. Production and the simulator each implement all of it.
 
 import type { Result } from "../src/base/result.ts";
 import type { Proof, ServiceError } from "../src/service/service.ts";
@@ -14,53 +11,52 @@ export type Logger = {
   error(fields: object, message: string): void;
 };
 
-/** What the API of a node uses of the world. */
 export type ApiPorts = {
   readonly clock: {
-    /** Milliseconds, never falling; its zero means nothing. */
+    /** Monotonic time in milliseconds, from an arbitrary origin. */
     monotonicMs(): number;
     /** Unix time in milliseconds. */
     wallTimeMs(): number;
   };
   readonly turns: {
-    /** Runs `task` after everything that has already arrived was handled, peers and timers first. */
+    /** Runs `task` in a later event-loop iteration, after pending I/O and timers. */
     soon(task: () => void): void;
   };
   readonly timers: {
-    /** Runs `run` once, after `delayMs` (>= 0). The function returned cancels it. */
+    /** Runs `run` once, after `delayMs` (>= 0). Returns a function that cancels it. */
     after(delayMs: number, run: () => void): () => void;
-    /** Runs `run` every `periodMs` (> 0) until the function returned is called. */
+    /** Runs `run` every `periodMs` (> 0). Returns a function that stops it. */
     every(periodMs: number, run: () => void): () => void;
   };
   /** A new UUID (version 4). */
   readonly newId: () => string;
-  /** 256 random bits as base64url, for a token: nobody can guess them. */
+  /** 256 cryptographically random bits as base64url, for a token. */
   readonly newSecret: () => string;
   readonly callNode: CallNode;
-  /** Default: no identity provider is trusted. */
+  /** Absent if no identity provider is configured. */
   readonly verifyJwt?: VerifyJwt | undefined;
 };
 
-/** What a JWT proves. Tokens that must wait for their check take turns by `source`. Never rejects. */
+/** Verifies a JWT. Pending verifications are queued fairly by `source`. Never rejects. */
 export type VerifyJwt = (token: string, source: string) => Promise<Result<Extract<Proof, { vouched: string }>, ServiceError>>;
 
 /** A request to the API of another node. */
 export type NodeCall = {
-  /** The URL of that API, without a trailing slash. */
+  /** The base URL, without a trailing slash. */
   readonly url: string;
   readonly method: string;
-  /** With the query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly bytes: Uint8Array;
   readonly timeoutMs: number;
 };
 
-/** `headers` are flat: name, value, name, value. */
+/** `headers` is a flat list of names and values. */
 export type NodeResponse = { readonly status: number; readonly headers: readonly string[]; readonly body: string };
 
-/** There was no answer. `left` is false when not a byte of the request was sent, so that it was certainly not carried out. */
-export type NodeCallError = { readonly left: boolean };
+/** No response arrived. If `wasSent` is false, no byte was sent, so the request certainly did not run. */
+export type NodeCallError = { readonly wasSent: boolean };
 
-/** Calls another node. Settles within `timeoutMs`; follows no redirect, and refuses an answer that is too long. */
+/** Calls another node. Settles within `timeoutMs`, follows no redirects, and fails if the response is too large. */
 export type CallNode = (call: NodeCall) => Promise<Result<NodeResponse, NodeCallError>>;

@@ -1,6 +1,3 @@
-/**
- * This file makes the API server of a node: an HTTP server with the REST routes and the watch gateway on one port.
- */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { Intake } from "../src/intake/intake.ts";
 import { type App, type AppOptions, createApp } from "./app.ts";
@@ -19,29 +16,28 @@ export type ApiServerOptions = Omit<AppOptions, "metrics" | "unread"> & {
   readonly tls?: ApiTls | undefined;
 };
 
-/** A server that listens. */
 export type ApiServer = {
-  /** Where it listens, as a URL without a trailing slash. */
+  /** The base URL, without a trailing slash. */
   readonly url: string;
   readonly port: number;
-  /** Other rooms add their gauges here. */
+  /** Other modules register their metrics here. */
   readonly metrics: Metrics;
   readonly server: Server;
   /**
-   * Stops accepting, ends watches with `shutdown`, lets requests under way finish for up to `deadlineMs`, then cuts them.
-   * Settles when the port is free. Never rejects.
+   * Stops accepting connections and ends watches with `shutdown`. Requests in flight get `deadlineMs` to finish before their
+   * connections are closed. Resolves when the port is free, and never rejects.
    */
   close(deadlineMs: number): Promise<void>;
 };
 
-/** Starts to listen; rejects with the system's error when the address is taken or not of this machine. */
+/** Serves REST and Socket.IO on one port. Rejects with the system error if the address cannot be bound. */
 export async function createApiServer(options: ApiServerOptions): Promise<ApiServer> {
   const metrics = createMetrics(options.service);
   const { logger, limits } = options;
   const intake = new Intake<AppResponse>(limits.intake);
   const api = createApp({ ...options, metrics, unread: () => intake.status.heldConnections });
   const { context, checkHead } = api;
-  const server = serve(api, intake);
+  const server = createHttpServer(api, intake);
   addGauges(intake, context);
   const gateway = createWatchGateway(context);
   acceptUpgrades(server, { context, gateway, checkHead, intake });
@@ -51,7 +47,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
     api.close();
     throw error;
   });
-  // For example without free file descriptors: this connection is lost, the server goes on.
+  // For example EMFILE. The connection is lost, and the server continues.
   server.on("error", (error) => logger.error({ err: error }, "failed to accept a connection"));
   const host = address.family === "IPv6" ? `[${address.address}]` : address.address;
   return {
@@ -70,15 +66,14 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
   };
 }
 
-/** The HTTP server in front of `api`, which does not listen yet. */
-function serve(api: App, intake: Intake<AppResponse>): Server {
+function createHttpServer(api: App, intake: Intake<AppResponse>): Server {
   const { context, classes } = api;
   const { limits } = context;
-  const handle = (request: IncomingMessage, answer: ServerResponse, refusal: Problem | null): void => {
-    // The classes that the server was given.
-    const response = answer as AppResponse;
+  const handle = (request: IncomingMessage, serverResponse: ServerResponse, rejection: Problem | null): void => {
+    // The server creates responses from `classes`.
+    const response = serverResponse as AppResponse;
     intake.began(request, response);
-    api.handle(request, response, refusal);
+    api.handle(request, response, rejection);
   };
   const server = createServer(
     {
@@ -88,14 +83,14 @@ function serve(api: App, intake: Intake<AppResponse>): Server {
       requestTimeout: limits.bodyTimeoutMs,
       keepAliveTimeout: limits.keepAliveTimeoutMs,
       connectionsCheckingInterval: 1_000,
-      // Checked in hosts.ts, which answers with a problem.
+      // hosts.ts checks this, and responds with a problem.
       requireHostHeader: false,
       insecureHTTPParser: false,
       noDelay: true,
     },
     (request, response) => handle(request, response, null),
   );
-  // Node.js would silently drop headers beyond its bound, perhaps an If-Match; they are counted in refusals.ts.
+  // Node.js silently drops headers beyond this count, which could lose an If-Match. `checkHead` enforces the limit instead.
   server.maxHeadersCount = 0;
   server.on("connection", (socket) => intake.attach(socket));
   server.on("checkExpectation", (request, response) => handle(request, response, unknownExpectation()));

@@ -1,6 +1,3 @@
-/**
- * This file finds out who sends a request: by its token or JWT, or else by the certificate of its connection.
- */
 import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { callerClientOf, callerNodeOf } from "../../src/security/tls/verified-callers.ts";
@@ -9,7 +6,7 @@ import { type Problem, serviceProblem } from "../contract/problem.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
 import type { JwtConnections } from "./jwt-connections.ts";
 
-/** Whether this node asks its callers who they are. */
+/** Whether clients must authenticate. */
 export type Authentication = "off" | "required";
 
 export type AuthContext = Pick<FlowControl, "resumptions"> & {
@@ -19,12 +16,12 @@ export type AuthContext = Pick<FlowControl, "resumptions"> & {
   readonly jwts: JwtConnections | undefined;
 };
 
-/** The header in which a node names the principal for which it forwards a request, when that came with a certificate. */
+/** Names the client of a forwarded request, if that client authenticated with a certificate. */
 const forwardedPrincipal = "keyhold-forwarded-principal";
 
 /**
- * The caller that a header or a handshake names, or why it is refused. `credentials` are as in `Authorization`; without any, the certificate
- * with which `request` came counts. Without identity there is nothing to wait for.
+ * Identifies the caller by its token or JWT. `credentials` has the format of the `Authorization` header. Without credentials, the
+ * client certificate of `request` is used. Returns synchronously if authentication is off.
  */
 export function authenticateCaller(
   credentials: string | undefined,
@@ -36,7 +33,7 @@ export function authenticateCaller(
   const token = /^bearer +(\S+)$/i.exec(credentials ?? "")?.[1];
   const certified = credentials === undefined && request !== null ? certifiedIn(request, service) : undefined;
   const proof = certified === undefined ? (token ?? "") : { certified };
-  // Our own tokens have no dot.
+  // A JWT contains dots, and a Keyhold token does not.
   const verified = token?.includes(".") ? jwts?.verify(token, request?.socket) : undefined;
   const identified =
     verified?.then((jwt) => (jwt.ok ? service.identify(jwt.value, { timeoutMs }) : jwt)) ??
@@ -44,7 +41,7 @@ export function authenticateCaller(
   return resumptions.callers.after(identified).then((found) => (found.ok ? found : err(serviceProblem(found.error))));
 }
 
-/** The headers by which another node recognizes the caller of `request`. */
+/** The headers with which another node can authenticate the caller of `request`. */
 export function forwardedCredentials(
   request: IncomingMessage,
   { service }: Pick<AuthContext, "service">,
@@ -55,7 +52,7 @@ export function forwardedCredentials(
   return certified === undefined ? {} : { [forwardedPrincipal]: certified };
 }
 
-/** The principal named by the client's certificate. Only a member, identified by its certificate, can forward another's. */
+/** The principal in the client certificate. Only a member, identified by its own certificate, may name a different principal. */
 function certifiedIn(
   { headers, socket }: Pick<IncomingMessage, "headers" | "socket">,
   service: KeyholdService,

@@ -1,20 +1,20 @@
-/**
- * This file remembers which JWT each connection came with. So the next token of a known caller does not wait behind forged ones, and
- * a connection, with its watches, ends when the provider withdraws the key of its token.
- */
 import type { Socket } from "node:net";
 import type { ApiPorts, VerifyJwt } from "../ports.ts";
 
-/** Milliseconds between two checks of all connections. While the keys stay the same, a check is one look-up. */
+/** The interval between checks of all connections. While the signing keys are unchanged, each check is one cache lookup. */
 const sweepMs = 2_000;
 
-type Known = { readonly token: string; readonly vouched: string; readonly expiresAtMs: number };
+type Verified = { readonly token: string; readonly vouched: string; readonly expiresAtMs: number };
 
-/** The connections of one API. It has a timer until `close`. */
+/**
+ * Remembers the last valid JWT of each connection, for two reasons. The next token of a known caller does not queue behind forged
+ * ones. And when the provider withdraws a signing key, the connections that used it are closed, with their watches. A timer runs
+ * until `close`.
+ */
 export class JwtConnections {
   readonly #verify: VerifyJwt;
   readonly #clock: ApiPorts["clock"];
-  readonly #known = new Map<Socket, Known>();
+  readonly #known = new Map<Socket, Verified>();
   #isSweeping = false;
   readonly close: () => void;
 
@@ -24,7 +24,6 @@ export class JwtConnections {
     this.close = timers.every(sweepMs, () => void this.#sweep());
   }
 
-  /** What `token` proves, which came on `connection`. */
   async verify(token: string, connection: Socket | undefined): ReturnType<VerifyJwt> {
     const before = connection && this.#known.get(connection);
     const proof = await this.#verify(token, before === undefined ? `at ${connection?.remoteAddress}` : `of ${before.vouched}`);
@@ -42,8 +41,8 @@ export class JwtConnections {
     this.#isSweeping = false;
   }
 
-  /** What a token opened ends by itself when that expires, and the connection may bring the next one. */
-  async #isWithdrawn({ token, expiresAtMs }: Known): Promise<boolean> {
+  /** An expired token does not close the connection: its watches end by themselves, and the client may send a new token. */
+  async #isWithdrawn({ token, expiresAtMs }: Verified): Promise<boolean> {
     const isExpired = () => expiresAtMs <= this.#clock.wallTimeMs();
     if (isExpired()) return false;
     const proof = await this.#verify(token, "open connections");

@@ -1,16 +1,13 @@
-/**
- * This file writes the changes of a revision as JSON, in the shape `WatchBatch`, for whoever they are sent to.
- */
 import { unreachable } from "../../src/base/assert.ts";
 import type { Change, ChangeBatch } from "../../src/service/service.ts";
 import { configFieldsPieces, type JsonPiece, joinPieces } from "./wire-format.ts";
 
-/** The changes of one revision as JSON, in a buffer of its own. */
+/** Serializes the changes of one revision as a `WatchBatch`, into a new buffer. */
 export function batchJson(batch: ChangeBatch): Buffer {
   return joinPieces(batchPieces(batch));
 }
 
-/** As `batchJson`, in pieces; `hasMore` for a fragment that is not the last. */
+/** As `batchJson`, without joining. `hasMore` marks a fragment that is not the last. */
 export function batchPieces(batch: ChangeBatch, { hasMore } = { hasMore: false }): readonly JsonPiece[] {
   const { revision, wallTimeMs, changes } = batch;
   return [
@@ -20,12 +17,12 @@ export function batchPieces(batch: ChangeBatch, { hasMore } = { hasMore: false }
   ];
 }
 
-/** The pieces of all items, with commas between the items. */
+/** Puts commas between the items. */
 export function separated(items: readonly (readonly JsonPiece[])[]): JsonPiece[] {
   return items.flatMap((pieces, index) => (index === 0 ? pieces : [",", ...pieces]));
 }
 
-/** One change in the shape `WatchEvent`. */
+/** Serializes a `WatchEvent`. */
 function changePieces(change: Change): readonly JsonPiece[] {
   switch (change.kind) {
     case "configPut":

@@ -1,8 +1,5 @@
-/**
- * This file turns the OpenAPI document into checks: `unknown` becomes a typed request here and nowhere else. All routes, hot and rare,
- * use the same compiled validators, so their answers agree. Those of an operation are compiled with its first request, some
- * ms each: all of them would take a quarter of a second at each start of a node.
- */
+// Compiles the OpenAPI spec to validators. This is the only place where `unknown` becomes a typed request. An operation is
+// compiled on its first request, in a few milliseconds, because compiling all of them would add a quarter of a second to startup.
 import type { IncomingMessage } from "node:http";
 import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
 import addFormatsModule from "ajv-formats";
@@ -21,49 +18,43 @@ import {
   type ValidationError,
 } from "./parameters.ts";
 
-/** The id of an operation of the document. */
 export type OperationId = keyof operations;
-/** The schemas of the document, as generated types. */
 export type Schemas = components["schemas"];
 
 type PartOf<Id extends OperationId, Part extends string> = operations[Id] extends { parameters: { [key in Part]?: infer Found } }
   ? NonNullable<Found>
   : Record<never, never>;
 
-/** The parameters of a request, as the generated types give them. */
 export type Parameters<Id extends OperationId> = {
   readonly path: PartOf<Id, "path">;
   readonly query: PartOf<Id, "query">;
   readonly headers: PartOf<Id, "header">;
 };
 
-/** The JSON body of an operation. */
 export type BodyOf<Id extends OperationId> = operations[Id] extends {
   requestBody?: { content: { "application/json": infer Found } };
 }
   ? Found
   : never;
 
-/** One operation of the document, compiled. */
 export type Operation<Id extends OperationId = OperationId> = {
   readonly id: Id;
   readonly method: string;
-  /** As the document writes it: `/v1/config/{key}`. */
+  /** As in the spec: `/v1/config/{key}`. */
   readonly template: string;
   readonly hasBody: boolean;
-  /** `x-permission`: what it takes of its caller; `open` when it takes nothing, not even a token. */
+  /** The operation's `x-permission`. `open` means that it needs no authentication. */
   readonly permission: string;
   parameters(request: IncomingMessage, path: Record<string, string>): Result<Parameters<Id>, ValidationError>;
   checkBody(body: unknown): Result<BodyOf<Id>, ValidationError>;
 };
 
-/** The compiled document. */
 export type Contract = {
   readonly operations: readonly Operation[];
   operation<Id extends OperationId>(id: Id): Operation<Id>;
-  /** A check for a named schema, for what does not come over REST; compiled when it is first used. */
+  /** A validator for a named schema, for values that do not arrive over REST. It is compiled on first use. */
   schema<Name extends keyof Schemas>(name: Name): (value: unknown) => Result<Schemas[Name], ValidationError>;
-  /** As `schema`, for a part of a body whose text was checked (json-text.ts). */
+  /** As `schema`, for part of a body that json-text.ts has already checked for unpaired surrogates. */
   part<Name extends keyof Schemas>(name: Name): (value: unknown) => Result<Schemas[Name], ValidationError>;
 };
 
@@ -80,10 +71,10 @@ type Document = { readonly paths: { readonly [template: string]: { readonly [met
 
 const methods = ["get", "put", "post", "delete", "patch"] as const;
 const documentId = "keyhold:document";
-// ajv-formats is CommonJS whose types describe its default export one level too high.
+// ajv-formats is CommonJS, and its types put the default export one level too high.
 const addFormats = addFormatsModule as unknown as (ajv: Ajv2020) => void;
 
-/** The contract of `document` (the parsed keyhold.yaml), which was linted; a schema that cannot be compiled throws when it is first used. */
+/** `document` is the parsed keyhold.yaml, and must be valid. A schema that does not compile throws on first use. */
 export function createContract(document: object): Contract {
   const ajv = new Ajv2020({ strict: false, useDefaults: true, allErrors: false, inlineRefs: false, validateSchema: false });
   addFormats(ajv);
@@ -118,7 +109,6 @@ export function createContract(document: object): Contract {
     },
     schema<Name extends keyof Schemas>(name: Name) {
       const validate = once(() => compileNamed(name));
-      // Bodies of routes were checked as text (json-text.ts); here values are already parsed.
       return (value: unknown) => (hasLoneSurrogate(value) ? err(notUnicode) : checked<Schemas[Name]>(validate(), value));
     },
     part<Name extends keyof Schemas>(name: Name) {
@@ -145,8 +135,8 @@ function compileOperation(options: {
     path: compileParameters(parameters, "path", source),
     query: compileParameters(parameters, "query", source),
     headers: compileParameters(parameters, "header", source),
-    // An operation that documents no 400 (a probe) ignores parameters that it does not know.
-    refuses: "400" in object.responses,
+    // An operation that has no 400 response, such as a probe, ignores invalid query parameters.
+    isStrict: "400" in object.responses,
   }));
   const bodyCheckOf = once(() => (jsonSchema === undefined ? undefined : source.compile(jsonSchema)));
   return {
@@ -163,12 +153,12 @@ function compileOperation(options: {
   };
 }
 
-/** Makes a value when it is first asked for. */
-function once<Made>(make: () => Made): () => Made {
-  let made: { readonly value: Made } | undefined;
+/** Memoizes `make`. */
+function once<Value>(make: () => Value): () => Value {
+  let cached: { readonly value: Value } | undefined;
   return () => {
-    made ??= { value: make() };
-    return made.value;
+    cached ??= { value: make() };
+    return cached.value;
   };
 }
 
@@ -176,7 +166,7 @@ type Sets = {
   readonly path: ParameterSet;
   readonly query: ParameterSet;
   readonly headers: ParameterSet;
-  readonly refuses: boolean;
+  readonly isStrict: boolean;
 };
 
 function readParameters(
@@ -203,7 +193,7 @@ function readQuery(
   texts: Result<ReadonlyMap<string, string>, ValidationError>,
 ): Result<Record<string, unknown>, ValidationError> {
   const query = texts.ok ? sets.query.read((name) => texts.value.get(name)) : texts;
-  return query.ok || sets.refuses ? query : sets.query.read(() => undefined);
+  return query.ok || sets.isStrict ? query : sets.query.read(() => undefined);
 }
 
 /**
@@ -216,10 +206,12 @@ function withNameFromQuery(
 ): Result<Record<string, string>, ValidationError> {
   for (const [parameter, name] of queryTexts) {
     if (!Object.hasOwn(pathTexts, parameter)) continue;
-    const fault = (message: string) => err({ in: "path", path: parameter, message } as const);
-    if (pathTexts[parameter] !== "-") return fault(`must be - when the query string has ${parameter}`);
+    const invalidName = (message: string) => err({ in: "path", path: parameter, message } as const);
+    if (pathTexts[parameter] !== "-") return invalidName(`must be - when the query string has ${parameter}`);
     const invalid = keyError(name);
-    return invalid === null ? ok({ ...pathTexts, [parameter]: name }) : fault(`is not valid. ${invalid.replace(/\.$/, "")}`);
+    return invalid === null
+      ? ok({ ...pathTexts, [parameter]: name })
+      : invalidName(`is not valid. ${invalid.replace(/\.$/, "")}`);
   }
   return ok(pathTexts);
 }
@@ -234,7 +226,7 @@ function checked<Value>(validate: ValidateFunction, value: unknown): Result<Valu
   return validate(value) ? ok(value as Value) : err(firstError(validate, "body"));
 }
 
-/** Follows `$ref`s within the document to their target. */
+/** Follows a chain of `$ref`s within the spec. */
 function resolve<Found extends object>(document: object, found: Found): Found {
   let current: unknown = found;
   for (let hops = 0; hops < 16; hops++) {
@@ -249,7 +241,7 @@ function resolve<Found extends object>(document: object, found: Found): Found {
   throw new TypeError(`a $ref chain in the document does not end: ${JSON.stringify(found)}`);
 }
 
-/** `schema` with its document-relative references made absolute, so that it compiles outside the document. */
+/** Makes the references in `schema` absolute, so that it compiles outside the spec. */
 function absolute(schema: unknown): unknown {
   if (Array.isArray(schema)) return schema.map(absolute);
   if (typeof schema !== "object" || schema === null) return schema;
@@ -263,7 +255,7 @@ function absolute(schema: unknown): unknown {
 
 const loneSurrogate = /\p{Surrogate}/u;
 
-/** Whether a string in parsed JSON, property names included, contains half a surrogate pair. */
+/** Whether any string or property name in parsed JSON contains an unpaired surrogate. */
 export function hasLoneSurrogate(value: unknown): boolean {
   const left: unknown[] = [value];
   while (left.length > 0) {

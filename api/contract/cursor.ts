@@ -1,23 +1,20 @@
-/**
- * This file writes and reads the cursors of lists. A cursor is opaque to clients and comes back over the network, so it is
- * checked like any input: a checksum finds cut or mistyped ones, and since anybody can compute one, the
- * name and the revision in it are checked as well.
- */
+// Pagination cursors. They are opaque to clients but still untrusted input. A checksum detects truncated or mistyped ones, and
+// the fields are validated too, because any client can compute a checksum.
 import { crc32 } from "node:zlib";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { nameFault, type Revision, toRevision } from "../../src/service/service.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 
-/** Where a list goes on: after the name `after`, at `revision` when all pages are read at one. */
+/** The next page starts after the name `after`. `revision` is set if all pages are read at one revision. */
 export type Cursor = { readonly after: string; readonly revision: Revision | null };
 
-/** `list` names the operation, so that a cursor of another list is refused instead of obeyed. */
+/** `list` names the operation, so that a different list rejects the cursor. */
 export function encodeCursor(list: string, cursor: Cursor): string {
   const text = Buffer.from(JSON.stringify([list, cursor.after, cursor.revision]));
   return Buffer.concat([checksumOf(text), text]).toString("base64url");
 }
 
-/** The inverse of `encodeCursor`; null when the request has no cursor, `invalid_request` when it is of another list or damaged. */
+/** Returns null if the request has no cursor. Fails if the cursor is corrupt or belongs to a different list. */
 export function decodeCursor(list: string, cursor: string | undefined): Result<Cursor | null, Problem> {
   if (cursor === undefined) return ok(null);
   const bytes = Buffer.from(cursor, "base64url");
@@ -32,7 +29,6 @@ export function decodeCursor(list: string, cursor: string | undefined): Result<C
   return err(badCursor);
 }
 
-/** The problem of a cursor that is damaged, or of another list. */
 export const badCursor = invalidRequest(
   "The cursor is invalid. Pass the cursor from the previous page of the same list.",
   "query/cursor",

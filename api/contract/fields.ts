@@ -1,7 +1,6 @@
-/**
- * This file checks the short texts that people read. The document bounds their characters; the state machine bounds their
- * bytes, and accepts well-formed Unicode only. What it would refuse must not reach the log, so it is asked here.
- */
+// Validates the request fields that a JSON Schema cannot. The spec limits characters, but the state machine limits bytes and
+// requires well-formed Unicode, and a command that it would reject must not reach the log. Each function fails with
+// `invalid_request`.
 
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
@@ -15,37 +14,46 @@ import {
 import { keyError } from "./key-path.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 
-/** The `owner` of a request body, null when it has none, or `invalid_request`. */
+/** Returns null for an absent owner. */
 export function ownerOf(owner: string | undefined): Result<string | null, Problem> {
   if (owner === undefined) return ok(null);
-  const fault = labelFault(owner);
-  if (fault === null) return ok(owner);
-  if (fault.kind === "notUnicode")
+  const error = labelFault(owner);
+  if (error === null) return ok(owner);
+  if (error.kind === "notUnicode")
     return err(invalidRequest("The owner contains an unpaired surrogate, which is not valid Unicode.", "body/owner"));
   return err(invalidRequest(`The owner exceeds the limit of ${labelBytesMax} bytes of UTF-8.`, "body/owner"));
 }
 
-/** A comment or a reason at `path` of a request, null when it has none, or `invalid_request`. */
+/** Validates a comment or reason, and returns null if it is absent. `path` locates the field in the error. */
 export function commentOf(comment: string | undefined, path = "body/comment"): Result<string | null, Problem> {
   if (comment === undefined) return ok(null);
   return commentFault(comment) === null
     ? ok(comment)
-    : err(invalidRequest(`The text exceeds the limit of ${commentBytesMax} bytes of UTF-8, or is not valid Unicode.`, path));
+    : err(
+        invalidRequest(
+          `The ${path.split("/").at(-1)} exceeds the limit of ${commentBytesMax} bytes of UTF-8, or is not valid Unicode.`,
+          path,
+        ),
+      );
 }
 
-/** A key or the name of a lock at `path` of a request, or `invalid_request`. */
+/** Validates a key or lock name. */
 export function keyOf(key: string, path: string): Result<string, Problem> {
-  const fault = keyError(key);
-  return fault === null ? ok(key) : err(invalidRequest(fault, path));
+  const error = keyError(key);
+  return error === null ? ok(key) : err(invalidRequest(error, path));
 }
 
-/** The lease id, or `invalid_request`: the document's pattern accepts ids above every revision. */
+/** The spec's pattern also matches ids above the largest possible revision. */
 export function leaseIdOf(text: string): Result<LeaseId, Problem> {
   const leaseId = parseLeaseId(text);
   return leaseId === undefined ? err(invalidRequest(`${text.slice(0, 40)} is not a valid lease id.`)) : ok(leaseId);
 }
 
-/** All `texts` as lease ids, or the problem with the first that is none. */
+/** As `leaseIdOf`, but returns null for an absent field. */
+export function optionalLeaseIdOf(text: string | undefined): Result<LeaseId | null, Problem> {
+  return text === undefined ? ok(null) : leaseIdOf(text);
+}
+
 export function allLeaseIds(texts: readonly string[]): Result<readonly LeaseId[], Problem> {
   const leaseIds: LeaseId[] = [];
   for (const text of texts) {
@@ -56,24 +64,27 @@ export function allLeaseIds(texts: readonly string[]): Result<readonly LeaseId[]
   return ok(leaseIds);
 }
 
-/** Each item of the body's list `name` translated, or the first problem, in which `body` stands for the item. */
-export function parseItems<Item, Made>(
+/**
+ * Parses the items of the body's array `name`, and stops at the first error. The path `body` in that error becomes the item's
+ * path.
+ */
+export function parseItems<Item, Parsed>(
   items: readonly Item[],
   name: string,
-  translate: (item: Item) => Result<Made, Problem>,
-): Result<readonly Made[], Problem> {
-  const made: Made[] = [];
+  parse: (item: Item) => Result<Parsed, Problem>,
+): Result<readonly Parsed[], Problem> {
+  const parsed: Parsed[] = [];
   for (const [position, item] of items.entries()) {
-    const one = translate(item);
-    if (!one.ok) return err(placedAt(one.error, `body/${name}/${position}`));
-    made.push(one.value);
+    const one = parse(item);
+    if (!one.ok) return err(relocate(one.error, `body/${name}/${position}`));
+    parsed.push(one.value);
   }
-  return ok(made);
+  return ok(parsed);
 }
 
-function placedAt(problem: Problem, at: string): Problem {
+function relocate(problem: Problem, at: string): Problem {
   const errors = problem.extensions?.["errors"];
   if (!Array.isArray(errors)) return problem;
-  const placed = errors.map((fault: { readonly path: string }) => ({ ...fault, path: fault.path.replace(/^body/, at) }));
-  return { ...problem, extensions: { ...problem.extensions, errors: placed } };
+  const relocated = errors.map((error: { readonly path: string }) => ({ ...error, path: error.path.replace(/^body/, at) }));
+  return { ...problem, extensions: { ...problem.extensions, errors: relocated } };
 }

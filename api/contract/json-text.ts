@@ -1,20 +1,17 @@
-/**
- * This file reads JSON bodies with every digit of their numbers, and refuses what would cause faults later: text that is not UTF-8, halves of surrogate pairs
- * (UTF-8 cannot encode them, and strict parsers refuse whole answers that contain them), and deep nesting.
- */
+// Parses JSON bodies without rounding their numbers. It rejects input that would cause failures later: invalid UTF-8, deep
+// nesting, and unpaired surrogates, which UTF-8 cannot encode and which make strict parsers reject a whole response.
 import { isUtf8 } from "node:buffer";
 import { jsonAsWritten, parseWithin } from "../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 
-/** Nested arrays and objects: more than configuration has, and fewer than common parsers accept (128 in the strictest). */
+/** Deeper than real configuration, and shallower than the limit of common parsers (128 in the strictest). */
 export const jsonDepthMax = 100;
-/** Items of a body that has a number which JavaScript cannot hold: a MiB of ids with 20 digits has no more. */
+/** The item limit of a body with a number beyond double precision. A MiB of 20-digit ids stays within it. */
 const exactItemsMax = 50_000;
 
 /**
- * `bytes` as JSON, or the problem. Takes time in proportion to their number, whatever they contain. `around` is how many arrays and objects
- * may be around a value that is as deep as one may be.
+ * Parses a body in time linear in its size. `around` is the number of enclosing levels that do not count toward the depth limit.
  */
 export function parseJson(bytes: Buffer, around = 0): Result<unknown, Problem> {
   const parsed = parseParts(bytes, around);
@@ -34,8 +31,8 @@ export function checkJsonSyntax(bytes: Buffer): Problem | null {
 }
 
 /**
- * As `parseJson`, for a body whose parts are refused one by one: a part may hold half a surrogate pair unless `isUnicode`.
- * `keepsSpelling` is for stored values of at most `spelledBytesMax`.
+ * As `parseJson`, for a body whose parts are validated separately. Unless `isUnicode` is true, some part has an unpaired
+ * surrogate. Use `keepsSpelling` only for stored values of at most `spelledBytesMax`.
  */
 export function parseParts(
   bytes: Buffer,
@@ -70,14 +67,14 @@ function decode(
 }
 
 function messageOf(cause: unknown): string {
-  // V8 quotes the text that it could not parse, and may cut a surrogate pair.
+  // V8 quotes the text that it could not parse, and the quote may split a surrogate pair.
   const message = cause instanceof Error ? cause.message.slice(0, 200) : "";
   return message.replaceAll(/\p{Surrogate}/gu, "\ufffd");
 }
 
 const [quote, backslash, openBracket, closeBracket, openBrace, closeBrace] = [0x22, 0x5c, 0x5b, 0x5d, 0x7b, 0x7d];
 
-/** Counts brackets outside of strings; the result means nothing for bytes that are not JSON. */
+/** Counts brackets outside strings. The result is meaningless for invalid JSON. */
 export function isDeeperThan(bytes: Buffer, depthMax: number): boolean {
   if (bytes.length <= depthMax) return false;
   let depth = 0;
@@ -95,7 +92,7 @@ export function isDeeperThan(bytes: Buffer, depthMax: number): boolean {
   return false;
 }
 
-/** The end of the string whose first character is at `from`. */
+/** The index of the closing quote of the string whose content starts at `from`. */
 function stringEnd(bytes: Buffer, from: number): number {
   let at = from;
   while (at < bytes.length && bytes[at] !== quote) at += bytes[at] === backslash ? 2 : 1;
@@ -103,12 +100,12 @@ function stringEnd(bytes: Buffer, from: number): number {
 }
 
 /**
- * Whether a `\u` escape of JSON `text` is half a surrogate pair. Searched in the text, not in what it was parsed
- * to, which keeps only the last of two properties with one name.
+ * Whether valid JSON text has a `\u` escape for an unpaired surrogate. It searches the text, because parsing keeps only the last
+ * of two properties with the same name.
  */
 function escapesLoneSurrogate(text: string): boolean {
   if (!/\\u[dD][89a-fA-F]/.test(text)) return false;
-  // Every backslash of JSON begins an escape, so escapes are found one by one.
+  // In valid JSON, every backslash starts an escape.
   const escapes = /\\(?:u([0-9a-fA-F]{4})|[^u])/g;
   let highEnd = -1;
   for (let match = escapes.exec(text); match !== null; match = escapes.exec(text)) {

@@ -1,46 +1,42 @@
-/**
- * This file makes one path segment out of a key: keys contain slashes, and may come raw (`/v1/config/a/b`) or encoded
- * (`/v1/config/a%2Fb`). Everything after it, Express included, sees the encoded form only. Keys that a proxy or a
- * client library would fold into another key (`..`, `.`) are refused here, before anything can act on them.
- */
+// Keys contain slashes, and a URL may have them raw (`/v1/config/a/b`) or encoded (`/v1/config/a%2Fb`). They are normalized to
+// the encoded form before routing. Keys with `.` or `..` segments are rejected, because a proxy or client would resolve them to
+// other keys.
 import { unreachable } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { nameBytesMax, nameFault, type TextFault } from "../../src/service/service.ts";
 
-/** Paths whose rest is a key. */
+/** Paths that end with a key. */
 const keyRoots = ["config", "add", "history", "check", "resolve", "diff", "rollback", "approve", "barriers"].map(
   (name) => `/v1/${name}/`,
 );
-/** Paths in which one of these verbs may follow a name, which is everything before it. */
-const verbsByRoot: ReadonlyMap<string, readonly string[]> = new Map([
+/** Paths with a name that may be followed by one of these actions. */
+const actionsByRoot: ReadonlyMap<string, readonly string[]> = new Map([
   ["/v1/locks/", ["acquire", "release", "verify", "ask"]],
   ["/v1/elections/", ["campaign", "proclaim", "resign"]],
   ["/v1/groups/", ["join", "leave"]],
   ["/v1/rollouts/", ["start", "promote", "abort"]],
 ]);
 
-/** A key in which only slashes need encoding: segments of unreserved characters that do not begin with a dot. */
+/** The fast path: segments of unreserved characters that do not start with a dot. Only the slashes need encoding. */
 const plainKey = /^[A-Za-z0-9_~-][A-Za-z0-9_.~-]*(\/[A-Za-z0-9_~-][A-Za-z0-9_.~-]*)*$/;
 
-/**
- * Returns `url` (path and query) with its key as one encoded segment, or a sentence that says what is wrong with it. URLs
- * without a key come back as they are.
- */
-export function normaliseKeyPath(method: string, url: string): Result<string, string> {
+/** Encodes the key in `url` as one path segment, or returns an error message. A URL without a key is returned unchanged. */
+export function normalizeKeyPath(method: string, url: string): Result<string, string> {
   if (!url.startsWith("/"))
     return err(`The request target ${JSON.stringify(url.slice(0, 80))} must be a path that starts with a slash.`);
   const queryAt = url.indexOf("?");
   const pathEnd = queryAt === -1 ? url.length : queryAt;
   for (const root of keyRoots) if (url.startsWith(root)) return rewrite(url, root, { keyEnd: pathEnd, pathEnd });
-  for (const [root, verbs] of verbsByRoot)
-    if (url.startsWith(root)) return rewrite(url, root, { keyEnd: nameEnd({ method, url, pathEnd }, { root, verbs }), pathEnd });
+  for (const [root, actions] of actionsByRoot)
+    if (url.startsWith(root))
+      return rewrite(url, root, { keyEnd: nameEnd({ method, url, pathEnd }, { root, actions }), pathEnd });
   return ok(url);
 }
 
-/** What is wrong with `key`, as a sentence; null when it is a key. */
+/** Returns an error message, or null if `key` is valid. */
 export function keyError(key: string): string | null {
-  const fault = nameFault(key);
-  if (fault !== null) return sentenceOf(fault);
+  const error = nameFault(key);
+  if (error !== null) return messageOf(error);
   for (const segment of key.split("/")) {
     if (segment === "." || segment === "..")
       return "A key or lock name must not contain a `.` or `..` segment, because clients and proxies resolve them.";
@@ -48,17 +44,17 @@ export function keyError(key: string): string | null {
   return null;
 }
 
-function sentenceOf(fault: TextFault): string {
-  switch (fault.kind) {
+function messageOf(error: TextFault): string {
+  switch (error.kind) {
     case "length":
-      if (fault.bytes === 0) return "A key or lock name must not be empty.";
-      return `A key or lock name can have at most ${fault.max} bytes of UTF-8, but this one has ${fault.bytes}.`;
+      if (error.bytes === 0) return "A key or lock name must not be empty.";
+      return `A key or lock name can have at most ${error.max} bytes of UTF-8, but this one has ${error.bytes}.`;
     case "control":
       return "A key or lock name must not contain control characters.";
     case "notUnicode":
       return "A key or lock name must not contain an unpaired surrogate.";
     default:
-      return unreachable(fault);
+      return unreachable(error);
   }
 }
 
@@ -73,15 +69,15 @@ function rewrite(url: string, root: string, ends: { readonly keyEnd: number; rea
   } catch {
     return err("The path is not valid percent-encoded UTF-8.");
   }
-  const fault = keyError(key);
-  if (fault !== null) return err(fault);
+  const error = keyError(key);
+  if (error !== null) return err(error);
   return ok(root + encodeURIComponent(key) + url.slice(ends.keyEnd));
 }
 
-/** Where the name ends in `/v1/locks/{name}`: before `/acquire` and its like, `/holder`, or `/queue/{ticket}`. */
+/** The index at which the name ends: before an action such as `/acquire`, or before `/holder` or `/queue/{ticket}`. */
 function nameEnd(
   { method, url, pathEnd }: { readonly method: string; readonly url: string; readonly pathEnd: number },
-  { root, verbs }: { readonly root: string; readonly verbs: readonly string[] },
+  { root, actions }: { readonly root: string; readonly actions: readonly string[] },
 ): number {
   const lastSlash = url.lastIndexOf("/", pathEnd - 1);
   const last = url.slice(lastSlash + 1, pathEnd);
@@ -94,5 +90,5 @@ function nameEnd(
     return pathEnd;
   }
   if (method === "GET" || method === "HEAD") return pathEnd;
-  return verbs.includes(last) ? lastSlash : pathEnd;
+  return actions.includes(last) ? lastSlash : pathEnd;
 }

@@ -1,17 +1,12 @@
-/**
- * This file reads the text parameters of one operation: path, query and header. Text becomes a number or a boolean only
- * where the schema says so and only when it is written plainly; unknown and repeated query parameters are refused,
- * because each is a mistake that would otherwise be ignored silently.
- */
+// Parses and validates path, query and header parameters. Text is converted to a number or boolean only if the schema says so and
+// the text is in canonical form. Unknown and repeated query parameters are rejected, because ignoring them would hide a mistake.
 import type { ValidateFunction } from "ajv/dist/2020.js";
 import { assert, unreachable } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 
-/** A JSON Schema (2020-12) as it is in the document. */
+/** JSON Schema 2020-12. */
 export type JsonSchema = { readonly [keyword: string]: unknown };
-/** Where a parameter is sent. */
 export type ParameterLocation = "path" | "query" | "header";
-/** A parameter as the document declares it. */
 export type ParameterObject = {
   readonly name: string;
   readonly in: ParameterLocation;
@@ -19,10 +14,10 @@ export type ParameterObject = {
   readonly schema: JsonSchema;
 };
 
-/** What is wrong with a request: its place, and the rest of a sentence. */
+/** `message` completes a sentence whose subject is the invalid field. */
 export type ValidationError = { readonly in: ParameterLocation | "body"; readonly path: string; readonly message: string };
 
-/** What a compiled set needs from the document: how to follow a `$ref`, and how to compile a schema that may hold some. */
+/** Resolves and compiles schemas that may refer to the rest of the spec. */
 export type SchemaSource = {
   resolve(schema: JsonSchema): JsonSchema;
   compile(schema: JsonSchema): ValidateFunction;
@@ -31,20 +26,19 @@ export type SchemaSource = {
 type TextKind = "string" | "integer" | "number" | "boolean";
 type Reader = { readonly name: string; readonly lowerName: string; readonly kind: TextKind; readonly fallback: unknown };
 
-/** The parameters of one place, ready to be read from many requests. */
+/** The compiled parameters of one location. */
 export type ParameterSet = {
-  /** `text` gives each parameter's text, undefined when the request has none. */
+  /** `text` returns the raw value of a parameter, or undefined if the request lacks it. */
   read(text: (name: string, lowerName: string) => string | undefined): Result<Record<string, unknown>, ValidationError>;
   has(name: string): boolean;
 };
 
-/** Compiles the parameters of `place` among `parameters`. */
 export function compileParameters(
   parameters: readonly ParameterObject[],
-  place: ParameterLocation,
+  location: ParameterLocation,
   source: SchemaSource,
 ): ParameterSet {
-  const own = parameters.filter((parameter) => parameter.in === place);
+  const own = parameters.filter((parameter) => parameter.in === location);
   const readers = own.map((parameter): Reader => {
     const schema = source.resolve(parameter.schema);
     return {
@@ -61,9 +55,9 @@ export function compileParameters(
   });
   const names = new Set(own.map((parameter) => parameter.name));
   const check = (values: Record<string, unknown>): Result<Record<string, unknown>, ValidationError> =>
-    validate(values) ? ok(values) : err(firstError(validate, place));
-  // Most requests have no query and none of these headers: their result is computed once.
-  const nothing = check(Object.freeze(defaultsOf(readers)));
+    validate(values) ? ok(values) : err(firstError(validate, location));
+  // Most requests have no query and none of these headers, so that result is computed once.
+  const emptyResult = check(Object.freeze(defaultsOf(readers)));
   return {
     has: (name) => names.has(name),
     read(text) {
@@ -74,7 +68,7 @@ export function compileParameters(
         values ??= defaultsOf(readers);
         values[reader.name] = fromText(found, reader.kind);
       }
-      return values === undefined ? nothing : check(values);
+      return values === undefined ? emptyResult : check(values);
     },
   };
 }
@@ -84,7 +78,7 @@ function defaultsOf(readers: readonly Reader[]): Record<string, unknown> {
   return Object.fromEntries(withDefault.map((reader) => [reader.name, reader.fallback]));
 }
 
-/** The pairs of a query string, or which parameter is unknown or repeated. */
+/** Parses a query string. Fails on a malformed escape, and on an unknown or repeated parameter. */
 export function splitQuery(query: string, known: (name: string) => boolean): Result<Map<string, string>, ValidationError> {
   try {
     // URLSearchParams accepts malformed escapes; this throws.
@@ -101,13 +95,12 @@ export function splitQuery(query: string, known: (name: string) => boolean): Res
   return ok(values);
 }
 
-/** The first error that a validator found. */
-export function firstError(validate: ValidateFunction, place: ValidationError["in"]): ValidationError {
+export function firstError(validate: ValidateFunction, location: ValidationError["in"]): ValidationError {
   const found = validate.errors?.[0];
-  if (found === undefined) return { in: place, path: "", message: "is not valid" };
+  if (found === undefined) return { in: location, path: "", message: "is not valid" };
   const extra = found.keyword === "additionalProperties" ? `/${String(found.params["additionalProperty"])}` : "";
   const path = (found.instancePath + extra).slice(0, 200);
-  return { in: place, path, message: extra === "" ? (found.message ?? "is not valid") : "is not a known property" };
+  return { in: location, path, message: extra === "" ? (found.message ?? "is not valid") : "is not a known property" };
 }
 
 function textKind(schema: JsonSchema, name: string): TextKind {
@@ -119,7 +112,7 @@ function textKind(schema: JsonSchema, name: string): TextKind {
   return type;
 }
 
-/** `text` as a number or boolean if it is written plainly; otherwise the text itself, which the schema then refuses. */
+/** Converts canonical text to its type. Any other text is returned unchanged, and then fails validation. */
 function fromText(text: string, kind: TextKind): unknown {
   switch (kind) {
     case "string":

@@ -99,11 +99,11 @@ export const serviceErrors: Table<ServiceError> = {
     const remainingMs = Math.max(0, Math.ceil(error.remainingMs));
     const { name, delayed } = error;
     const hold = `The lock${name === undefined ? "" : ` ${JSON.stringify(name)}`}`;
-    const fate = delayed
+    const state = delayed
       ? `is in its lock delay (fence ${error.holder.fence} was lost, the delay ends in ${remainingMs} ms)`
       : `is held (fence ${error.holder.fence}, expires in ${remainingMs} ms unless renewed)`;
     return {
-      detail: `${hold} ${fate}. Waiters in the queue: ${error.queueLength}.`,
+      detail: `${hold} ${state}. Waiters in the queue: ${error.queueLength}.`,
       extensions: {
         name,
         delayed,
@@ -167,10 +167,10 @@ export const serviceErrors: Table<ServiceError> = {
   }),
   approvalRequired: define("approval_required", (error) => {
     const { prefix } = error;
-    const way =
+    const hint =
       "Stage it at _staged/{key} (keyhold staged put), then have a different principal approve it (POST /v1/approve/{key}).";
     return {
-      detail: `The policy for ${JSON.stringify(prefix)} requires approval for every change. ${way}`,
+      detail: `The policy for ${JSON.stringify(prefix)} requires approval for every change. ${hint}`,
       extensions: { prefix },
     };
   }),
@@ -308,8 +308,13 @@ function lookUp<Failure extends { readonly kind: string }>(table: Table<Failure>
   return typeof description === "string" ? { code, detail: description } : { code, ...description };
 }
 
-export function serviceProblem(error: ServiceError | RateLimited): Problem {
-  return error.kind === "rateLimited" ? rateLimited(error) : lookUp(serviceErrors, error);
+/** Any error that a call of the service, or a limiter in front of it, can return. */
+export type CallError = ServiceError | RateLimited | { readonly kind: "storeChanged" };
+
+export function serviceProblem(error: CallError): Problem {
+  if (error.kind === "rateLimited") return rateLimited(error);
+  // Only a Socket.IO watch names a store. Other callers are told to retry on another node.
+  return lookUp(serviceErrors, error.kind === "storeChanged" ? { kind: "recovering" } : error);
 }
 
 export function membershipProblem(error: RejectedChange): Problem {
@@ -317,8 +322,8 @@ export function membershipProblem(error: RejectedChange): Problem {
 }
 
 /** The problem for a membership change that was proposed and did not commit in time. */
-export function changeProblem(end: Exclude<MembershipResult, { readonly kind: "made" | "unchanged" | "refused" }>): Problem {
-  switch (end.kind) {
+export function changeProblem(result: Exclude<MembershipResult, { readonly kind: "made" | "unchanged" | "refused" }>): Problem {
+  switch (result.kind) {
     case "lost":
       return noLeaderProblem("The leader changed before the change was committed. Nothing was changed.");
     case "outcomeUnknown":
@@ -326,18 +331,18 @@ export function changeProblem(end: Exclude<MembershipResult, { readonly kind: "m
         "The change was not committed in time, but may still take effect. Check GET /v1/cluster, or retry: retrying is safe.",
       );
     case "shuttingDown":
-      return serviceProblem(end);
+      return serviceProblem(result);
     default:
-      return unreachable(end);
+      return unreachable(result);
   }
 }
 
-/** The problem for a leadership transfer that failed; `to` is null when no successor was named. */
+/** `to` is null if the request named no target. */
 export function transferProblem(
-  end: Exclude<LeadershipTransferResult, { readonly kind: "transferred" | "notLeader" }>,
+  result: Exclude<LeadershipTransferResult, { readonly kind: "transferred" | "notLeader" }>,
   to: string | null,
 ): Problem {
-  switch (end.kind) {
+  switch (result.kind) {
     case "noTarget":
       return {
         code: "no_transfer_target",
@@ -361,18 +366,18 @@ export function transferProblem(
     case "outcomeUnknown":
       return outcomeUnknownProblem("The transfer may still complete. GET /v1/cluster shows the current leader.");
     case "shuttingDown":
-      return serviceProblem(end);
+      return serviceProblem(result);
     default:
-      return unreachable(end);
+      return unreachable(result);
   }
 }
 
-/** A request that the document or the API does not allow; `path` is the place of the fault, such as `query/limit`. */
+/** `path` locates the invalid field, such as `query/limit`. */
 export function invalidRequest(detail: string, path = ""): Problem {
   return { code: "invalid_request", detail, extensions: { errors: [{ path, message: detail }] } };
 }
 
-/** `invalid_request` for a fault that a check against the document found. */
+/** The problem for a request that does not match the OpenAPI spec. */
 export function validationProblem(fault: ValidationError): Problem {
   const where =
     fault.in === "body" ? `The body${fault.path === "" ? "" : ` at ${fault.path}`}` : `The ${fault.in} parameter ${fault.path}`;
@@ -385,7 +390,6 @@ export function validationProblem(fault: ValidationError): Problem {
   };
 }
 
-/** No operation of the document has this path. */
 export function notFound(path: string): Problem {
   const help = path.startsWith("/v3/")
     ? "Set KEYHOLD_ETCD_API=true to enable the etcd-compatible API, which supports a subset of etcd's paths"
@@ -393,7 +397,6 @@ export function notFound(path: string): Problem {
   return { code: "not_found", detail: `No operation has the path ${path.slice(0, 200)}. ${help}.` };
 }
 
-/** The path exists, with the methods in `allow`. */
 export function methodNotAllowed(method: string, allow: readonly string[]): Problem {
   return {
     code: "method_not_allowed",
@@ -403,7 +406,7 @@ export function methodNotAllowed(method: string, allow: readonly string[]): Prob
   };
 }
 
-/** A body that is too large; `what` names it, and `hint` says what to do instead. */
+/** `what` names the oversized data, and `hint` says what to do instead. */
 export function tooLarge(options: { readonly what: string; readonly bytesMax: number; readonly hint: string }): Problem {
   return {
     code: "too_large",
@@ -412,12 +415,11 @@ export function tooLarge(options: { readonly what: string; readonly bytesMax: nu
   };
 }
 
-/** A body of a type or encoding that the operation does not take. */
 export function unsupportedMediaType(detail: string): Problem {
   return { code: "unsupported_media_type", detail };
 }
 
-/** An unexpected error. The client does not learn the cause; it is in the log, under the request id. */
+/** The cause is logged under the request id, and is not revealed to the client. */
 export function internalProblem(): Problem {
   return {
     code: "internal",
@@ -425,23 +427,23 @@ export function internalProblem(): Problem {
   };
 }
 
-/** The answer of `/readyz` when a check fails; `checks` are all checks, left out when undefined. */
+/** The response of `/readyz` when a check fails. `checks` lists all checks in verbose mode. */
 export function notReady(detail: string, checks: readonly object[] | undefined): Problem {
   return { code: "not_ready", detail, extensions: { checks }, retryAfterMs: unavailableRetryMs };
 }
 
-/** The value of `key` refers to another one that cannot be put in its place; `why` follows its name. */
+/** `key` has a reference that cannot be resolved. `why` completes the sentence "..., which". */
 export function referenceBroken(key: string, reference: string, why: string): Problem {
   const detail = `${JSON.stringify(key)} refers to ${JSON.stringify(reference)}, which ${why}.`;
   return { code: "reference_broken", detail, extensions: { key, reference } };
 }
 
-/** Nothing was changed, because no leader could be asked. */
+/** Nothing was changed, so the client can safely retry. */
 export function noLeaderProblem(detail: string): Problem {
   return { code: "no_leader", detail, retryAfterMs: unavailableRetryMs };
 }
 
-/** The change may or may not happen. */
+/** The change may still take effect. */
 export function outcomeUnknownProblem(detail: string): Problem {
   return { code: "outcome_unknown", detail };
 }
@@ -457,53 +459,48 @@ export function forwardLoop(hop: {
   return { code: "forward_loop", detail, retryAfterMs: unavailableRetryMs };
 }
 
-/** The request comes from a web page of another origin. */
 export function originNotAllowed(origin: string): Problem {
   const detail = `The origin ${printable(origin)} is not allowed. To allow it, add its host and port to KEYHOLD_ALLOWED_HOSTS.`;
   return { code: "origin_not_allowed", detail };
 }
 
-/** The request is for a host name that is not this node's. */
 export function misdirectedRequest(host: string): Problem {
   const detail = `The host ${printable(host)} is not allowed. Use one of this node's own addresses, or add the name to KEYHOLD_ALLOWED_HOSTS.`;
   return { code: "misdirected_request", detail };
 }
 
-/** The request is for `wanted`, and what it names means something else in the store of this node. */
-export function storeChanged(wanted: string, present: string): Problem {
-  const detail = `Nothing was done. The request is for store ${printable(wanted)}, but this is store ${present}. Fencing tokens, leases and revisions from another store are not valid here.`;
+/** The request names a different store in `Keyhold-Store`. */
+export function storeChanged(wanted: string, actual: string): Problem {
+  const detail = `Nothing was done. The request is for store ${printable(wanted)}, but this is store ${actual}. Fencing tokens, leases and revisions from another store are not valid here.`;
   return { code: "store_changed", detail };
 }
 
-/** A bound of one principal that is used up: after `retryAfterMs` (> 0) there is room again. */
+/** A rate limit that a principal has exceeded. `retryAfterMs` is positive. */
 export type UsedUp = {
   readonly limit: "requestsPerSecond" | "bytesPerSecond";
   readonly max: number;
   readonly retryAfterMs: number;
 };
 
-/** The same beside the errors of the service. */
 export type RateLimited = UsedUp & { readonly kind: "rateLimited" };
 
-/** The principal has used up its budget; nothing was done. */
 export function rateLimited({ limit, max, retryAfterMs }: UsedUp): Problem {
   const detail = `Nothing was done. The principal exceeded the rate limit ${limit} (${max} per node). Retry later.`;
   return { code: "rate_limited", detail, extensions: { limit, max }, retryAfterMs };
 }
 
-/** A bound on what stays open, as answers name it. */
+/** A limit on concurrent watches or lock waits. */
 export type PlaceLimit = {
   readonly limit: "watchesPerNode" | "watchesPerPrincipal" | "waitersPerNode" | "waitersPerPrincipal";
   readonly max: number;
 };
 
-/** So much is open on this node already; nothing was done. */
 export function tooManyOpen({ limit, max }: PlaceLimit): Problem {
   const detail = `Nothing was done. The limit ${limit} (${max}) has been reached. Close a watch or a wait first, or use another node.`;
   return { code: "limit_reached", detail, extensions: { limit, max }, retryAfterMs: unavailableRetryMs };
 }
 
-/** Header bytes may be anything: only printable ASCII of them is shown. */
+/** A header can contain any bytes, so only printable ASCII is quoted. */
 function printable(text: string): string {
   return JSON.stringify(text.slice(0, 100).replaceAll(/[^\x20-\x7e]/g, "?"));
 }

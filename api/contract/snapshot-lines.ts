@@ -1,19 +1,16 @@
-/**
- * This file writes a whole store as lines of JSON, in the shape `SnapshotLine` of the document.
- */
+// Serializes a store as JSON Lines, in the schema `SnapshotLine`.
 import { isUtf8 } from "node:buffer";
 import type { ConfigEntry, NodeStatus, SnapshotPage } from "../../src/service/service.ts";
 import type { Schemas } from "./contract.ts";
 import { isoTime, leaseShape, lockShape } from "./wire-format.ts";
 
-/** The first line; `revision` is that of everything that follows. */
+/** `revision` applies to all later lines. */
 export function headLine(status: NodeStatus, revision: number): string {
   const { storeId, clusterId, clusterVersion, nodeId, migratedRevision } = status;
   const migrated = migratedRevision === undefined ? {} : { migratedRevision };
   return lineOf({ kind: "keyhold", format: 1, storeId, clusterId, clusterVersion, revision, ...migrated, nodeId });
 }
 
-/** A line for each thing of a page. */
 export function pageLines({ locks, leases, config }: SnapshotPage): readonly string[] {
   return [
     ...locks.map((view) => lineOf({ kind: "lock", ...lockShape(view) })),
@@ -22,7 +19,6 @@ export function pageLines({ locks, leases, config }: SnapshotPage): readonly str
   ];
 }
 
-/** The last line. */
 export function endLine(end: { readonly lines: number; readonly sha256: string }): string {
   return lineOf({ kind: "end", ...end });
 }
@@ -31,7 +27,7 @@ function lineOf(line: Schemas["SnapshotLine"]): string {
   return `${JSON.stringify(line)}\n`;
 }
 
-/** Also JSON goes in as text: read and written again it might have other bytes, or more lines. */
+/** JSON values are also embedded as strings, which preserves their bytes and keeps them on one line. */
 function keyShape({ key, record }: ConfigEntry): Schemas["SnapshotKey"] {
   const { value, contentType, version, createRevision, modRevision, leaseId, author, comment, wallTimeMs } = record;
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);

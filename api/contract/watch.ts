@@ -1,31 +1,27 @@
-/**
- * This file says why a watch was not opened, or cannot go on, in the shape `WatchError`.
- */
 import { unreachable } from "../../src/base/assert.ts";
 import type { WatchRefusal, WatchTarget } from "../../src/service/service.ts";
 import type { Schemas } from "./contract.ts";
 import { serviceProblem } from "./problem.ts";
 
-/** Why a watch ended, as it is sent to the client. */
+/** The reason why a watch could not be opened or has ended. */
 export type WatchEnd = Omit<Schemas["WatchError"], "watchId">;
 
-/** A refusal of the service as an error of the watch protocol. */
-export function watchErrorOf(refusal: WatchRefusal): WatchEnd {
-  switch (refusal.kind) {
+export function watchErrorOf(error: WatchRefusal): WatchEnd {
+  switch (error.kind) {
     case "compacted": {
-      const { compactRevision } = refusal;
+      const { compactRevision } = error;
       const detail = `The requested revision has been compacted. The oldest available revision is ${compactRevision}. Reopen the watch from a snapshot.`;
       return { code: "compacted", detail, compactRevision };
     }
     case "futureRevision":
-      return { code: "future_revision", detail: "The requested revision does not exist yet.", revision: refusal.revision };
+      return { code: "future_revision", detail: "The requested revision does not exist yet.", revision: error.revision };
     case "recovering":
       return {
         code: "recovering",
         detail: "This node lost data and has not recovered it from a leader yet. Resume the watch on another node.",
       };
     case "storeChanged": {
-      const { storeId } = refusal;
+      const { storeId } = error;
       return {
         code: "store_changed",
         detail: "The revision belongs to a different store. Reopen the watch from a snapshot.",
@@ -35,21 +31,21 @@ export function watchErrorOf(refusal: WatchRefusal): WatchEnd {
     case "unauthenticated":
       return { code: "unauthenticated", detail: "This connection's token is no longer valid. Reconnect with a valid token." };
     case "permissionDenied":
-      return { code: "permission_denied", detail: serviceProblem(refusal).detail };
+      return { code: "permission_denied", detail: serviceProblem(error).detail };
     default:
-      return unreachable(refusal);
+      return unreachable(error);
   }
 }
 
 /** A client that only waits is neither a leader nor a member. */
 const holdEvents = ["lockGranted", "lockUpdated", "lockReleased"] as const;
 
-/** What the locks of the members of a group begin with. */
+/** The prefix of the locks that a group's members hold. */
 export function groupPrefix(group: string): string {
   return `${group}/`;
 }
 
-/** What a target of the document selects. */
+/** Converts a client's target to the service's, in which elections and groups are locks. */
 export function targetOf(target: Schemas["WatchTarget"]): WatchTarget {
   if (!isMadeOfLocks(target)) return target;
   const { kind, key } = target;

@@ -1,7 +1,5 @@
-/**
- * This file writes records as the JSON of the contract. Config values are not serialized again: the bytes of a JSON value go
- * into the answer as they are, so no number is rounded and no key reordered on the way.
- */
+// Serializes records in the schemas of the OpenAPI spec. The bytes of a JSON value are embedded unchanged, so that no number is
+// rounded and no property is reordered.
 
 import { isUtf8 } from "node:buffer";
 import { at } from "../../src/base/at.ts";
@@ -18,7 +16,7 @@ import type {
 } from "../../src/service/service.ts";
 import type { Schemas } from "./contract.ts";
 
-/** Bytes from which on a JSON value stays a buffer; below, another buffer costs more than a short string. */
+/** A JSON value of at least this size stays a buffer. For a smaller one, a string is cheaper. */
 const piecesFromBytes = 1024;
 
 /** How a value of some content type is represented in JSON: as itself, as a string, or as base64. */
@@ -35,6 +33,7 @@ export function mediaTypeOf(contentType: string): string {
  * must still be valid UTF-8.
  */
 export function isUtf8Charset(contentType: string): boolean {
+  if (!contentType.includes(";")) return true;
   const parameters = contentType.split(";").slice(1);
   const charsets = parameters.filter((parameter) => /^\s*charset\s*=/i.test(parameter));
   return charsets.every((parameter) =>
@@ -42,43 +41,42 @@ export function isUtf8Charset(contentType: string): boolean {
   );
 }
 
-/** How values of `contentType` are shown. */
 export function valueKindOf(contentType: string): ValueKind {
   const mediaType = mediaTypeOf(contentType);
   if (mediaType === "application/json" || mediaType.endsWith("+json")) return "json";
   return mediaType.startsWith("text/") ? "text" : "bytes";
 }
 
-/** Entries that are read often are the same objects each time (src/service/reads/entry-cache.ts), and so have the same text. */
-const knownTexts = new WeakMap<ConfigEntry, string>();
+/** The service's entry cache returns the same object for a hot key, so its JSON can be cached by identity. */
+const cachedJson = new WeakMap<ConfigEntry, string>();
 
-/** As `configEntryJson`, for an entry that may be asked for again. */
+/** As `configEntryJson`, with caching. */
 export function hotEntryJson(entry: ConfigEntry): string {
-  const known = knownTexts.get(entry);
-  if (known !== undefined) return known;
+  const cached = cachedJson.get(entry);
+  if (cached !== undefined) return cached;
   const text = configEntryJson(entry);
-  knownTexts.set(entry, text);
+  cachedJson.set(entry, text);
   return text;
 }
 
-/** A config entry as JSON text, in the shape `ConfigEntry`; without `value` when `keysOnly`. */
+/** Serializes a `ConfigEntry`. `keysOnly` omits the value. */
 export function configEntryJson(entry: ConfigEntry, options: { readonly keysOnly: boolean } = { keysOnly: false }): string {
   const { key, record } = entry;
   return `{${fieldsAround(key, record, options.keysOnly ? "" : valueFieldsJson(record))}}`;
 }
 
-/** A version that a key had, in the shape `ConfigVersion`. */
+/** Serializes a `ConfigVersion`. */
 export function pastVersionJson(key: string, { record, endRevision }: PastVersion): string {
   return `{${fieldsAround(key, record, valueFieldsJson(record))},"endRevision":${endRevision}}`;
 }
 
 /**
- * The fields of a config entry without the braces, so that an event can put its own before them. The bytes of a large JSON
- * value are a piece of their own; they are the record's, not a copy.
+ * The fields of a `ConfigEntry` without braces, so that an event can add its own. A large JSON value is a separate piece, which
+ * shares the record's memory.
  */
 export function configFieldsPieces({ key, record }: ConfigEntry): readonly JsonPiece[] {
   const bytes = bytesOf(record);
-  // Values were checked when they were written; an unchecked one would break the websocket.
+  // Values are validated when they are written. This check is a safeguard: invalid UTF-8 would close the WebSocket.
   if (bytes.length < piecesFromBytes || valueKindOf(record.contentType) !== "json" || !isUtf8(bytes)) {
     return [fieldsAround(key, record, valueFieldsJson(record))];
   }
@@ -115,7 +113,7 @@ function rolloutFieldJson({ rollout }: ConfigRecord): string {
   return `"rollout":{"value":${bytesOf(rollout).toString("utf8")},${JSON.stringify(rest).slice(1)},`;
 }
 
-/** The JSON of the value of a version, as an entry shows it. */
+/** The JSON of a record's `value` field. */
 export function shownJson(record: ConfigRecord, kind = valueKindOf(record.contentType)): string {
   if (kind === "bytes") return `"${bytesOf(record).toString("base64")}"`;
   const text = bytesOf(record).toString("utf8");
@@ -132,7 +130,6 @@ export function isoTime(wallTimeMs: number): string {
   return new Date(Math.trunc(wallTimeMs)).toISOString();
 }
 
-/** A hold in the shape `LockHolder` of the document. */
 export function lockHolderShape(hold: LockHold): Schemas["LockHolder"] {
   return {
     fence: hold.fence,
@@ -144,7 +141,6 @@ export function lockHolderShape(hold: LockHold): Schemas["LockHolder"] {
   };
 }
 
-/** A lock in the shape `Lock` of the document. */
 export function lockShape(view: LockView): Schemas["Lock"] {
   return {
     name: view.name,
@@ -167,7 +163,6 @@ export function lockShape(view: LockView): Schemas["Lock"] {
   };
 }
 
-/** A lease in the shape `Lease` of the document. */
 export function leaseShape(view: LeaseView): Schemas["Lease"] {
   return {
     leaseId: view.leaseId,
@@ -188,7 +183,6 @@ export type NodeFacts = {
   readonly certificateDaysLeft: () => number | null;
 };
 
-/** A node's status as `ClusterStatus`. */
 export function clusterShape(
   status: NodeStatus,
   { version, auth, hasPeerCertificate, certificateDaysLeft }: NodeFacts,
@@ -227,37 +221,42 @@ export function clusterShape(
   };
 }
 
-/** A member in the shape `Member` of the document. */
 export function memberShape(member: NodeStatus["members"][number]): Schemas["Member"] {
   const { id, kind, address, matchIndex, lagEntries, version } = member;
   return { id, kind, apiUrl: address.apiUrl, peerUrl: address.peerUrl, matchIndex, lagEntries, version };
 }
 
-/** Renewals of one answer that say who asks for their lock and why: each may take 8 KB as JSON. The document says the same. */
-const reasonsPerAnswerMax = 32;
+/**
+ * How many renewals in one response include the `by` and `reason` of a release request. Each can take 8 KB. The spec documents
+ * this.
+ */
+const reasonsPerResponseMax = 32;
 
-/** Many renewals as they are answered. A lease that is named again is not told again that it was asked to let go. */
+/** A lease that occurs more than once reports its release request only the first time. */
 export function renewalsShape({ renewals }: Answers["leaseRenew"]): Answers["leaseRenew"]["renewals"] {
-  const told = new Set<string>();
+  const reported = new Set<string>();
   return renewals.map((renewal) => {
     const { leaseId, ttlMs, releaseAsked } = renewal;
     if (releaseAsked === undefined) return renewal;
-    if (told.has(leaseId)) return { leaseId, ttlMs };
-    told.add(leaseId);
-    if (told.size <= reasonsPerAnswerMax) return renewal;
+    if (reported.has(leaseId)) return { leaseId, ttlMs };
+    reported.add(leaseId);
+    if (reported.size <= reasonsPerResponseMax) return renewal;
     return { leaseId, ttlMs, releaseAsked: { ...releaseAsked, by: null, reason: null } };
   });
 }
 
-/** Time left, in whole milliseconds rounded down: never more than there is. */
+/** Rounds down, so that a client never overestimates the time left. */
 export function remaining(ms: number): number {
   return Math.max(0, Math.floor(ms));
 }
 
-/** A part of a JSON text; bytes are UTF-8. */
+/**
+ * Part of a JSON text. Large values stay UTF-8 buffers from the disk to the socket, because large strings are garbage collected
+ * late, and a thousand sockets would create many.
+ */
 export type JsonPiece = string | Buffer;
 
-/** All pieces in one buffer of its own. */
+/** Concatenates the pieces into a new buffer. */
 export function joinPieces(pieces: readonly JsonPiece[]): Buffer {
   const bytes = pieces.reduce((sum, piece) => sum + (typeof piece === "string" ? Buffer.byteLength(piece) : piece.length), 0);
   const joined = Buffer.allocUnsafe(bytes);

@@ -1,23 +1,19 @@
-/**
- * This file tells etcd's clients about the node and its cluster, and lets them sign in.
- */
 import { ok, type Result } from "../../src/base/result.ts";
 import { authenticateCaller } from "../auth/authenticate.ts";
 import { type Call, headerOf, idOf, rejectWithServiceError } from "./call.ts";
 import { type EtcdError, reject } from "./errors.ts";
 import { message, type Read, text } from "./proto-json.ts";
 
-/** The version of etcd whose gateway this is like: clients choose by it what they ask for, and under which path. */
+/** The etcd version that the gateway imitates. Clients use it to choose features and paths. */
 const version = "3.5.0";
 
-/** What `GET /version` answers. */
+/** The body of `GET /version`. */
 export const versions = { etcdserver: version, etcdcluster: version };
 
-/** Answers `/maintenance/status`. */
 export async function status(_request: unknown, call: Call): Promise<Result<object, EtcdError>> {
-  const seen = call.context.service.statusFor(call);
-  if (!seen.ok) return rejectWithServiceError(seen.error);
-  const { leaderId, commitIndex, appliedIndex, term, stateBytes, members, nodeId } = seen.value;
+  const found = call.context.service.statusFor(call);
+  if (!found.ok) return rejectWithServiceError(found.error);
+  const { leaderId, commitIndex, appliedIndex, term, stateBytes, members, nodeId } = found.value;
   return ok({
     header: headerOf(call),
     version,
@@ -31,11 +27,10 @@ export async function status(_request: unknown, call: Call): Promise<Result<obje
   });
 }
 
-/** Answers `/cluster/member/list`. */
 export async function memberList(_request: unknown, call: Call): Promise<Result<object, EtcdError>> {
-  const seen = call.context.service.statusFor(call);
-  if (!seen.ok) return rejectWithServiceError(seen.error);
-  const members = seen.value.members.map(({ id, address, kind }) => ({
+  const found = call.context.service.statusFor(call);
+  if (!found.ok) return rejectWithServiceError(found.error);
+  const members = found.value.members.map(({ id, address, kind }) => ({
     ID: idOf(id),
     name: id,
     peerURLs: [address.peerUrl],
@@ -45,10 +40,10 @@ export async function memberList(_request: unknown, call: Call): Promise<Result<
   return ok({ header: headerOf(call), members });
 }
 
-/** What `/auth/authenticate` takes: the name of a principal, and one of its tokens as the password. */
+/** `name` is a principal, and `password` is one of its tokens. */
 export const authenticateRequest = message({ name: text, password: text });
 
-/** Answers `/auth/authenticate` with the token itself, which the client sends from then on. */
+/** Returns the password itself as the token for later requests. */
 export async function authenticate(
   { name, password }: Read<typeof authenticateRequest>,
   call: Call,
@@ -63,7 +58,7 @@ export async function authenticate(
   const found = await authenticateCaller(`Bearer ${password}`, null, context, leftMs());
   if (found.ok && found.value.kind === "principal" && found.value.name === name)
     return ok({ header: headerOf(call), token: password });
-  // Clients expect 400 here, which by itself is not logged as a refusal.
+  // Clients expect a 400 here, which would not be logged as a denial.
   context.responder.logIfDenied(call.response, 401);
   const detail = "Authentication failed. The password must be a Keyhold token of the named principal.";
   return reject("invalidArgument", detail, "etcdserver: authentication failed, invalid user ID or password");

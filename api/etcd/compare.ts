@@ -1,13 +1,9 @@
-/**
- * This file compares keys as etcd's transactions do.
- */
 import { ok, type Result } from "../../src/base/result.ts";
 import type { ConfigRecord } from "../../src/service/service.ts";
 import { type EtcdError, reject } from "./errors.ts";
 import { nameOf, numberOf } from "./keys.ts";
 import { bytes, integer, message, oneOf, type Read } from "./proto-json.ts";
 
-/** What must hold for a key. */
 export const compareRequest = message({
   key: bytes,
   range_end: bytes,
@@ -21,10 +17,9 @@ export const compareRequest = message({
 });
 type CompareRequest = Read<typeof compareRequest>;
 
-/** A comparison, and the name of its key. */
 export type Comparison = { readonly key: string; readonly request: CompareRequest };
 
-/** The comparison that is asked for, if it is one of a single key. */
+/** Only comparisons of a single key are supported. */
 export function comparisonOf(request: CompareRequest): Result<Comparison, EtcdError> {
   if (request.range_end.length > 0)
     return reject("unimplemented", "Range comparisons are not supported in a transaction. Compare single keys.");
@@ -32,7 +27,7 @@ export function comparisonOf(request: CompareRequest): Result<Comparison, EtcdEr
   return key.ok ? ok({ key: key.value, request }) : key;
 }
 
-/** Whether it holds for what the key has; null: there is no such key. */
+/** Evaluates a comparison. `record` is null if the key does not exist. */
 export function holds({ request }: Comparison, record: ConfigRecord | null): boolean {
   const order = orderOf(request, record);
   if (order === null) return false;
@@ -40,7 +35,7 @@ export function holds({ request }: Comparison, record: ConfigRecord | null): boo
   return expected[request.result];
 }
 
-/** Below 0, 0 or above 0: what the key has against what the request says. A key that is not there has no value, and 0 of all else. */
+/** The sign of the stored field minus the requested one. A missing key has 0 in every numeric field, and no value (null). */
 function orderOf(request: CompareRequest, record: ConfigRecord | null): number | null {
   switch (request.target) {
     case "VERSION":

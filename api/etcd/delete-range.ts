@@ -22,7 +22,7 @@ type DeleteRequest = Read<typeof deleteRequest>;
 
 const zero = Buffer.of(0);
 
-/** Answers `/kv/deleterange`. All keys are deleted in one revision, or none. */
+/** Deletes all keys of the range in one revision, or none. */
 export async function deleteRange(request: DeleteRequest, call: Call): Promise<Result<object, EtcdError>> {
   const { key, range_end: end } = request;
   const name = nameOf(key);
@@ -51,13 +51,13 @@ async function execute(
   const { service } = call.context;
   if (request.prev_kv) {
     // Fail before deleting anything if the caller cannot get the previous values.
-    const present = await currentRevision(call, "linearizable");
-    const readable = present.ok ? await previousIn(range, present.value, call) : present;
+    const current = await currentRevision(call, "linearizable");
+    const readable = current.ok ? await previousIn(range, current.value, call) : current;
     if (!readable.ok) return readable;
     const touch = { kind: "config", verb: "read", prefix: range.prefix } as const;
-    const asked = await service.read({ kind: "permission", touch }, readOptions(call, "stale"));
-    if (!asked.ok) return rejectWithServiceError(asked.error);
-    if (!asked.value.allowed)
+    const checked = await service.read({ kind: "permission", touch }, readOptions(call, "stale"));
+    if (!checked.ok) return rejectWithServiceError(checked.error);
+    if (!checked.value.allowed)
       return rejectWithServiceError({ kind: "permissionDenied", verb: "read", resource: "config", name: range.prefix });
   }
   const done = await service.execute<"configDeleteRange">(command, writeOptions(call));

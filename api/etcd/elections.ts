@@ -1,6 +1,4 @@
-/**
- * This file answers etcd's election service: an election is a lock, its leader the holder, and the leader's value the owner of the hold.
- */
+// etcd's election service. An election is a lock, its leader is the holder, and the leader's value is the owner of the hold.
 import { type Err, ok, type Result } from "../../src/base/result.ts";
 import { type LockHold, labelBytesMax, labelFault, type Watch } from "../../src/service/service.ts";
 import { type Call, headerOf, rejectWithServiceError, writeOptions } from "./call.ts";
@@ -10,10 +8,9 @@ import { acquire, type Hold, holderOf, holdOfKey, keyOfHold, recordOfHold, unloc
 import { type MessageSource, type Messages, Notifier } from "./message-stream.ts";
 import { bytes, id, message, optional, type Read } from "./proto-json.ts";
 
-/** What `/election/campaign` takes. */
 export const campaignRequest = message({ name: bytes, lease: id, value: bytes });
 
-/** Answers `/election/campaign` once the client leads. */
+/** Responds once the client is the leader. */
 export async function campaign(request: Read<typeof campaignRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const name = nameOf(request.name);
   if (!name.ok) return name;
@@ -26,10 +23,9 @@ export async function campaign(request: Read<typeof campaignRequest>, call: Call
   return ok({ header: headerOf(call), leader });
 }
 
-/** What `/election/resign` takes: what a campaign answered. */
+/** `leader` is the object that the campaign returned. */
 export const resignRequest = message({ leader: optional(message({ key: bytes })) });
 
-/** Answers `/election/resign`. */
 export async function resign({ leader }: Read<typeof resignRequest>, call: Call): Promise<Result<object, EtcdError>> {
   return leader === undefined ? leaderMissing() : unlock(leader, call);
 }
@@ -38,13 +34,10 @@ function leaderMissing(): Err<EtcdError> {
   return reject("unknown", "Send the `leader` that the campaign returned.", '"leader" field must be provided');
 }
 
-/** What names one election. */
 export const electionRequest = message({ name: bytes });
 
-/** What `/election/proclaim` takes. */
 export const proclaimRequest = message({ leader: optional(message({ key: bytes })), value: bytes });
 
-/** Answers `/election/proclaim`. */
 export async function proclaim({ leader, value }: Read<typeof proclaimRequest>, call: Call): Promise<Result<object, EtcdError>> {
   if (leader === undefined) return leaderMissing();
   const hold = holdOfKey(leader.key);
@@ -67,33 +60,32 @@ function ownerIn(value: Buffer): Result<string, EtcdError> {
     : reject("invalidArgument", `A leader's value must be valid UTF-8 of at most ${labelBytesMax} bytes.`);
 }
 
-/** Answers `/election/leader`. */
 export async function leader(request: Read<typeof electionRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const name = nameOf(request.name);
   if (!name.ok) return name;
   const holder = await holderOf(name.value, call);
   if (!holder.ok) return holder;
   if (holder.value === null) return reject("unknown", `The election ${name.value} has no leader.`, "election: no leader");
-  return ok(leaderAnswer({ ...holder.value, name: name.value }, call));
+  return ok(leaderResponse({ ...holder.value, name: name.value }, call));
 }
 
-/** Answers `/election/observe`: who leads, now and whenever that changes. */
+/** Streams the current leader, and then every change of leader or value. */
 export async function observe(request: Read<typeof electionRequest>, call: Call): Promise<Result<MessageSource, EtcdError>> {
   const name = nameOf(request.name);
   if (!name.ok) return name;
-  const bell = new Notifier();
+  const notifier = new Notifier();
   const targets = [{ kind: "lock", key: name.value }] as const;
-  const opened = call.context.service.openWatch({ caller: call.caller, targets, from: null, onReady: bell.notify });
-  if (!opened.ok) return rejectWithServiceError(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error);
-  return ok((signal) => follow(name.value, { watch: opened.value, bell, signal, call }));
+  const opened = call.context.service.openWatch({ caller: call.caller, targets, from: null, onReady: notifier.notify });
+  if (!opened.ok) return rejectWithServiceError(opened.error);
+  return ok((signal) => follow(name.value, { watch: opened.value, notifier, signal, call }));
 }
 
-type Followed = { readonly watch: Watch; readonly bell: Notifier; readonly signal: AbortSignal; readonly call: Call };
+type Followed = { readonly watch: Watch; readonly notifier: Notifier; readonly signal: AbortSignal; readonly call: Call };
 
-async function* follow(name: string, { watch, bell, signal, call }: Followed): Messages {
+async function* follow(name: string, { watch, notifier, signal, call }: Followed): Messages {
   const { ports, limits, resumptions } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
-  signal.addEventListener("abort", bell.notify, { once: true });
+  signal.addEventListener("abort", notifier.notify, { once: true });
   let announced: LockHold | undefined;
   try {
     for (; !signal.aborted; await resumptions.streams.turn()) {
@@ -101,12 +93,12 @@ async function* follow(name: string, { watch, bell, signal, call }: Followed): M
       if (!holder.ok) return holder.error;
       if (holder.value !== null && (holder.value.fence !== announced?.fence || holder.value.owner !== announced.owner)) {
         announced = holder.value;
-        yield leaderAnswer({ ...holder.value, name }, call);
+        yield leaderResponse({ ...holder.value, name }, call);
       }
-      // Whatever has changed since, the lock is looked at again.
+      // Any change triggers another read of the lock.
       const changes = watch.next({ batchesMax, bytesMax });
       if (!changes.ok) return rejectWithServiceError(changes.error).error;
-      if (changes.value.length === 0 && !signal.aborted) await bell.wait(ports.timers, progressIntervalMs);
+      if (changes.value.length === 0 && !signal.aborted) await notifier.wait(ports.timers, progressIntervalMs);
     }
     return rejectWithServiceError({ kind: "shuttingDown" }).error;
   } finally {
@@ -114,6 +106,6 @@ async function* follow(name: string, { watch, bell, signal, call }: Followed): M
   }
 }
 
-function leaderAnswer(hold: Hold & LockHold, call: Call): object {
+function leaderResponse(hold: Hold & LockHold, call: Call): object {
   return { header: headerOf(call), kv: { ...keyValue({ key: hold.name, record: recordOfHold(hold) }), key: keyOfHold(hold) } };
 }

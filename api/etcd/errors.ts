@@ -1,12 +1,9 @@
-/**
- * This file says what etcd's clients are told when something is refused: a gRPC code, and the text that they know it by.
- */
 import { problems } from "../../openapi/generated/problems.ts";
 import { type Err, err } from "../../src/base/result.ts";
 import type { Problem, ProblemCode } from "../contract/problem.ts";
 import type { Reply } from "../http/reply.ts";
 
-/** The codes of gRPC that are answered, each with the HTTP status that the gateway gives it. */
+/** The gRPC status codes in use, with the HTTP status that etcd's gateway maps each to. */
 const codes = {
   unknown: { code: 2, status: 500 },
   invalidArgument: { code: 3, status: 400 },
@@ -22,10 +19,10 @@ const codes = {
   unauthenticated: { code: 16, status: 401 },
 } as const;
 
-/** Why a call is refused. Clients compare `error`; `detail` is for people. */
+/** Clients match on `error`. `detail` is for people. */
 export type EtcdError = { readonly kind: keyof typeof codes; readonly error: string; readonly detail: string };
 
-/** By the status that a problem has in `/v1`. Others say that the request can never be right. */
+/** Maps the HTTP status of a `/v1` problem. Any other status becomes `invalidArgument`. */
 const kindByStatus: { readonly [status: number]: EtcdError["kind"] } = {
   401: "unauthenticated",
   403: "permissionDenied",
@@ -41,8 +38,8 @@ const kindByStatus: { readonly [status: number]: EtcdError["kind"] } = {
   507: "resourceExhausted",
 };
 
-/** What clients know some problems by. */
-const known: { readonly [Code in ProblemCode]?: string } = {
+/** The error strings that etcd clients match on. */
+const etcdMessages: { readonly [Code in ProblemCode]?: string } = {
   compacted: "etcdserver: mvcc: required revision has been compacted",
   future_revision: "etcdserver: mvcc: required revision is a future revision",
   lease_not_found: "etcdserver: requested lease not found",
@@ -52,29 +49,27 @@ const known: { readonly [Code in ProblemCode]?: string } = {
   unauthenticated: "etcdserver: invalid auth token",
 };
 
-/** Refuses a call with a problem of `/v1`. */
 export function rejectWithProblem({ code, detail }: Problem): Err<EtcdError> {
   const kind = code === "future_revision" ? "outOfRange" : (kindByStatus[problems[code].status] ?? "invalidArgument");
-  return reject(kind, detail, known[code]);
+  return reject(kind, detail, etcdMessages[code]);
 }
 
-/** Refuses a call; `error` where clients know a text for it. */
+/** Pass `error` if etcd has a well-known string for this failure. */
 export function reject(kind: EtcdError["kind"], detail: string, error = detail): Err<EtcdError> {
   return err({ kind, error, detail });
 }
 
 /** Clients match `error` or `message` against etcd's texts, so Keyhold's own explanation has a field of its own. */
-function faultShape({ kind, error, detail }: EtcdError): object {
+function errorShape({ kind, error, detail }: EtcdError): object {
   return { error, code: codes[kind].code, message: error, ...(detail === error ? {} : { detail }) };
 }
 
-/** The fault as the last message of a stream, whose status was sent long ago. */
+/** The last message of a failed stream, whose HTTP status has already been sent. */
 export function streamErrorJson({ kind, error }: EtcdError): string {
   return JSON.stringify({ error: { grpc_code: codes[kind].code, http_code: codes[kind].status, message: error } });
 }
 
-/** The fault as an answer. */
-export function errorReply(fault: EtcdError): Reply {
+export function errorReply(error: EtcdError): Reply {
   const headers = ["Content-Type", "application/json"];
-  return { status: codes[fault.kind].status, headers, body: JSON.stringify(faultShape(fault)) };
+  return { status: codes[error.kind].status, headers, body: JSON.stringify(errorShape(error)) };
 }

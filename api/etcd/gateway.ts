@@ -1,6 +1,3 @@
-/**
- * This file lists what etcd's clients can call, by path, and what answers it.
- */
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { tooManyOpen } from "../contract/problem.ts";
 import type { Reply } from "../http/reply.ts";
@@ -29,19 +26,21 @@ import { message, messageText, type Reader, readMessage } from "./proto-json.ts"
 import { range, rangeRequest } from "./range.ts";
 import { watch, watchRequest } from "./watch.ts";
 
-/** A call that can be made; `isLarge`: its answer may have megabytes, and waits until others have read theirs. */
+/** One endpoint. If `isLarge`, its response can have megabytes, so it waits for the budget of unsent responses. */
 export type GatewayCall = {
   readonly handle: (json: unknown, call: Call) => Promise<Result<Reply, EtcdError>>;
   readonly isLarge: boolean;
-  /** Its request may hold values. Other requests are small, since many of them stay in memory for as long as they wait. */
+  /**
+   * The request may contain values. Other requests have a small size limit, because many of them stay in memory while they wait.
+   */
   readonly takesValues: boolean;
-  /** It keeps a lock, or gives it back: answered also when its principal has used up its budget. */
+  /** A renewal or release, which is exempt from rate limits and load shedding. */
   readonly isAlwaysServed: boolean;
-  /** It may stay in the queue of a lock, which is no load. */
+  /** It may wait for a lock, which does not count as load. */
   readonly waitsForOthers: boolean;
 };
 
-/** By path below `/v3`. */
+/** The endpoints, by their path under `/v3`. */
 export const gatewayCalls: { readonly [path: string]: GatewayCall } = {
   "/kv/range": unary(rangeRequest, range, { isLarge: true }),
   "/kv/put": unary(putRequest, put, { takesValues: true, mayBeFirst: true }),
@@ -65,7 +64,7 @@ export const gatewayCalls: { readonly [path: string]: GatewayCall } = {
   "/cluster/member/list": unary(message({}), memberList),
 };
 
-/** Stands in for every other path under `/v3`. */
+/** Handles every other path under `/v3`. */
 export const unsupportedCall = unary(
   message({}),
   async () =>
@@ -73,13 +72,13 @@ export const unsupportedCall = unary(
   { mayBeFirst: true },
 );
 
-/** The only call that takes no token. */
+/** The only endpoint that needs no token. */
 export const signIn = unary(authenticateRequest, authenticate, { mayBeFirst: true });
 
 /** A call with one request and one response. `mayBeFirst`: it can run at revision 0, because it creates a revision or has no caller. */
 function unary<Request>(
   reader: Reader<Request>,
-  answer: (request: Request, call: Call) => Promise<Result<object, EtcdError>>,
+  handle: (request: Request, call: Call) => Promise<Result<object, EtcdError>>,
   { isLarge = false, takesValues = false, isAlwaysServed = false, waitsForOthers = false, mayBeFirst = false } = {},
 ): GatewayCall {
   return {
@@ -91,13 +90,13 @@ function unary<Request>(
       const request = readMessage(reader, json);
       if (!request.ok) return request;
       if (!mayBeFirst) await leaveRevisionZero(call);
-      const answered = await answer(request.value, call);
-      return answered.ok ? ok({ status: 200, headers: jsonHeaders, body: messageText(answered.value) }) : answered;
+      const result = await handle(request.value, call);
+      return result.ok ? ok({ status: 200, headers: jsonHeaders, body: messageText(result.value) }) : result;
     },
   };
 }
 
-/** A call whose answers have no end. */
+/** An endpoint that streams its responses. */
 function streamed<Request>(
   reader: Reader<Request>,
   open: (request: Request, call: Call) => Promise<Result<MessageSource, EtcdError>>,
@@ -127,5 +126,4 @@ function atBothPaths(path: string, call: GatewayCall): { readonly [path: string]
   return { [path]: call, [`/kv${path}`]: call };
 }
 
-/** The headers of every answer. */
 export const jsonHeaders = ["Content-Type", "application/json"];

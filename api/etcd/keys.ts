@@ -1,7 +1,4 @@
-/**
- * This file translates between etcd's keys and values, which are any bytes, and those of this service: a key is a name, and a value keeps its
- * bytes and gets a type.
- */
+// etcd's keys and values are arbitrary bytes. A Keyhold key is valid UTF-8, and a value has a content type.
 import { isUtf8 } from "node:buffer";
 import { ok, type Result } from "../../src/base/result.ts";
 import { type ConfigEntry, type LeaseId, nameBytesMax, parseLeaseId } from "../../src/service/service.ts";
@@ -11,33 +8,33 @@ import { type EtcdError, reject } from "./errors.ts";
 import { bytes, type Reader } from "./proto-json.ts";
 
 /** A key or the end of a range. One byte more than a name is allowed, because clients add a zero to a key to mean "after it". */
-export const keyBytes: Reader<Buffer> = (json, refuse) => {
-  const key = bytes(json, refuse);
-  if (key.length > nameBytesMax + 1) refuse(`has ${key.length} bytes, but the limit for a key is ${nameBytesMax}`);
+export const keyBytes: Reader<Buffer> = (json, report) => {
+  const key = bytes(json, report);
+  if (key.length > nameBytesMax + 1) report(`has ${key.length} bytes, but the limit for a key is ${nameBytesMax}`);
   return key;
 };
 
-/** The name that these bytes are, or why they are none. */
+/** Converts an etcd key to a valid Keyhold key. */
 export function nameOf(key: Buffer): Result<string, EtcdError> {
   if (key.length === 0) return reject("invalidArgument", "The key must not be empty.", "etcdserver: key is not provided");
   if (!isUtf8(key)) return reject("invalidArgument", "The key must be valid UTF-8.");
   const name = key.toString("utf8");
-  const fault = keyError(name);
-  return fault === null ? ok(name) : reject("invalidArgument", fault);
+  const error = keyError(name);
+  return error === null ? ok(name) : reject("invalidArgument", error);
 }
 
-/** Keys from one to before another, in the order of their bytes. */
+/** A half-open range of keys in byte order. */
 export type KeyRange = {
-  /** What all of them begin with. */
+  /** A prefix of every key in the range. */
   readonly prefix: string;
-  /** None of them is before this name or equal to it; null where that says nothing. */
+  /** Every key in the range is greater than this. Null if there is no useful lower bound. */
   readonly after: string | null;
   readonly includes: (name: string) => boolean;
-  /** Whether none of them is this name or after it. */
+  /** Whether every key in the range is less than `name`. */
   readonly endsBy: (name: string) => boolean;
 };
 
-/** The keys from `from` to before `end`; an `end` of one zero byte is none. */
+/** The range [`from`, `end`). An `end` of one zero byte means no upper bound. */
 export function rangeOf(from: Buffer, end: Buffer): KeyRange {
   const isOpen = end.equals(zero);
   const after = textOf(from.subarray(0, -1));
@@ -52,16 +49,16 @@ export function rangeOf(from: Buffer, end: Buffer): KeyRange {
 
 const zero = Buffer.of(0);
 
-/** With how many bytes of `from` every key begins that is not before it, and before `end`. */
+/** The length of the prefix of `from` that all keys in the range share. */
 function sharedLength(from: Buffer, end: Buffer): number {
   let length = 0;
   while (length < from.length && from[length] === end[length]) length++;
-  // As clients ask for a prefix: its last byte is one higher in `end`.
+  // Clients request a prefix by incrementing its last byte in `end`.
   const isLast = end.length === length + 1 && length < from.length && end[length] === (from[length] ?? 0) + 1;
   return isLast ? length + 1 : length;
 }
 
-/** As much of the beginning of bytes as is text, and no more than a key can have. */
+/** The longest prefix of `bytes` that is valid UTF-8 and within the key size limit. */
 function textOf(bytes: Buffer): string {
   for (let length = Math.min(bytes.length, nameBytesMax); length > 0; length--)
     if (isUtf8(bytes.subarray(0, length))) return bytes.toString("utf8", 0, length);
@@ -97,7 +94,7 @@ function characterAfter(bytes: Buffer): string | null {
   return low === count ? null : characterAt(low);
 }
 
-/** The type of a value: objects and arrays are JSON, other text is text, and the rest is bytes. */
+/** Infers a content type: JSON for objects and arrays, text for other UTF-8, and otherwise bytes. */
 export function contentTypeOf(value: Buffer): string {
   const isStructure = value[0] === openBrace || value[0] === openBracket;
   if (isStructure && parseJson(value).ok) return "application/json";
@@ -106,19 +103,18 @@ export function contentTypeOf(value: Buffer): string {
 
 const [openBrace, openBracket] = [0x7b, 0x5b];
 
-/** The lease that an id names. */
 export function leaseOf(id: string): Result<LeaseId, EtcdError> {
   const leaseId = parseLeaseId(`l${id}`);
   const detail = `Lease ${id} does not exist.`;
   return leaseId === undefined ? reject("notFound", detail, "etcdserver: requested lease not found") : ok(leaseId);
 }
 
-/** The number of a lease; 0 for none. */
+/** The etcd id of a lease, or 0 for none. */
 export function numberOf(leaseId: LeaseId | null): number {
   return leaseId === null ? 0 : Number(leaseId.slice(1));
 }
 
-/** An entry as a `KeyValue`, with its value or without. */
+/** Converts an entry to etcd's `KeyValue`. */
 export function keyValue({ key, record }: ConfigEntry, { keysOnly = false } = {}): object {
   const { createRevision, modRevision, version, value, leaseId } = record;
   return {
@@ -131,18 +127,17 @@ export function keyValue({ key, record }: ConfigEntry, { keysOnly = false } = {}
   };
 }
 
-/** UTF-8 as base64. */
 export function base64(text: string): string {
   return Buffer.from(text).toString("base64");
 }
 
-/** Bytes that an entry counts for besides its key and value: many small ones take time as well. */
+/** The fixed cost of an entry, in bytes, because many small entries also take time to encode. */
 const entryBytes = 256;
 
 /** The same for an entry without its value, which is much cheaper to encode. */
 const keyOnlyBytes = 64;
 
-/** Bytes that an entry counts for in a response. */
+/** The cost of an entry toward the response size limit. */
 export function bytesOf({ key, record }: ConfigEntry, { keysOnly = false } = {}): number {
   return key.length + (keysOnly ? keyOnlyBytes : record.value.length + entryBytes);
 }

@@ -1,6 +1,3 @@
-/**
- * This file answers what etcd's clients write to keys.
- */
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { conditionsMax, transactionWritesMax } from "../../src/service/service.ts";
 import { type Call, currentRevision, headerOf, rejectWithServiceError } from "./call.ts";
@@ -11,7 +8,6 @@ import { integer, listOf, message, type Read } from "./proto-json.ts";
 import { transact } from "./transaction.ts";
 import { tooManyOperations } from "./transaction-checks.ts";
 
-/** Answers `/kv/put`. */
 export async function put(request: Read<typeof putRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const operation = putOf(request);
   if (!operation.ok) return operation;
@@ -20,14 +16,12 @@ export async function put(request: Read<typeof putRequest>, call: Call): Promise
   return ok({ header: headerOf(call, done.value.revision), prev_kv: done.value.previous[0] });
 }
 
-/** What `/kv/txn` takes. */
 export const transactionRequest = message({
   compare: listOf(compareRequest, conditionsMax, tooManyOperations),
   success: listOf(operationRequest, transactionWritesMax, tooManyOperations),
   failure: listOf(operationRequest, transactionWritesMax, tooManyOperations),
 });
 
-/** Answers `/kv/txn`. */
 export async function transaction(request: Read<typeof transactionRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const comparisons = eachOf(request.compare, comparisonOf);
   if (!comparisons.ok) return comparisons;
@@ -37,32 +31,31 @@ export async function transaction(request: Read<typeof transactionRequest>, call
   if (!failure.ok) return failure;
   const done = await transact({ comparisons: comparisons.value, success: success.value, failure: failure.value }, call);
   if (!done.ok) return done;
-  const { revision, succeeded, answers } = done.value;
-  return ok({ header: headerOf(call, revision), succeeded, responses: answers });
+  const { revision, succeeded, responses } = done.value;
+  return ok({ header: headerOf(call, revision), succeeded, responses });
 }
 
-/** What `/kv/compaction` takes. */
 export const compactionRequest = message({ revision: integer });
 
-/** Answers `/kv/compaction`: the client needs no older revisions any more. The cluster drops them when it wants the room. */
+/** Only validates the revision. The cluster compacts history on its own schedule. */
 export async function compaction({ revision }: Read<typeof compactionRequest>, call: Call): Promise<Result<object, EtcdError>> {
-  const present = await currentRevision(call, "linearizable");
-  if (!present.ok) return present;
+  const current = await currentRevision(call, "linearizable");
+  if (!current.ok) return current;
   const { compactRevision } = call.context.service.status();
   if (revision <= compactRevision) return rejectWithServiceError({ kind: "compacted", compactRevision });
-  if (revision > present.value) return rejectWithServiceError({ kind: "futureRevision", revision: present.value });
-  return ok({ header: headerOf(call, present.value) });
+  if (revision > current.value) return rejectWithServiceError({ kind: "futureRevision", revision: current.value });
+  return ok({ header: headerOf(call, current.value) });
 }
 
-function eachOf<Item, Made>(
+function eachOf<Item, Parsed>(
   items: readonly Item[],
-  make: (item: Item) => Result<Made, EtcdError>,
-): Result<readonly Made[], EtcdError> {
-  const made: Made[] = [];
+  parse: (item: Item) => Result<Parsed, EtcdError>,
+): Result<readonly Parsed[], EtcdError> {
+  const parsed: Parsed[] = [];
   for (const item of items) {
-    const one = make(item);
+    const one = parse(item);
     if (!one.ok) return err(one.error);
-    made.push(one.value);
+    parsed.push(one.value);
   }
-  return ok(made);
+  return ok(parsed);
 }

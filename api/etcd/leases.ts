@@ -1,6 +1,4 @@
-/**
- * This file answers what etcd's clients ask of leases. A lease is the number of the revision that granted it; times are whole seconds.
- */
+// etcd's lease service. A lease id is the revision that granted it, and TTLs are whole seconds.
 
 import { ok, type Result } from "../../src/base/result.ts";
 import { type LeaseId, leaseTtlMsMax, parseLeaseId, type Revision, thisNode } from "../../src/service/service.ts";
@@ -12,10 +10,10 @@ import { base64, leaseOf, numberOf } from "./keys.ts";
 import { Notifier } from "./message-stream.ts";
 import { flag, id, integer, message, type Read } from "./proto-json.ts";
 
-/** What `/lease/grant` takes: seconds, and no `ID`, since the cluster gives it. */
+/** `TTL` is in seconds. `ID` must be absent, because the cluster assigns it. */
 export const grantRequest = message({ TTL: integer, ID: id });
 
-/** Answers `/lease/grant`. A second at least, as etcd raises what is too short. */
+/** Raises a TTL to at least one second, as etcd raises one that is too short. */
 export async function grant({ TTL: seconds, ID: id }: Read<typeof grantRequest>, call: Call): Promise<Result<object, EtcdError>> {
   if (id !== "0")
     return reject("invalidArgument", "Client-chosen lease ids are not supported. Omit ID, and the cluster assigns one.");
@@ -35,11 +33,9 @@ export async function grant({ TTL: seconds, ID: id }: Read<typeof grantRequest>,
   return ok({ header: headerOf(call, revision), ID: numberOf(leaseId), TTL: ttlMs / 1000 });
 }
 
-/** What names one lease. */
 export const leaseRequest = message({ ID: id });
 type LeaseRequest = Read<typeof leaseRequest>;
 
-/** Answers `/lease/revoke`. */
 export async function revoke({ ID: id }: LeaseRequest, call: Call): Promise<Result<object, EtcdError>> {
   const leaseId = leaseOf(id);
   if (!leaseId.ok) return leaseId;
@@ -49,16 +45,16 @@ export async function revoke({ ID: id }: LeaseRequest, call: Call): Promise<Resu
     call.context,
   );
   if (!revoked.ok) return rejectWithServiceError(revoked.error);
-  const ended = await endOf(leaseId.value, revoked.value.revision, call);
+  const ended = await awaitLeaseEnd(leaseId.value, revoked.value.revision, call);
   return ended.ok ? ok({ header: headerOf(call, ended.value) }) : ended;
 }
 
 /** Waits for the revision that deletes the last key of a revoked lease. A lease with many keys ends over several entries. */
-async function endOf(leaseId: LeaseId, from: Revision, call: Call): Promise<Result<Revision, EtcdError>> {
+async function awaitLeaseEnd(leaseId: LeaseId, from: Revision, call: Call): Promise<Result<Revision, EtcdError>> {
   const { service, ports } = call.context;
-  const bell = new Notifier();
+  const notifier = new Notifier();
   const targets = [{ kind: "lease", key: leaseId, events: ["leaseEnded"] }] as const;
-  const watch = service.openWatch({ caller: thisNode, targets, from, onReady: bell.notify });
+  const watch = service.openWatch({ caller: thisNode, targets, from, onReady: notifier.notify });
   const unfinished = reject(
     "deadlineExceeded",
     `The lease was revoked at revision ${from}, but some of its keys may still exist.`,
@@ -69,28 +65,27 @@ async function endOf(leaseId: LeaseId, from: Revision, call: Call): Promise<Resu
       const found = watch.value.next({ batchesMax: 1, bytesMax: 1 });
       if (!found.ok) return unfinished;
       if (found.value[0] !== undefined) return ok(found.value[0].revision);
-      if (!(await bell.wait(ports.timers, call.leftMs()))) return unfinished;
+      if (!(await notifier.wait(ports.timers, call.leftMs()))) return unfinished;
     }
   } finally {
     watch.value.close();
   }
 }
 
-/** Answers `/lease/keepalive`. A lease that has ended has no `TTL`. */
+/** The response for a lease that no longer exists has no `TTL`. */
 export async function keepAlive({ ID: id }: LeaseRequest, call: Call): Promise<Result<object, EtcdError>> {
-  // The gateway has a stream of answers here.
-  const answer = (ttlMs: number) => ok({ result: { header: headerOf(call), ID: id, TTL: secondsOf(ttlMs) } });
+  // This is a streaming call in etcd, so the message is wrapped in `result`.
+  const respond = (ttlMs: number) => ok({ result: { header: headerOf(call), ID: id, TTL: secondsOf(ttlMs) } });
   const leaseId = leaseOf(id);
-  if (!leaseId.ok) return answer(0);
+  if (!leaseId.ok) return respond(0);
   const command = { kind: "leaseRenew", leaseIds: [leaseId.value] } as const;
   const renewed = await executeForHolder<"leaseRenew">(command, writeOptions(call), call.context);
-  return renewed.ok ? answer(renewed.value.renewals[0]?.ttlMs ?? 0) : rejectWithServiceError(renewed.error);
+  return renewed.ok ? respond(renewed.value.renewals[0]?.ttlMs ?? 0) : rejectWithServiceError(renewed.error);
 }
 
-/** What `/lease/timetolive` takes; `keys`: whether to list those that end with the lease. */
+/** `keys` requests the keys that are attached to the lease. */
 export const timeToLiveRequest = message({ ID: id, keys: flag });
 
-/** Answers `/lease/timetolive`. */
 export async function timeToLive(request: Read<typeof timeToLiveRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const { ID: id, keys: areKeysShown } = request;
   const leaseId = leaseOf(id);
@@ -104,7 +99,6 @@ export async function timeToLive(request: Read<typeof timeToLiveRequest>, call: 
   return ok({ header: headerOf(call), ID: id, TTL: secondsOf(remainingMs), grantedTTL: secondsOf(record.ttlMs), keys });
 }
 
-/** Answers `/lease/leases`. */
 export async function leases(_request: unknown, call: Call): Promise<Result<object, EtcdError>> {
   const present = await currentRevision(call, "linearizable");
   if (!present.ok) return present;

@@ -1,7 +1,5 @@
-/**
- * This file takes and gives back locks for etcd's clients, which know a hold by a key: its lock, its lease and its fence. There is no such key in
- * config.
- */
+// etcd's lock service. etcd clients identify a hold by a key, so each hold gets a virtual key, `name/lease/fence`, that is not
+// stored.
 
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
@@ -24,15 +22,14 @@ import { type EtcdError, reject, rejectWithProblem } from "./errors.ts";
 import { base64, leaseOf, nameOf, numberOf } from "./keys.ts";
 import { bytes, id, message, type Read } from "./proto-json.ts";
 
-/** A hold of a lock. */
 export type Hold = { readonly name: string; readonly leaseId: LeaseId; readonly fence: Fence };
 
-/** Milliseconds of a lease that is asked for by naming none, as etcd gives one. */
-const ownTtlMs = 60_000;
-/** Milliseconds after which a wait is told to the cluster again, so that it is known to be alive. */
+/** The TTL of the lease that is granted if the request names none, as in etcd. */
+const defaultTtlMs = 60_000;
+/** The interval at which a waiting request is repeated, which keeps its queue position alive. */
 const holdMs = 30_000;
 
-/** Waits for a lock, for as long as the client does. `lease` 0 begins one; a lease that has the lock already has it still. */
+/** Waits for a lock until the client disconnects. Lease 0 grants a new lease. Succeeds if the lease already holds the lock. */
 export async function acquire(
   { name, lease, owner }: { readonly name: string; readonly lease: string; readonly owner: string | null },
   call: Call,
@@ -41,22 +38,24 @@ export async function acquire(
   if (!leaseId.ok) return leaseId;
   const place = call.context.waiters.enter(call.caller);
   if (!place.ok) return rejectWithProblem(tooManyOpen(place.error));
-  const hold = await takeUp({ name, leaseId: leaseId.value, owner, signal: signalOf(call.response) }, call).finally(place.value);
+  const hold = await acquireOrResume({ name, leaseId: leaseId.value, owner, signal: signalOf(call.response) }, call).finally(
+    place.value,
+  );
   return hold.ok ? hold : rejectWithServiceError(hold.error);
 }
 
-/** Who asks for which lock; without a lease, one begins with the wait. `signal` is aborted when the client has gone. */
-type Asked = {
+/** A null `leaseId` grants a new lease. `signal` aborts when the client disconnects. */
+type LockRequest = {
   readonly name: string;
   readonly leaseId: LeaseId | null;
   readonly owner: string | null;
   readonly signal: AbortSignal;
 };
 
-/** A client that has lost an answer asks again with its lease, which may hold the lock by then, or still wait for it. */
-async function takeUp(asked: Asked, call: Call): Promise<Result<Hold, ServiceError>> {
-  const { name, leaseId } = asked;
-  const first = await waitFor(asked, call);
+/** A client that missed the response retries with the same lease, which may by then hold the lock or still be queued. */
+async function acquireOrResume(request: LockRequest, call: Call): Promise<Result<Hold, ServiceError>> {
+  const { name, leaseId } = request;
+  const first = await waitFor(request, call);
   if (first.ok || first.error.kind !== "alreadyHeld" || leaseId === null) return first;
   const { service } = call.context;
   const lease = await service.read({ kind: "lease", leaseId }, readOptions(call, "linearizable"));
@@ -67,23 +66,23 @@ async function takeUp(asked: Asked, call: Call): Promise<Result<Hold, ServiceErr
       { kind: "lockCancel", name, ticket: holding.ticket },
       writeOptions(call),
     );
-    if (cancelled.ok) return waitFor(asked, call);
+    if (cancelled.ok) return waitFor(request, call);
   }
   const lock = await service.read({ kind: "lock", name, queueLimit: 0 }, readOptions(call, "linearizable"));
   if (!lock.ok) return lock;
   const held = lock.value.holders.find((holder) => holder.leaseId === leaseId);
-  if (held === undefined) return waitFor(asked, call);
+  if (held === undefined) return waitFor(request, call);
   const hold = { name, leaseId, fence: held.fence };
-  const { owner } = asked;
+  const { owner } = request;
   if (owner === null || owner === held.owner) return ok(hold);
   const proclaimed = await service.execute<"lockProclaim">({ kind: "lockProclaim", ...hold, owner }, writeOptions(call));
   return proclaimed.ok ? ok(hold) : proclaimed;
 }
 
-/** Waits in the queue, and leaves it when the client has gone. */
-async function waitFor({ name, leaseId, owner, signal }: Asked, call: Call): Promise<Result<Hold, ServiceError>> {
+/** Waits in the queue, and leaves it if the client disconnects. */
+async function waitFor({ name, leaseId, owner, signal }: LockRequest, call: Call): Promise<Result<Hold, ServiceError>> {
   const { service, ports, limits } = call.context;
-  const choice = leaseId === null ? ({ kind: "own", ttlMs: ownTtlMs } as const) : ({ kind: "existing", leaseId } as const);
+  const choice = leaseId === null ? ({ kind: "own", ttlMs: defaultTtlMs } as const) : ({ kind: "existing", leaseId } as const);
   const command = { kind: "lockAcquire", name, lease: choice, waitMs: waitMsMax, owner, limit: 1 } as const;
   const write = { caller: call.caller, requestId: null, timeoutMs: limits.requestTimeoutMs };
   const wait = { ...write, requestId: ports.newId(), holdMs, signal };
@@ -92,15 +91,15 @@ async function waitFor({ name, leaseId, owner, signal }: Asked, call: Call): Pro
   if (!acquired.ok) return acquired;
   const place = acquired.value;
   if (place.kind === "granted" && !signal.aborted) return ok({ name, leaseId: place.leaseId, fence: place.fence });
-  // A lease that only this request knows ends with it, whether it waits or has just been granted the lock. A hold on a lease of the client
-  // stays: the client may have asked again meanwhile, and been told that it has the lock.
+  // Revoke a lease that only this request knows, whether it is queued or was just granted the lock. A hold on the client's own
+  // lease stays, because a retry may already have reported it to the client.
   if (leaseId === null) await service.execute<"leaseRevoke">({ kind: "leaseRevoke", leaseId: place.leaseId }, write);
   else if (place.kind === "queued")
     await service.execute<"lockCancel">({ kind: "lockCancel", name, ticket: place.ticket }, write);
   return err({ kind: "outcomeUnknown" });
 }
 
-/** The first holder of a lock; null when there is none. */
+/** Returns the first holder of a lock, or null. */
 export async function holderOf(name: string, call: Call): Promise<Result<LockHold | null, EtcdError>> {
   const options = { ...readOptions(call, "linearizable"), timeoutMs: call.context.limits.requestTimeoutMs };
   const lock = await call.context.service.read({ kind: "lock", name, queueLimit: 0 }, options);
@@ -108,7 +107,7 @@ export async function holderOf(name: string, call: Call): Promise<Result<LockHol
   return ok(lock.value.holders[0] ?? null);
 }
 
-/** Gives a hold back. One that is over already is no fault: it is what was asked for. */
+/** Releases a hold. Succeeds if it has already ended. */
 export async function release(hold: Hold, call: Call): Promise<Result<object, EtcdError>> {
   const released = await executeForHolder<"lockRelease">({ kind: "lockRelease", ...hold }, writeOptions(call), call.context);
   return released.ok || released.error.kind === "notHolder"
@@ -116,7 +115,7 @@ export async function release(hold: Hold, call: Call): Promise<Result<object, Et
     : rejectWithServiceError(released.error);
 }
 
-/** The key by which clients know a hold. */
+/** The virtual key of a hold, in base64. */
 export function keyOfHold({ name, leaseId, fence }: Hold): string {
   return base64(`${name}/${numberOf(leaseId)}/${fence}`);
 }
@@ -145,7 +144,7 @@ export async function holdAt(key: string, call: Call): Promise<Result<(Hold & Lo
   return allowed.ok ? ok({ ...found.value.hold, name }) : rejectWithServiceError(allowed.error);
 }
 
-/** The hold that such a key names. */
+/** Parses a virtual key. */
 export function holdOfKey(key: Buffer): Result<Hold, EtcdError> {
   if (key.length === 0) return reject("invalidArgument", "The key must not be empty.", "etcdserver: key is not provided");
   const parts = /^(.+)\/([0-9]+)\/([0-9]{1,15})$/s.exec(key.toString("utf8"));
@@ -156,10 +155,9 @@ export function holdOfKey(key: Buffer): Result<Hold, EtcdError> {
   return ok({ name, leaseId: leaseId.value, fence: toFence(Number(fence)) });
 }
 
-/** What `/lock/lock` takes. */
 export const lockRequest = message({ name: bytes, lease: id });
 
-/** Answers `/lock/lock` once the lock is held. */
+/** Responds once the lock is granted. */
 export async function lock(request: Read<typeof lockRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const name = nameOf(request.name);
   if (!name.ok) return name;
@@ -167,10 +165,8 @@ export async function lock(request: Read<typeof lockRequest>, call: Call): Promi
   return hold.ok ? ok({ header: headerOf(call), key: keyOfHold(hold.value) }) : hold;
 }
 
-/** What `/lock/unlock` takes. */
 export const unlockRequest = message({ key: bytes });
 
-/** Answers `/lock/unlock`. */
 export async function unlock({ key }: Read<typeof unlockRequest>, call: Call): Promise<Result<object, EtcdError>> {
   const hold = holdOfKey(key);
   return hold.ok ? release(hold.value, call) : hold;

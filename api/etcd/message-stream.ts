@@ -1,6 +1,3 @@
-/**
- * This file sends answers that have no end: messages one after the other, each in a part of its own, since some clients read them part by part.
- */
 import type { Diagnostics, Shutdown } from "../context.ts";
 import type { BodyStream } from "../http/reply.ts";
 import type { ApiPorts } from "../ports.ts";
@@ -9,22 +6,22 @@ import { messageText } from "./proto-json.ts";
 
 type Context = Shutdown & Diagnostics;
 
-/** Messages, and at their end why there are no more, unless the last of them has said so. */
+/** Yields messages. Returns the error that ended the stream, unless the last message has already reported it. */
 export type Messages = AsyncGenerator<object, EtcdError | undefined, void>;
 
-/** Makes messages until it is over, or `signal` is aborted because the client has gone or the node is closing. */
+/** Starts a stream. `signal` aborts when the client disconnects or the node shuts down. */
 export type MessageSource = (signal: AbortSignal) => Messages;
 
-/** Lets one wait for a call that may come at any time. A call that nobody waits for is forgotten, so look before waiting. */
+/** A condition variable for one waiter. A notification without a waiter is lost, so check the condition before waiting. */
 export class Notifier {
-  #answer = (): void => undefined;
-  readonly notify = (): void => this.#answer();
+  #wake = (): void => undefined;
+  readonly notify = (): void => this.#wake();
 
-  /** Settles with true at the next call, and with false after `timeoutMs`. */
+  /** Resolves with true on the next notification, or with false after `timeoutMs`. */
   wait(timers: ApiPorts["timers"], timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const stopTimer = timers.after(timeoutMs, () => resolve(false));
-      this.#answer = () => {
+      this.#wake = () => {
         stopTimer();
         resolve(true);
       };
@@ -32,30 +29,32 @@ export class Notifier {
   }
 }
 
-/** The messages of one client. The next one is made when the kernel has taken the one before. */
+/**
+ * Sends each message as its own HTTP chunk, because some clients parse chunk by chunk. It generates at most one message ahead.
+ */
 export class MessageStream implements BodyStream {
   readonly #context: Context;
   readonly #source: Messages;
-  readonly #ending = new AbortController();
-  readonly #end = (): void => this.#ending.abort();
-  /** As `next` returns it. */
+  readonly #abort = new AbortController();
+  readonly #end = (): void => this.#abort.abort();
+  /** The next result of `next`. */
   #part: Uint8Array | "" | null = "";
   #go: (() => void) | undefined;
 
-  /** To be made once the answer is certain to be sent. */
+  /** Construct it only if the response will be sent, because only then is `close` called. */
   constructor(source: MessageSource, context: Context) {
     this.#context = context;
-    this.#source = source(this.#ending.signal);
+    this.#source = source(this.#abort.signal);
     context.onClosing.add(this.#end);
     if (context.closing()) this.#end();
-    this.#make();
+    this.#generate();
   }
 
   next(): Uint8Array | "" | null {
     const part = this.#part;
     if (part !== "" && part !== null) {
       this.#part = "";
-      this.#make();
+      this.#generate();
     }
     return part;
   }
@@ -68,22 +67,22 @@ export class MessageStream implements BodyStream {
   close(): void {
     this.#context.onClosing.delete(this.#end);
     this.#end();
-    // The source may have stopped at a message that nobody takes any more.
+    // The generator may be suspended at a message that will not be sent.
     this.#source.return(undefined).catch(() => undefined);
   }
 
-  #make(): void {
+  #generate(): void {
     this.#source.next().then(
-      (next) => this.#made(partOf(next)),
+      (next) => this.#setPart(partOf(next)),
       (error: unknown) => {
         this.#context.logger.error({ err: error }, "etcd API stream failed");
         this.#context.onInternalError(error);
-        this.#made(null);
+        this.#setPart(null);
       },
     );
   }
 
-  #made(part: Uint8Array | null): void {
+  #setPart(part: Uint8Array | null): void {
     this.#part = part;
     const go = this.#go;
     this.#go = undefined;

@@ -1,6 +1,3 @@
-/**
- * This file holds what etcd's transactions are made of: puts, deletions and reads.
- */
 import { ok, type Result } from "../../src/base/result.ts";
 import type { ConfigRecord, Write } from "../../src/service/service.ts";
 import { type EtcdError, reject } from "./errors.ts";
@@ -8,7 +5,6 @@ import { contentTypeOf, keyBytes, leaseOf, nameOf } from "./keys.ts";
 import { bytes, flag, id, message, optional, type Read } from "./proto-json.ts";
 import { type RangeRequest, rangeRequest } from "./range.ts";
 
-/** What to write to a key. */
 export const putRequest = message({
   key: bytes,
   value: bytes,
@@ -17,9 +13,8 @@ export const putRequest = message({
   ignore_value: flag,
   ignore_lease: flag,
 });
-/** Which keys to delete. */
 export const deleteRequest = message({ key: keyBytes, range_end: keyBytes, prev_kv: flag });
-/** One operation of a transaction; the others are missing. */
+/** A protobuf `oneof`: only one field is set. */
 export const operationRequest = message({
   request_range: optional(rangeRequest),
   request_put: optional(putRequest),
@@ -27,11 +22,10 @@ export const operationRequest = message({
   request_txn: optional(message({})),
 });
 
-/** An operation on a key, or a read. `isPreviousShown`: the answer has what was there. */
+/** `isPreviousShown` is etcd's `prev_kv`. */
 export type Operation = WriteOperation | { readonly kind: "range"; readonly request: RangeRequest };
-/** An operation that changes a key. */
 export type WriteOperation = Put | { readonly kind: "delete"; readonly key: string; readonly isPreviousShown: boolean };
-/** `value` or `lease` undefined: as they are. */
+/** An undefined `value` or `lease` keeps the current one. */
 type Put = {
   readonly kind: "put";
   readonly key: string;
@@ -41,7 +35,6 @@ type Put = {
   readonly isPreviousShown: boolean;
 };
 
-/** The operation of a request. */
 export function operationOf(request: Read<typeof operationRequest>): Result<Operation, EtcdError> {
   const { request_range: range, request_put: put, request_delete_range: deletion } = request;
   if (put !== undefined) return putOf(put);
@@ -58,7 +51,6 @@ export function operationOf(request: Read<typeof operationRequest>): Result<Oper
   return key.ok ? ok({ kind: "delete", key: key.value, isPreviousShown: deletion.prev_kv }) : key;
 }
 
-/** The operation of a put. */
 export function putOf(request: Read<typeof putRequest>): Result<Put, EtcdError> {
   const { value, ignore_value: keepsValue, ignore_lease: keepsLease } = request;
   const key = nameOf(request.key);
@@ -76,31 +68,30 @@ export function putOf(request: Read<typeof putRequest>): Result<Put, EtcdError> 
   });
 }
 
-/** Whether the operation changes a key. */
 export function isWrite(operation: Operation): operation is WriteOperation {
   return operation.kind !== "range";
 }
 
-/** The key on whose present version it depends what the operation does, or answers; undefined when there is none. */
+/** The key whose current version affects the operation's write or response, if any. */
 export function dependsOn(operation: Operation): string | undefined {
   if (operation.kind === "range") return undefined;
   const isBlind = operation.kind === "put" && operation.value !== undefined && operation.lease !== undefined;
   return isBlind && !operation.isPreviousShown ? undefined : operation.key;
 }
 
-/** What the operation writes where the key has this version; null when it changes nothing. */
-export function writeOf(operation: WriteOperation, present: ConfigRecord | null): Result<Write | null, EtcdError> {
+/** The write for the operation, given the key's current version. Returns null for a no-op. */
+export function writeOf(operation: WriteOperation, current: ConfigRecord | null): Result<Write | null, EtcdError> {
   const { key } = operation;
-  if (operation.kind === "delete") return ok(present === null ? null : { kind: "delete", key });
-  const { value = present?.value, lease } = operation;
-  if (value === undefined || (lease === undefined && present === null))
+  if (operation.kind === "delete") return ok(current === null ? null : { kind: "delete", key });
+  const { value = current?.value, lease } = operation;
+  if (value === undefined || (lease === undefined && current === null))
     return reject(
       "invalidArgument",
       `The key ${key} does not exist, so ignore_value and ignore_lease cannot be used.`,
       "etcdserver: key not found",
     );
-  const leaseId = lease === undefined ? ok(present?.leaseId ?? null) : lease === "0" ? ok(null) : leaseOf(lease);
+  const leaseId = lease === undefined ? ok(current?.leaseId ?? null) : lease === "0" ? ok(null) : leaseOf(lease);
   if (!leaseId.ok) return leaseId;
-  const contentType = operation.value === undefined ? (present?.contentType ?? "") : contentTypeOf(operation.value);
+  const contentType = operation.value === undefined ? (current?.contentType ?? "") : contentTypeOf(operation.value);
   return ok({ kind: "put", key, value, contentType, leaseId: leaseId.value, comment: null });
 }

@@ -1,6 +1,3 @@
-/**
- * This file reads keys for etcd's clients: one, or a range, at one revision.
- */
 import { ok, type Result } from "../../src/base/result.ts";
 import { type ConfigEntry, type ConfigRecord, type Revision, toRevision } from "../../src/service/service.ts";
 import {
@@ -19,7 +16,6 @@ import { bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts";
 import { holdAt, recordOfHold } from "./locks.ts";
 import { flag, integer, message, oneOf, type Read } from "./proto-json.ts";
 
-/** What to read. */
 export const rangeRequest = message({
   key: keyBytes,
   range_end: keyBytes,
@@ -35,28 +31,26 @@ export const rangeRequest = message({
   min_create_revision: integer,
   max_create_revision: integer,
 });
-/** A request to read. */
 export type RangeRequest = Read<typeof rangeRequest>;
 
-/** Answers `/kv/range`. */
 export async function range(request: RangeRequest, call: Call): Promise<Result<object, EtcdError>> {
-  const present = await currentRevision(call, request.serializable ? "stale" : "linearizable");
-  if (!present.ok) return present;
-  const found = await readRange(request, present.value, call);
-  return found.ok ? ok({ header: headerOf(call, present.value), ...found.value }) : found;
+  const current = await currentRevision(call, request.serializable ? "stale" : "linearizable");
+  if (!current.ok) return current;
+  const found = await readRange(request, current.value, call);
+  return found.ok ? ok({ header: headerOf(call, current.value), ...found.value }) : found;
 }
 
 /** Reads a range at the revision in the request, or at `present` if the request has none. */
-export async function readRange(request: RangeRequest, present: Revision, call: Call): Promise<Result<object, EtcdError>> {
-  const { limit: asked, count_only: countOnly, keys_only: keysOnly, sort_order: order, sort_target: target } = request;
-  const limit = asked > 0 ? asked : Number.POSITIVE_INFINITY;
+export async function readRange(request: RangeRequest, current: Revision, call: Call): Promise<Result<object, EtcdError>> {
+  const { limit: requestedLimit, count_only: countOnly, keys_only: keysOnly, sort_order: order, sort_target: target } = request;
+  const limit = requestedLimit > 0 ? requestedLimit : Number.POSITIVE_INFINITY;
   const isInOrder = order !== "DESCEND" && target === "KEY";
   const dropsValues = keysOnly && target !== "VALUE";
-  const weigh = (entry: ConfigEntry) => bytesOf(entry, { keysOnly: dropsValues });
+  const costOf = (entry: ConfigEntry) => bytesOf(entry, { keysOnly: dropsValues });
   const kept: ConfigEntry[] = [];
   const keepFirst = (): void => {
     if (!isInOrder) kept.sort((a, b) => (order === "DESCEND" ? -1 : 1) * compare[target](a, b));
-    for (const entry of kept.splice(limit)) call.responseSize.bytes -= weigh(entry);
+    for (const entry of kept.splice(limit)) call.responseSize.bytes -= costOf(entry);
   };
   let [count, passed] = [0, 0];
   const visit = (entry: ConfigEntry): void => {
@@ -64,11 +58,11 @@ export async function readRange(request: RangeRequest, present: Revision, call: 
     if (countOnly || !fitsResponse(call) || !passes(entry.record, request)) return;
     passed += 1;
     if (isInOrder && passed > limit) return;
-    call.responseSize.bytes += weigh(entry);
+    call.responseSize.bytes += costOf(entry);
     kept.push(dropsValues ? { key: entry.key, record: { ...entry.record, value: noValue } } : entry);
     if (kept.length > 2 * limit || !fitsResponse(call)) keepFirst();
   };
-  const visited = await visitAll(request, { present, call, visit });
+  const visited = await visitAll(request, { current, call, visit });
   if (!visited.ok) return visited;
   keepFirst();
   if (!fitsResponse(call)) return tooLarge();
@@ -78,26 +72,26 @@ export async function readRange(request: RangeRequest, present: Revision, call: 
 const noValue = new Uint8Array(0);
 
 /** Fails if the range cannot be read: because of its revision or the caller's permissions. A transaction checks this before it writes. */
-export async function checkRange(request: RangeRequest, present: Revision, call: Call): Promise<Result<unknown, EtcdError>> {
+export async function checkRange(request: RangeRequest, current: Revision, call: Call): Promise<Result<unknown, EtcdError>> {
   const { key, range_end: end } = request;
-  if (request.revision > present) return rejectWithServiceError({ kind: "futureRevision", revision: present });
-  const revision = request.revision > 0 ? toRevision(request.revision) : present;
+  if (request.revision > current) return rejectWithServiceError({ kind: "futureRevision", revision: current });
+  const revision = request.revision > 0 ? toRevision(request.revision) : current;
   if (end.length === 0) return entryAt(key.toString("utf8"), revision, call);
   const query = { kind: "configList", prefix: rangeOf(key, end).prefix, after: null, revision, limit: 1, bytesMax: 1 } as const;
   const page = await call.context.service.read(query, readOptions(call, "stale"));
   return page.ok ? page : rejectWithServiceError(page.error);
 }
 
-/** Whether a read of `request` shows the key. */
+/** Whether the requested range includes the key. */
 export function covers({ key, range_end: end }: Pick<RangeRequest, "key" | "range_end">, name: string): boolean {
   return end.length > 0 ? rangeOf(key, end).includes(name) : key.equals(Buffer.from(name));
 }
 
-type Visit = { readonly present: Revision; readonly call: Call; readonly visit: (entry: ConfigEntry) => void };
+type Visit = { readonly current: Revision; readonly call: Call; readonly visit: (entry: ConfigEntry) => void };
 
-async function visitAll(request: RangeRequest, { present, call, visit }: Visit): Promise<Result<void, EtcdError>> {
+async function visitAll(request: RangeRequest, { current, call, visit }: Visit): Promise<Result<void, EtcdError>> {
   const { key, range_end: end } = request;
-  const revision = request.revision > 0 ? toRevision(request.revision) : present;
+  const revision = request.revision > 0 ? toRevision(request.revision) : current;
   if (end.length > 0 && key.length > 0) return visitEntries(rangeOf(key, end), { revision, call, visit });
   const name = nameOf(key);
   if (!name.ok) return name;
@@ -120,7 +114,7 @@ function passes({ modRevision, createRevision }: ConfigRecord, request: RangeReq
 
 type Compare = (a: ConfigEntry, b: ConfigEntry) => number;
 
-/** Two entries, in the order of a sort target. */
+/** The comparator for each sort target. */
 const compare: { readonly [Target in RangeRequest["sort_target"]]: Compare } = {
   KEY: (a, b) => Buffer.from(a.key).compare(Buffer.from(b.key)),
   VERSION: (a, b) => a.record.version - b.record.version,

@@ -1,7 +1,5 @@
-/**
- * This file serves `/v3`, etcd's JSON gateway, beside our own API: so that clients made for etcd can use this service. It has no meaning of its own; each
- * call is one of the service, with the rights of its caller.
- */
+// The etcd-compatible API: etcd's JSON gateway under `/v3`. Each request is translated to service calls with the caller's
+// permissions.
 import type { Express, Request, Response } from "express";
 import { ok, type Result } from "../../src/base/result.ts";
 import { readinessOf } from "../../src/service/service.ts";
@@ -20,22 +18,21 @@ import { versions } from "./cluster.ts";
 import { type EtcdError, errorReply, rejectWithProblem } from "./errors.ts";
 import { type GatewayCall, gatewayCalls, jsonHeaders, signIn, unsupportedCall } from "./gateway.ts";
 
-/** Bytes of a request besides its values. */
+/** The size limit of a request without its values. */
 const fieldBytesMax = 16 * 1024;
 
-/** Adds the paths of the gateway to `app`. */
 export function bindEtcdRoutes(app: Express, context: EtcdContext, noLeaderAdvice: () => string | undefined): void {
-  const bind = (path: string, asked: GatewayCall, callerOf: CallerOf): void => {
+  const bind = (path: string, endpoint: GatewayCall, authenticate: Authenticate): void => {
     const route = `/v3${path}`;
     app.post(route, async (request: Request, expressResponse: Response) => {
       const response = expressResponse as unknown as AppResponse;
       response.route = route;
-      await serve(asked, { request, response, callerOf, context });
+      await serve(endpoint, { request, response, authenticate, context });
     });
   };
-  for (const [path, asked] of Object.entries(gatewayCalls)) bind(path, asked, callerOfToken);
+  for (const [path, endpoint] of Object.entries(gatewayCalls)) bind(path, endpoint, authenticateToken);
   bind("/auth/authenticate", signIn, () => ok({ kind: "nobody" }));
-  bind("/*call", unsupportedCall, callerOfToken);
+  bind("/*call", unsupportedCall, authenticateToken);
   app.get("/health", (_request, response) => {
     const { service, closing } = context;
     const isReady = readinessOf(service.status(), { closing: closing(), noLeaderAdvice }).every((check) => check.ok);
@@ -48,10 +45,10 @@ export function bindEtcdRoutes(app: Express, context: EtcdContext, noLeaderAdvic
   });
 }
 
-type CallerOf = (request: Request, context: EtcdContext, timeoutMs: number) => ReturnType<typeof authenticateCaller>;
+type Authenticate = (request: Request, context: EtcdContext, timeoutMs: number) => ReturnType<typeof authenticateCaller>;
 
-/** etcd's clients send the token alone; ours say `Bearer` before it. */
-const callerOfToken: CallerOf = (request, context, timeoutMs) => {
+/** etcd clients send the token without `Bearer`. */
+const authenticateToken: Authenticate = (request, context, timeoutMs) => {
   const { authorization: token } = request.headers;
   return authenticateCaller(
     token === undefined || /^bearer /i.test(token) ? token : `Bearer ${token}`,
@@ -61,42 +58,42 @@ const callerOfToken: CallerOf = (request, context, timeoutMs) => {
   );
 };
 
-type Served = {
+type EtcdRequest = {
   readonly request: Request;
   readonly response: AppResponse;
-  readonly callerOf: CallerOf;
+  readonly authenticate: Authenticate;
   readonly context: EtcdContext;
 };
 
-async function serve(asked: GatewayCall, served: Served): Promise<void> {
-  const { response, context } = served;
+async function serve(endpoint: GatewayCall, etcdRequest: EtcdRequest): Promise<void> {
+  const { response, context } = etcdRequest;
   const { answers, responder } = context;
-  const leftMs = timeLeft(requestTimeoutOf(served.request, context.limits), context);
-  const mustWait = asked.isLarge && !answers.hasRoomForLarge(false);
+  const leftMs = timeLeft(requestTimeoutOf(etcdRequest.request, context.limits), context);
+  const mustWait = endpoint.isLarge && !answers.hasRoomForLarge(false);
   const isCalled = mustWait && (await answers.waitForRoom(response, leftMs()));
   try {
     const full = { kind: "overloaded", limit: "sendingBytes", max: context.limits.answers.sendingBytesMax } as const;
-    const answer = mustWait && !isCalled ? rejectWithProblem(serviceProblem(full)) : await answerOf(asked, served, leftMs);
-    if (answer !== null) responder.send(response, answer.ok ? answer.value : errorReply(answer.error));
+    const result = mustWait && !isCalled ? rejectWithProblem(serviceProblem(full)) : await handle(endpoint, etcdRequest, leftMs);
+    if (result !== null) responder.send(response, result.ok ? result.value : errorReply(result.error));
   } finally {
     if (isCalled) answers.callNext();
   }
 }
 
-/** Null when the client has gone. */
-async function answerOf(
-  asked: GatewayCall,
-  { request, response, callerOf, context }: Served,
+/** Returns null if the client has disconnected. */
+async function handle(
+  endpoint: GatewayCall,
+  { request, response, authenticate, context }: EtcdRequest,
   leftMs: () => number,
 ): Promise<Result<Reply, EtcdError> | null> {
-  const caller = await callerOf(request, context, leftMs());
+  const caller = await authenticate(request, context, leftMs());
   if (!caller.ok) return rejectWithProblem(caller.error);
   response.caller = caller.value;
-  const usedUp = context.budgets.take(caller.value, { response, isAlwaysServed: asked.isAlwaysServed });
+  const usedUp = context.budgets.take(caller.value, { response, isAlwaysServed: endpoint.isAlwaysServed });
   if (usedUp !== undefined) return rejectWithProblem(rateLimited(usedUp));
   const unsupported = unsupportedPrecondition(request.headers, {});
   if (unsupported !== undefined) return rejectWithProblem(unsupported);
-  const base64Bytes = asked.takesValues ? Math.ceil((context.limits.valueBytesMax * 4) / 3) : 0;
+  const base64Bytes = endpoint.takesValues ? Math.ceil((context.limits.valueBytesMax * 4) / 3) : 0;
   const size = {
     bytesMax: base64Bytes + fieldBytesMax,
     what: "The request",
@@ -112,14 +109,14 @@ async function answerOf(
   const json = body.value.length === 0 ? ok({}) : parseJson(body.value);
   if (!json.ok) return rejectWithProblem(json.error);
   const { shedding } = context;
-  if (shedding.isFull() && !asked.isAlwaysServed) {
-    const refusal = rejectWithProblem(shedding.refuse());
+  if (shedding.isFull() && !endpoint.isAlwaysServed) {
+    const rejection = rejectWithProblem(shedding.refuse());
     await shedding.holdBack({ timeoutMs: leftMs(), bytes: body.value });
-    return refusal;
+    return rejection;
   }
-  const leave = asked.waitsForOthers ? undefined : shedding.enter();
+  const leave = endpoint.waitsForOthers ? undefined : shedding.enter();
   try {
-    return await asked.handle(json.value, { context, caller: caller.value, response, leftMs, responseSize: { bytes: 0 } });
+    return await endpoint.handle(json.value, { context, caller: caller.value, response, leftMs, responseSize: { bytes: 0 } });
   } finally {
     leave?.();
   }

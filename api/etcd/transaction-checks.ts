@@ -1,6 +1,3 @@
-/**
- * This file refuses transactions that no state would let pass, or that their caller may not make.
- */
 import type { Err } from "../../src/base/result.ts";
 import { conditionsMax } from "../../src/service/service.ts";
 import { type Call, readOptions, rejectWithServiceError } from "./call.ts";
@@ -9,7 +6,7 @@ import { type EtcdError, reject } from "./errors.ts";
 import { dependsOn, isWrite, type Operation } from "./operations.ts";
 import { covers } from "./range.ts";
 
-/** One of two lists of operations is carried out: `success` when all comparisons hold. */
+/** `success` runs if all comparisons hold, and `failure` otherwise. */
 export type Transaction = {
   readonly comparisons: readonly Comparison[];
   readonly success: readonly Operation[];
@@ -19,17 +16,17 @@ export type Transaction = {
 /** etcd's error for a transaction past a limit. */
 export const tooManyOperations = "etcdserver: too many operations in txn request";
 
-/** All keys on whose versions it depends what happens, whichever way it goes. */
+/** The keys whose current versions affect either branch. */
 export function dependenciesOf({ comparisons, success, failure }: Transaction): ReadonlySet<string> {
   const ofOperations = [...success, ...failure].flatMap((operation) => dependsOn(operation) ?? []);
   return new Set([...comparisons.map(({ key }) => key), ...ofOperations]);
 }
 
-/** Why the transaction can never be made; undefined when it can. */
+/** Returns an error if the transaction is invalid in every state. */
 export function checkTransaction(transaction: Transaction): Err<EtcdError> | undefined {
-  const seen = dependenciesOf(transaction).size;
-  if (seen > conditionsMax) {
-    const detail = `The transaction depends on ${seen} keys, but the limit is ${conditionsMax}.`;
+  const count = dependenciesOf(transaction).size;
+  if (count > conditionsMax) {
+    const detail = `The transaction depends on ${count} keys, but the limit is ${conditionsMax}.`;
     return reject("invalidArgument", detail, tooManyOperations);
   }
   return checkList(transaction.success) ?? checkList(transaction.failure);
@@ -44,10 +41,10 @@ function checkList(operations: readonly Operation[]): Err<EtcdError> | undefined
       "A transaction must not write the same key twice.",
       "etcdserver: duplicate key given in txn request",
     );
-  const isBetween = operations.some((operation, place) => {
+  const isBetween = operations.some((operation, index) => {
     const touches = (others: readonly Operation[]) =>
       operation.kind === "range" && others.some((other) => isWrite(other) && covers(operation.request, other.key));
-    return touches(operations.slice(0, place)) && touches(operations.slice(place + 1));
+    return touches(operations.slice(0, index)) && touches(operations.slice(index + 1));
   });
   return isBetween
     ? reject(
@@ -58,16 +55,16 @@ function checkList(operations: readonly Operation[]): Err<EtcdError> | undefined
 }
 
 /**
- * Refuses a caller that may not make the writes of both branches: which one is taken must not depend on who asks, and neither must what is said of a deletion that finds
- * nothing. What is read is asked about where it is read.
+ * Requires permission for the writes of both branches, even for a delete that finds nothing, so that the result of this check
+ * does not depend on the stored data. Reads are authorized when they run.
  */
 export async function checkPermissions({ success, failure }: Transaction, call: Call): Promise<Err<EtcdError> | undefined> {
   if (call.caller.kind !== "principal") return undefined;
   for (const { kind, key } of [...success, ...failure].filter(isWrite)) {
     const touch = { kind: "config", verb: kind === "put" ? "write" : "delete", exact: key } as const;
-    const asked = await call.context.service.read({ kind: "permission", touch }, readOptions(call, "stale"));
-    if (!asked.ok) return rejectWithServiceError(asked.error);
-    if (!asked.value.allowed)
+    const checked = await call.context.service.read({ kind: "permission", touch }, readOptions(call, "stale"));
+    if (!checked.ok) return rejectWithServiceError(checked.error);
+    if (!checked.value.allowed)
       return rejectWithServiceError({ kind: "permissionDenied", verb: touch.verb, resource: "config", name: key });
   }
   return undefined;

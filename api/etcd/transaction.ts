@@ -1,7 +1,5 @@
-/**
- * This file carries out etcd's transactions. What one depends on is read first, and decided here; then one command writes, on the condition that
- * nothing of it has changed. If something has, all begins anew.
- */
+// Runs etcd transactions optimistically. It reads the keys that the transaction depends on, chooses the branch here, and writes
+// with one command that requires those keys to be unchanged. On a conflict it starts again.
 
 import { type Err, ok, type Result } from "../../src/base/result.ts";
 import type { Condition, ConfigRecord, Guard, Revision, Write } from "../../src/service/service.ts";
@@ -25,80 +23,79 @@ import { isWrite, type Operation, type WriteOperation, writeOf } from "./operati
 import { checkRange, covers, readRange } from "./range.ts";
 import { checkPermissions, checkTransaction, dependenciesOf, type Transaction } from "./transaction-checks.ts";
 
-/** What a transaction did. */
 export type Transacted = {
   /** Whether all comparisons held. */
   readonly succeeded: boolean;
-  /** That of the writes, or of the state that was read. */
+  /** The revision of the writes, or of the reads if nothing was written. */
   readonly revision: Revision;
-  /** In the order of the operations that were carried out, each under the name that it has in the answer to a transaction. */
-  readonly answers: readonly object[];
-  /** What was there before the writes that show it. */
+  /** One etcd `ResponseOp` for each executed operation. */
+  readonly responses: readonly object[];
+  /** The previous values of the writes that have `prev_kv`. */
   readonly previous: readonly object[];
   readonly deleted: number;
 };
 
-/** Carries a transaction out. */
 export async function transact(transaction: Transaction, call: Call): Promise<Result<Transacted, EtcdError>> {
-  const fault = checkTransaction(transaction) ?? (await checkPermissions(transaction, call));
-  if (fault !== undefined) return fault;
+  const error = checkTransaction(transaction) ?? (await checkPermissions(transaction, call));
+  if (error !== undefined) return error;
   const { comparisons, success, failure } = transaction;
   // A put that keeps the value is a small request that copies up to a MiB.
   const copies = [...success, ...failure].some((one) => one.kind === "put" && one.value === undefined);
   const isWide = copies || Math.max(comparisons.length, success.length, failure.length) > narrowKeysMax;
-  const round = async () => ok(await tryOnce(transaction, call));
+  const attempt = async () => ok(await tryOnce(transaction, call));
   for (;;) {
-    // A turn for each round: one that loses again and again must not keep others out.
-    const turn = await (isWide ? call.context.wideTransactions(call.leftMs(), round) : round());
+    // Each attempt takes a new slot, so that a transaction with repeated conflicts does not block others.
+    const turn = await (isWide ? call.context.wideTransactions(call.leftMs(), attempt) : attempt());
     if (!turn.ok) return rejectWithProblem(turn.error);
     if (turn.value !== null) return turn.value;
   }
 }
 
-/** Null when something that it depends on has changed before it was written. */
+/** Returns null on a conflict. */
 async function tryOnce(transaction: Transaction, call: Call): Promise<Result<Transacted, EtcdError> | null> {
-  const seen = await look(transaction, call);
-  if (!seen.ok) return seen;
-  const succeeded = transaction.comparisons.every((one) => holds(one, seen.value.records.get(one.key) ?? null));
+  const snapshot = await readSnapshot(transaction, call);
+  if (!snapshot.ok) return snapshot;
+  const succeeded = transaction.comparisons.every((one) => holds(one, snapshot.value.records.get(one.key) ?? null));
   const operations = succeeded ? transaction.success : transaction.failure;
   const writes = operations.filter(isWrite);
-  const { records, guards } = seen.value;
+  const { records, guards } = snapshot.value;
   if (writes.some(({ key }) => guards.has(key)))
     return reject("unimplemented", "The key of a lock or a leader cannot be changed or deleted. Use unlock, resign or proclaim.");
   for (const operation of operations) {
-    const readable = isWrite(operation) ? ok(true) : await checkRange(operation.request, seen.value.revision, call);
+    const readable = isWrite(operation) ? ok(true) : await checkRange(operation.request, snapshot.value.revision, call);
     if (!readable.ok) return readable;
   }
   const compared = new Set(succeeded ? transaction.comparisons.map(({ key }) => key) : []);
   const isGuarded = [...guards.keys()].some((key) => compared.has(key));
-  // Apply takes every condition of the command for one of the client. It still sees writes that have no condition at all.
+  // The state machine treats every condition of the command as the client's own, so blind writes that gain a condition here must
+  // be checked separately. It still detects writes that have no condition at all.
   const looksConditional = (key: string) => records.has(key) || guards.size > 0;
   const blind = writes.map(({ key }) => key).filter((key) => looksConditional(key) && !compared.has(key) && !isGuarded);
   const mayBeBlind = await checkBlindWrites(blind, call.leftMs(), call.context);
   if (!mayBeBlind.ok) return rejectWithServiceError(mayBeBlind.error);
-  const revision = await write(operations, seen.value, call);
+  const revision = await write(operations, snapshot.value, call);
   if (!revision.ok) return revision;
   if (revision.value === null) return null;
-  const done = { operations, seen: seen.value, revision: revision.value };
-  const answers = await answersOf(done, call);
-  if (!answers.ok) return answers;
+  const done = { operations, snapshot: snapshot.value, revision: revision.value };
+  const responses = await responsesOf(done, call);
+  if (!responses.ok) return responses;
   return ok({
     succeeded,
     revision: revision.value,
-    answers: answers.value,
+    responses: responses.value,
     previous: writes.flatMap((write) => previousOf(write, done)),
     deleted: writes.filter((write) => write.kind === "delete" && recordBefore(write, done) !== null).length,
   });
 }
 
 /** The keys that a transaction depends on, at one revision. `guards` has those that stand for a hold of a lock. */
-type Seen = {
+type Snapshot = {
   readonly revision: Revision;
   readonly records: ReadonlyMap<string, ConfigRecord | null>;
   readonly guards: ReadonlyMap<string, Guard>;
 };
 
-async function look(transaction: Transaction, call: Call): Promise<Result<Seen, EtcdError>> {
+async function readSnapshot(transaction: Transaction, call: Call): Promise<Result<Snapshot, EtcdError>> {
   const keys = dependenciesOf(transaction);
   const records = new Map<string, ConfigRecord | null>();
   const guards = new Map<string, Guard>();
@@ -106,7 +103,7 @@ async function look(transaction: Transaction, call: Call): Promise<Result<Seen, 
     [...transaction.success, ...transaction.failure].flatMap((one) => (isWrite(one) && one.isPreviousShown ? one.key : [])),
   );
   call.responseSize.bytes = 0;
-  // Puts that depend on nothing need no look.
+  // Unconditional puts need no read.
   if (keys.size === 0 && transaction.success.length > 0 && transaction.success.every(isWrite))
     return ok({ revision: call.context.service.position().revision, records, guards });
   const revision = await currentRevision(call, "linearizable");
@@ -124,10 +121,10 @@ async function look(transaction: Transaction, call: Call): Promise<Result<Seen, 
   return ok({ revision: revision.value, records, guards });
 }
 
-/** The revision of the writes, or that of `seen` when there is nothing to write; null when what was seen has changed. */
+/** Returns the revision of the writes, the snapshot's revision if there are none, or null on a conflict. */
 async function write(
   operations: readonly Operation[],
-  { revision, records, guards }: Seen,
+  { revision, records, guards }: Snapshot,
   call: Call,
 ): Promise<Result<Revision | null, EtcdError>> {
   const writes: Write[] = [];
@@ -155,16 +152,16 @@ async function write(
   return ok(done.value.unmet === null ? done.value.revision : null);
 }
 
-/** Operations that were carried out at `revision`. */
-type Done = { readonly operations: readonly Operation[]; readonly seen: Seen; readonly revision: Revision };
+/** The operations that were executed at `revision`. */
+type Done = { readonly operations: readonly Operation[]; readonly snapshot: Snapshot; readonly revision: Revision };
 
-async function answersOf(done: Done, call: Call): Promise<Result<readonly object[], EtcdError>> {
+async function responsesOf(done: Done, call: Call): Promise<Result<readonly object[], EtcdError>> {
   const changes = (operation: Operation) =>
     operation.kind === "put" || (operation.kind === "delete" && recordBefore(operation, done) !== null);
   const hasWritten = done.operations.some(changes);
   // Nothing but the writes happens in their revision, so a read before them sees the previous revision.
   const unchanged = hasWritten ? before(done.revision) : done.revision;
-  const answers: object[] = [];
+  const responses: object[] = [];
   for (const [index, operation] of done.operations.entries()) {
     const changed = done.operations
       .slice(0, index + 1)
@@ -173,16 +170,16 @@ async function answersOf(done: Done, call: Call): Promise<Result<readonly object
     const header = { revision: changed.length > 0 ? done.revision : unchanged };
     if (isWrite(operation)) {
       const previous = previousOf(operation, done);
-      if (operation.kind === "put") answers.push({ response_put: { header, prev_kv: previous[0] } });
-      else answers.push({ response_delete_range: { header, deleted: changes(operation) ? 1 : 0, prev_kvs: previous } });
+      if (operation.kind === "put") responses.push({ response_put: { header, prev_kv: previous[0] } });
+      else responses.push({ response_delete_range: { header, deleted: changes(operation) ? 1 : 0, prev_kvs: previous } });
       continue;
     }
     const isAfterWrite = changed.some(({ key }) => covers(operation.request, key));
     const read = await readRange(operation.request, isAfterWrite ? done.revision : unchanged, call);
     if (!read.ok) return hasWritten ? unreadAfterWrite(done.revision, read.error) : read;
-    answers.push({ response_range: { header, ...read.value } });
+    responses.push({ response_range: { header, ...read.value } });
   }
-  return ok(answers);
+  return ok(responses);
 }
 
 function previousOf(operation: WriteOperation, done: Done): readonly object[] {
@@ -191,12 +188,12 @@ function previousOf(operation: WriteOperation, done: Done): readonly object[] {
 }
 
 /** What a write replaced. The second delete of a key finds nothing. */
-function recordBefore(operation: WriteOperation, { operations, seen }: Done): ConfigRecord | null {
+function recordBefore(operation: WriteOperation, { operations, snapshot }: Done): ConfigRecord | null {
   const isFirst = operations.find((other) => isWrite(other) && other.key === operation.key) === operation;
-  return isFirst ? (seen.records.get(operation.key) ?? null) : null;
+  return isFirst ? (snapshot.records.get(operation.key) ?? null) : null;
 }
 
-/** Reported as an unknown outcome, because a client that is told "refused" would write again. */
+/** Reported as an unknown outcome, because a client would retry a rejected write. */
 function unreadAfterWrite(revision: Revision, { detail }: EtcdError): Err<EtcdError> {
   return reject("deadlineExceeded", `The transaction was committed at revision ${revision}, but its reads failed. ${detail}`);
 }

@@ -1,6 +1,4 @@
-/**
- * This file answers etcd's watches: one in a request, for as long as its client listens.
- */
+// etcd's watch service. Each request creates one watch, which lasts until the client disconnects.
 import { ok, type Result } from "../../src/base/result.ts";
 import {
   type ChangeBatch,
@@ -16,7 +14,6 @@ import { base64, bytesOf, keyBytes, keyValue, nameOf, rangeOf } from "./keys.ts"
 import { type MessageSource, type Messages, Notifier } from "./message-stream.ts";
 import { flag, integer, listOf, message, oneOf, optional, type Read } from "./proto-json.ts";
 
-/** What `/watch` takes. */
 export const watchRequest = message({
   create_request: optional(
     message({
@@ -32,21 +29,20 @@ export const watchRequest = message({
 });
 type CreateRequest = NonNullable<Read<typeof watchRequest>["create_request"]>;
 
-/** Answers `/watch`. */
 export async function watch(request: Read<typeof watchRequest>, call: Call): Promise<Result<MessageSource, EtcdError>> {
-  const { create_request: asked } = request;
-  if (asked === undefined) return reject("invalidArgument", "The request must contain exactly one watch, in `create_request`.");
-  const selection = selectionOf(asked);
+  const { create_request: create } = request;
+  if (create === undefined) return reject("invalidArgument", "The request must contain exactly one watch, in `create_request`.");
+  const selection = selectionOf(create);
   if (!selection.ok) return selection;
   const { service } = call.context;
   const { caller } = call;
   const visible = await service.visibleTargets([selection.value.target], { caller, timeoutMs: call.leftMs() });
   if (!visible.ok) return rejectWithServiceError(visible.error);
-  const bell = new Notifier();
+  const notifier = new Notifier();
   // A watch from a future revision opens at the present, and skips events until it gets there.
-  const start = asked.start_revision;
+  const start = create.start_revision;
   const from = start > 0 && start <= service.position().revision ? toRevision(start) : null;
-  const open = (from: Revision | null) => service.openWatch({ caller, targets: visible.value, from, onReady: bell.notify });
+  const open = (from: Revision | null) => service.openWatch({ caller, targets: visible.value, from, onReady: notifier.notify });
   let opened = open(from);
   let oldest: ChangeBatch | null = null;
   if (!opened.ok && opened.error.kind === "compacted") {
@@ -58,14 +54,14 @@ export async function watch(request: Read<typeof watchRequest>, call: Call): Pro
   }
   if (opened.ok) {
     const watch = opened.value;
-    return ok((signal) => follow(watch, { asked, oldest, includes: selection.value.includes, bell, signal, call }));
+    return ok((signal) => follow(watch, { create, oldest, includes: selection.value.includes, notifier, signal, call }));
   }
   const { error } = opened;
-  if (error.kind !== "compacted") return rejectWithServiceError(error.kind === "storeChanged" ? { kind: "recovering" } : error);
+  if (error.kind !== "compacted") return rejectWithServiceError(error);
   const kept = oldest?.revision === error.compactRevision ? { compact_revision: error.compactRevision } : {};
   return ok(async function* (): Messages {
-    yield created(asked, call);
-    yield { ...cancelled(asked, error, call), ...kept };
+    yield created(create, call);
+    yield { ...cancelled(create, error, call), ...kept };
     return undefined;
   });
 }
@@ -82,37 +78,37 @@ function selectionOf({ key, range_end: end }: CreateRequest): Result<Selection, 
 }
 
 type Followed = Pick<Selection, "includes"> & {
-  readonly asked: CreateRequest;
+  readonly create: CreateRequest;
   /** The changes of the compaction revision, if the watch starts there. */
   readonly oldest: ChangeBatch | null;
-  readonly bell: Notifier;
+  readonly notifier: Notifier;
   readonly signal: AbortSignal;
   readonly call: Call;
 };
 
 async function* follow(watch: Watch, followed: Followed): Messages {
-  const { asked, oldest, bell, signal, call } = followed;
+  const { create, oldest, notifier, signal, call } = followed;
   const { limits, ports, resumptions } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
-  signal.addEventListener("abort", bell.notify, { once: true });
+  signal.addEventListener("abort", notifier.notify, { once: true });
   try {
-    yield created(asked, call);
+    yield created(create, call);
     const first = oldest === null ? [] : await eventsOf([oldest], followed);
-    if (first.length > 0) yield { ...answerOf(asked, call, oldest?.revision), events: first };
+    if (first.length > 0) yield { ...responseOf(create, call, oldest?.revision), events: first };
     for (await resumptions.streams.turn(); !signal.aborted; await resumptions.streams.turn()) {
       const found = watch.next({ batchesMax, bytesMax });
       if (!found.ok) {
-        yield cancelled(asked, found.error, call);
+        yield cancelled(create, found.error, call);
         return undefined;
       }
       const last = found.value.at(-1);
       const events = await eventsOf(found.value, followed);
-      if (last !== undefined && events.length > 0) yield { ...answerOf(asked, call, last.revision), events };
+      if (last !== undefined && events.length > 0) yield { ...responseOf(create, call, last.revision), events };
       if (last !== undefined) continue;
-      const isRung = await bell.wait(ports.timers, progressIntervalMs);
+      const wasNotified = await notifier.wait(ports.timers, progressIntervalMs);
       // A client resumes after the revision of a progress notification, so none is sent before the start revision.
-      if (asked.progress_notify && !isRung && watch.revision + 1 >= asked.start_revision)
-        yield answerOf(asked, call, watch.revision);
+      if (create.progress_notify && !wasNotified && watch.revision + 1 >= create.start_revision)
+        yield responseOf(create, call, watch.revision);
     }
     return undefined;
   } finally {
@@ -120,30 +116,29 @@ async function* follow(watch: Watch, followed: Followed): Messages {
   }
 }
 
-/** The events of some revisions, in order. */
-async function eventsOf(batches: readonly ChangeBatch[], { asked, includes, call }: Followed): Promise<readonly object[]> {
+async function eventsOf(batches: readonly ChangeBatch[], { create, includes, call }: Followed): Promise<readonly object[]> {
   const events: object[] = [];
   call.responseSize.bytes = 0;
   for (const { revision, changes } of batches) {
-    if (revision < asked.start_revision) continue;
+    if (revision < create.start_revision) continue;
     for (const change of changes) {
       const isPut = change.kind === "configPut";
       if (!isPut && change.kind !== "configDeleted") continue;
-      if (!includes(change.key) || asked.filters.includes(isPut ? "NOPUT" : "NODELETE")) continue;
+      if (!includes(change.key) || create.filters.includes(isPut ? "NOPUT" : "NODELETE")) continue;
       const kv = isPut ? keyValue(change) : { key: base64(change.key), mod_revision: revision };
-      const previous = asked.prev_kv ? await entryBefore({ key: change.key, revision }, call) : null;
+      const previous = create.prev_kv ? await entryBefore({ key: change.key, revision }, call) : null;
       events.push({ type: isPut ? null : "DELETE", kv, prev_kv: previous });
     }
   }
   return events;
 }
 
-/** What a change replaced; null also when that is compacted by now, or the message would be too large with it. */
+/** The previous value of a changed key. Returns null if it is compacted or would make the message too large. */
 async function entryBefore(
   { key, revision }: { readonly key: string; readonly revision: Revision },
   call: Call,
 ): Promise<object | null> {
-  // The time of the request has long passed.
+  // The request's own deadline has long passed.
   const { requestTimeoutMs } = call.context.limits;
   const found = await entryAt(key, before(revision), { ...call, leftMs: () => requestTimeoutMs });
   if (!found.ok || found.value === null) return null;
@@ -151,17 +146,19 @@ async function entryBefore(
   return fitsResponse(call) ? keyValue(found.value) : null;
 }
 
-function created(asked: CreateRequest, call: Call): object {
-  return { ...answerOf(asked, call), created: true };
+function created(create: CreateRequest, call: Call): object {
+  return { ...responseOf(create, call), created: true };
 }
 
-/** Why a watch is over. A client that was too slow goes on at the first revision whose changes are kept. */
-function cancelled(asked: CreateRequest, refusal: QueryRefusal, call: Call): object {
-  const { detail } = rejectWithServiceError(refusal).error;
-  const from = refusal.kind === "compacted" ? { compact_revision: refusal.compactRevision + 1 } : {};
-  return { ...answerOf(asked, call), canceled: true, ...from, cancel_reason: detail };
+/**
+ * The message that cancels a watch. After compaction, `compact_revision` is the first revision from which the client can resume.
+ */
+function cancelled(create: CreateRequest, error: QueryRefusal, call: Call): object {
+  const { detail } = rejectWithServiceError(error).error;
+  const from = error.kind === "compacted" ? { compact_revision: error.compactRevision + 1 } : {};
+  return { ...responseOf(create, call), canceled: true, ...from, cancel_reason: detail };
 }
 
-function answerOf({ watch_id: id }: CreateRequest, call: Call, revision?: Revision): object {
+function responseOf({ watch_id: id }: CreateRequest, call: Call, revision?: Revision): object {
   return { header: headerOf(call, revision), watch_id: id };
 }

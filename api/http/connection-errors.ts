@@ -1,8 +1,5 @@
-/**
- * This file answers requests that never reach a route: a connection too many, bytes that are not HTTP, a head that is too
- * long or too slow, a foreign Host, a tunnel. Node.js would answer without a body, or not at all; here the answer is a problem with
- * the usual headers, counted and logged like others.
- */
+// Rejects requests that never reach a route: too many connections, malformed HTTP, oversized or slow headers, a foreign `Host`,
+// CONNECT. Node.js would send an empty response or none. These get a problem with the usual headers, metrics and log line.
 import type { IncomingMessage, Server } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -24,10 +21,10 @@ import type { AppResponse } from "./native-classes.ts";
 
 type Context = RouteContext & Pick<Diagnostics, "metrics">;
 
-/** Connections beyond the bound that still get an answer at a time; further ones are closed without one. */
-const refusedConnectionsMax = 64;
+/** How many connections over the limit are sent an error at a time. Further ones are closed without a response. */
+const rejectedConnectionsMax = 64;
 
-/** Makes the check that every request passes first: a problem refuses it, null lets it pass. */
+/** Creates the first check of every request. It returns null if the request may proceed. */
 export function createHeadCheck(context: Context, hosts: HostCheck): (request: IncomingMessage) => Problem | null {
   const { limits, service } = context;
   const { headersMax } = limits;
@@ -38,7 +35,7 @@ export function createHeadCheck(context: Context, hosts: HostCheck): (request: I
   };
 }
 
-/** A node has one store for life, and what it forwards stays within its cluster: so here, once, is where the store is compared. */
+/** One check is enough: a node's store id never changes, and it forwards requests only within its cluster. */
 function checkStore({ headers }: IncomingMessage, service: Pick<KeyholdService, "position">): Problem | null {
   const wanted = headers["keyhold-store"];
   if (wanted === undefined) return null;
@@ -46,7 +43,7 @@ function checkStore({ headers }: IncomingMessage, service: Pick<KeyholdService, 
   return wanted === storeId ? null : storeChanged(String(wanted), storeId);
 }
 
-/** Answers what `server` would not pass to a route, or would end without an answer. */
+/** Enforces the connection limits, and responds to parser errors and CONNECT. */
 export function handleConnectionErrors(
   server: Server,
   options: { readonly context: Context; readonly intake: Intake<AppResponse> },
@@ -54,10 +51,10 @@ export function handleConnectionErrors(
   const { context, intake } = options;
   const { responder, limits, metrics } = context;
   let connections = 0;
-  const admit = connectionPlaces(limits);
-  let refusing = 0;
+  const admit = createConnectionLimiter(limits);
+  let rejecting = 0;
   let dropped = 0;
-  server.maxConnections = limits.connectionsMax + refusedConnectionsMax;
+  server.maxConnections = limits.connectionsMax + rejectedConnectionsMax;
   server.on("drop", () => {
     dropped += 1;
   });
@@ -68,41 +65,40 @@ export function handleConnectionErrors(
     socket.once("close", () => {
       connections -= 1;
     });
-    // Those that are being refused do not count, or clients that try again at once would keep each other out.
-    const full = admit(socket);
-    if (full === null) return;
+    // Rejected connections do not count toward the limit, or clients that retry at once would lock each other out.
+    const problem = admit(socket);
+    if (problem === null) return;
     intake.discard(socket);
-    // Refused ones linger while they are answered, and must not take the places that are left for other addresses.
-    if (refusing >= refusedConnectionsMax) {
+    // Rejected connections linger while their response is sent. They must not use up the capacity left for other addresses.
+    if (rejecting >= rejectedConnectionsMax) {
       dropped += 1;
       socket.destroy();
       return;
     }
-    refusing += 1;
+    rejecting += 1;
     socket.once("close", () => {
-      refusing -= 1;
+      rejecting -= 1;
     });
-    responder.sendRaw(socket, problemReply(full), undefined);
+    responder.sendRaw(socket, problemReply(problem), undefined);
   });
-  const refused = new WeakSet<Duplex>();
+  const failed = new WeakSet<Duplex>();
   server.on("clientError", (error: NodeJS.ErrnoException, socket: Duplex) => {
-    // The client is gone: there is nobody to answer.
     if (error.code === "ECONNRESET" || !socket.writable) {
       socket.destroy();
       return;
     }
-    if (refused.has(socket)) return;
-    refused.add(socket);
+    if (failed.has(socket)) return;
+    failed.add(socket);
     intake.discard(socket);
     const reply = problemReply(problemOf(error, context));
     const last = intake.lastOpen(socket);
     if (last === undefined) responder.sendRaw(socket, reply, undefined);
-    // The body of a request under way is missing or malformed: this is the answer to that request.
+    // The body of the current request is malformed or timed out, so this is the response to that request.
     else if (!last.req.complete && !last.headersSent) {
       last.shouldKeepAlive = false;
       responder.send(last, reply);
     }
-    // Answers are in the order of their requests: this one must come after those to earlier requests.
+    // Responses must follow the order of pipelined requests.
     else last.once("close", () => responder.sendRaw(socket, reply, undefined));
   });
   server.on("connect", (request: IncomingMessage, socket: Duplex) => {
@@ -111,13 +107,12 @@ export function handleConnectionErrors(
   });
 }
 
-/** The problem for an Expect header with anything but `100-continue`. */
 export function unknownExpectation(): Problem {
   return { code: "expectation_failed", detail: "The only supported value of Expect is 100-continue." };
 }
 
-/** Makes what gives a connection a place until it closes, or says why there is none. */
-function connectionPlaces({ connectionsMax, addressConnectionsPercent }: ApiLimits): (socket: Socket) => Problem | null {
+/** Returns a function that counts a connection until it closes, or returns the limit that it exceeds. */
+function createConnectionLimiter({ connectionsMax, addressConnectionsPercent }: ApiLimits): (socket: Socket) => Problem | null {
   const addressMax = Math.ceil((connectionsMax * addressConnectionsPercent) / 100);
   const byAddress = new Map<string, number>();
   let all = 0;

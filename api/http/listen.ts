@@ -1,14 +1,10 @@
-/**
- * This file opens and closes a listening socket: opening fails with the reason, closing waits for answers under way and
- * then stops waiting.
- */
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { assert } from "../../src/base/assert.ts";
 import type { ApiPorts } from "../ports.ts";
 
-/** Where to listen. */
-export type ListenOptions = { readonly host: string /** 0 lets the system choose. */; readonly port: number };
+/** Port 0 lets the system choose. */
+export type ListenOptions = { readonly host: string; readonly port: number };
 
 /** Resolves with the bound address once connections are accepted; rejects with the system's error (EADDRINUSE, ...). */
 export function listen(server: Server, options: ListenOptions): Promise<AddressInfo> {
@@ -23,15 +19,14 @@ export function listen(server: Server, options: ListenOptions): Promise<AddressI
   });
 }
 
-/** How long to wait for answers under way, and what to end besides. */
 export type CloseOptions = {
   readonly deadlineMs: number;
   readonly timers: ApiPorts["timers"];
-  /** Ends connections that `server` does not know any more, because they were upgraded. */
+  /** Closes upgraded connections, which `server` no longer tracks. */
   readonly cut: () => void;
 };
 
-/** Accepts no new connections, lets answers under way finish for up to `deadlineMs`, then ends the rest. Never rejects. */
+/** Stops accepting connections, waits up to `deadlineMs` for requests in flight, and then closes the rest. Never rejects. */
 export function closeServer(server: Server, { deadlineMs, timers, cut }: CloseOptions): Promise<void> {
   return new Promise((resolve) => {
     const stopTimer = timers.after(deadlineMs, () => {

@@ -1,8 +1,5 @@
-/**
- * This file makes request and response classes for node:http that are already what Express makes of them. Express sets the
- * prototype of both on every request, which costs more than everything else it does; when the prototype is the right
- * one from the start, the call changes nothing and costs nothing.
- */
+// Request and response classes that already have Express's prototypes. Express calls `Object.setPrototypeOf` on both for every
+// request, which costs more than all its other work. With the right prototype from the start, that call is a no-op.
 import { IncomingMessage, ServerResponse } from "node:http";
 import type { Express } from "express";
 import { assert } from "../../src/base/assert.ts";
@@ -16,40 +13,39 @@ export type AppRequest = IncomingMessage & {
   allowedOrigin?: string | undefined;
 };
 
-/** The path of Socket.IO, the only one that switches protocols. */
+/** The only path that accepts a protocol upgrade. */
 export const socketPath = "/v1/socket.io";
 
-/** Whether the request is for `socketPath`. */
 export function isForSocket({ url = "" }: IncomingMessage): boolean {
   const [path] = url.split("?", 1);
   return path === socketPath || path === `${socketPath}/`;
 }
 
-/** A response with the time when its request began and the path template that answers it. */
+/** A response, with the per-request state that the responder needs. */
 export type AppResponse = ServerResponse & {
-  /** Monotonic. */
+  /** Monotonic time at which the request headers arrived. */
   readonly startedAtMs: number;
   route: string;
-  /** Undefined until it is known who asks. */
+  /** Undefined until the request is authenticated. */
   caller: Caller | undefined;
-  /** The revision of the last read that was made for it. */
+  /** The revision of the last read for this request. */
   readRevision: Revision | undefined;
   /**
-   * Lines of the head, each with its end, that go before the headers of `writeHead`. They are written as they are: node:http looks at
-   * every character of a header, and most headers are the same on every answer.
+   * Preformatted header lines, each with its CRLF, that precede the headers of `writeHead`. They bypass node:http, which
+   * validates every character of every header, although most are the same in all responses.
    */
   rawHeaderLines: string;
 };
 
-/** The classes to be given to `createServer` of node:http. */
+/** Options for `createServer` of node:http. */
 export type NativeClasses = { readonly IncomingMessage: typeof IncomingMessage; readonly ServerResponse: typeof ServerResponse };
 
-/** Writes the head: the first line, and then the headers. Not documented; every answer in test/api is looked at for its headers. */
+/** A private method of node:http that serializes the head. The tests in test/api check the headers of every response. */
 type HeadWriter = { _storeHeader: (this: AppResponse, statusLine: string, headers: unknown) => void };
 
-/** Makes the classes for one app and puts their prototypes in place of `app.request` and `app.response`. `clock` times the responses. */
+/** Creates the classes, and installs their prototypes as `app.request` and `app.response`. */
 export function createNativeClasses(app: Express, clock: ApiPorts["clock"]): NativeClasses {
-  class NamedRequest extends IncomingMessage {
+  class KeyholdRequest extends IncomingMessage {
     requestId: string | undefined = undefined;
     allowedOrigin: string | undefined = undefined;
     /** Set by the constructor of IncomingMessage, before the fields of this class exist. */
@@ -69,7 +65,7 @@ export function createNativeClasses(app: Express, clock: ApiPorts["clock"]): Nat
       this.offersUpgrade = isOffered;
     }
   }
-  class TimedResponse<Received extends IncomingMessage = IncomingMessage> extends ServerResponse<Received> {
+  class KeyholdResponse<Received extends IncomingMessage = IncomingMessage> extends ServerResponse<Received> {
     readonly startedAtMs = clock.monotonicMs();
     route = "none";
     caller: Caller | undefined = undefined;
@@ -78,17 +74,17 @@ export function createNativeClasses(app: Express, clock: ApiPorts["clock"]): Nat
   }
   const { _storeHeader: storeHead } = ServerResponse.prototype as unknown as HeadWriter;
   assert(typeof storeHead === "function", "node:http writes the head of a response in another way");
-  (TimedResponse.prototype as unknown as HeadWriter)._storeHeader = function (this: AppResponse, statusLine, headers) {
+  (KeyholdResponse.prototype as unknown as HeadWriter)._storeHeader = function (this: AppResponse, statusLine, headers) {
     storeHead.call(this, statusLine + this.rawHeaderLines, headers);
   };
-  adopt(NamedRequest.prototype, app.request, IncomingMessage.prototype);
-  adopt(TimedResponse.prototype, app.response, ServerResponse.prototype);
-  app.request = NamedRequest.prototype as unknown as typeof app.request;
-  app.response = TimedResponse.prototype as unknown as typeof app.response;
-  return { IncomingMessage: NamedRequest, ServerResponse: TimedResponse };
+  adopt(KeyholdRequest.prototype, app.request, IncomingMessage.prototype);
+  adopt(KeyholdResponse.prototype, app.response, ServerResponse.prototype);
+  app.request = KeyholdRequest.prototype as unknown as typeof app.request;
+  app.response = KeyholdResponse.prototype as unknown as typeof app.response;
+  return { IncomingMessage: KeyholdRequest, ServerResponse: KeyholdResponse };
 }
 
-/** Makes `prototype` inherit from `expressPrototype`, and through it from node:http's class. */
+/** Inserts `expressPrototype` between `prototype` and the node:http class. */
 function adopt(prototype: object, expressPrototype: object, nodePrototype: object): void {
   assert(Object.prototype.isPrototypeOf.call(nodePrototype, expressPrototype), "Express does not extend node:http's class");
   Object.setPrototypeOf(prototype, expressPrototype);

@@ -1,6 +1,3 @@
-/**
- * This file calls the API of another node over HTTP: one request on a connection of its own, with bounds on time and answer.
- */
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest, Agent as TlsAgent } from "node:https";
 import type { SecureContext } from "node:tls";
@@ -8,47 +5,47 @@ import { err, ok } from "../../src/base/result.ts";
 import { answerHeadBytesMax, guardAnswer } from "../../src/intake/answer-guard.ts";
 import type { ApiPorts, CallNode } from "../ports.ts";
 
-/** Bytes of an answer: forwarded requests are answered with the members, of which there are few. */
+/** Forwarded requests return at most the member list, which is short. */
 export const responseBytesMax = 256 * 1024;
 
-/** What this node shows to the other one, and whom it trusts. Asked for at each call by TLS, since certificates are replaced. */
+/** Returns this node's certificate and CA. It is called for each request, because certificates can be reloaded. */
 export type CallTls = () => SecureContext;
 
-/** The `callNode` of a real process. */
+/** Implements `callNode` over HTTP, with a new connection for each request. */
 export function httpNodeCall(timers: ApiPorts["timers"], tls: CallTls): CallNode {
   return ({ url, method, path, headers, bytes, timeoutMs }) => {
     const target = url + path;
-    if (!URL.canParse(target)) return Promise.resolve(err({ left: false }));
+    if (!URL.canParse(target)) return Promise.resolve(err({ wasSent: false }));
     return new Promise((resolve) => {
       const isTls = target.startsWith("https:");
       const call = isTls
         ? httpsRequest(target, { method, headers, agent: new TlsAgent({ secureContext: tls() }) })
         : httpRequest(target, { method, headers, agent: false });
       guardAnswer(call, answerHeadBytesMax + responseBytesMax);
-      let left = false;
-      const unanswered = (): void => {
+      let wasSent = false;
+      const failCall = (): void => {
         stopTimer();
         call.destroy();
-        resolve(err({ left }));
+        resolve(err({ wasSent }));
       };
-      const stopTimer = timers.after(timeoutMs, unanswered);
+      const stopTimer = timers.after(timeoutMs, failCall);
       call.once("socket", (socket) => {
         socket.once(isTls ? "secureConnect" : "connect", () => {
-          left = true;
+          wasSent = true;
         });
       });
-      call.on("error", unanswered);
-      call.once("close", unanswered);
+      call.on("error", failCall);
+      call.once("close", failCall);
       call.once("response", (response) => {
         const parts: Buffer[] = [];
-        response.on("error", unanswered);
+        response.on("error", failCall);
         response.on("data", (part: Buffer) => void parts.push(part));
         response.once("end", () => {
           stopTimer();
           const status = response.statusCode ?? 0;
-          // Nodes send no redirects.
-          if (status < 200 || (status >= 300 && status < 400)) return unanswered();
-          resolve(ok({ status, headers: keptHeaders(response.headers), body: Buffer.concat(parts).toString() }));
+          // A Keyhold node never redirects.
+          if (status < 200 || (status >= 300 && status < 400)) return failCall();
+          resolve(ok({ status, headers: forwardedHeaders(response.headers), body: Buffer.concat(parts).toString() }));
         });
       });
       call.end(bytes);
@@ -56,7 +53,7 @@ export function httpNodeCall(timers: ApiPorts["timers"], tls: CallTls): CallNode
   };
 }
 
-function keptHeaders(headers: IncomingMessage["headers"]): readonly string[] {
+function forwardedHeaders(headers: IncomingMessage["headers"]): readonly string[] {
   const contentType = headers["content-type"];
   const retryAfter = headers["retry-after"];
   return [

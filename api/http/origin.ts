@@ -1,18 +1,14 @@
-/**
- * This file says from where a request came. A request that another node has forwarded brings the address that this node saw, and its own is put
- * after it, as with `X-Forwarded-For`: only the last address is certain.
- */
 import type { IncomingMessage } from "node:http";
 import type { Origin } from "../../src/service/service.ts";
 
-/** The header with the id of the node that forwarded a request. */
+/** Carries the id of the node that forwarded a request. */
 export const forwardedBy = "keyhold-forwarded-by";
-/** The header with the address from which that node had it. */
+/** Carries the client address that the forwarding node saw. */
 export const forwardedFor = "keyhold-forwarded-for";
 
 const claimedLengthMax = 100;
 
-/** From where a request came, for the audit trail and the log. */
+/** The source of a request, for the audit log. */
 export function originOf(
   request: IncomingMessage,
   { responder }: { readonly responder: { requestIdOf(request: IncomingMessage): string } },
@@ -20,7 +16,9 @@ export function originOf(
   return { address: addressOf(request), requestId: responder.requestIdOf(request) };
 }
 
-/** Addresses, the client's first. */
+/**
+ * The client's address, followed by the forwarding node's if there is one. As in `X-Forwarded-For`, only the last is verified.
+ */
 export function addressOf({ headers, socket }: IncomingMessage): string {
   const seen = socket.remoteAddress?.replace(/^::ffff:/, "") ?? "unknown";
   const claimed = headers[forwardedFor];

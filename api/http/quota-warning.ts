@@ -1,22 +1,20 @@
-/**
- * This file logs that writes are refused because the store is full, so that operators learn it, and not only clients.
- */
 import { Repeats } from "../../src/intake/repeats.ts";
 import type { NodeStatus } from "../../src/service/service.ts";
 import type { Logger } from "../ports.ts";
 
-/** Milliseconds between two log lines: often enough to see that it lasts. */
 const quietMs = 30_000;
 
-/** What the warning reads, and where it writes. */
 export type QuotaWarningOptions = {
   readonly service: { readonly status: () => Pick<NodeStatus, "stateBytes" | "stateBytesMax"> };
   readonly logger: Pick<Logger, "warn">;
-  /** Never falls. */
+  /** Must be monotonic. */
   readonly nowMs: () => number;
 };
 
-/** To be called for each answer 507; writes a line for the first one, and then one every half minute with how many there were since. */
+/**
+ * Returns a function to call for each write over the quota, so that operators learn of it. It logs at most every 30 seconds, with
+ * a count.
+ */
 export function createQuotaWarning({ service, logger, nowMs }: QuotaWarningOptions): () => void {
   const repeats = new Repeats({ quietMs, keysMax: 1 });
   return () => {

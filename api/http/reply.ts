@@ -1,36 +1,32 @@
-/**
- * This file is the shape of an answer of REST.
- */
-
 import type { Result } from "../../src/base/result.ts";
 
-/** A body that is made while it is sent. */
+/** A finite body that is generated while it is sent. */
 export type BodyParts = {
-  /** The next part, which may be empty; null after the last. An error, whose text is for the log, breaks the connection off. */
+  /** Returns the next chunk, which may be empty, or null at the end. An error is logged and aborts the connection. */
   next(): Result<string | null, string>;
-  /** Called once, however it ends. */
+  /** Called exactly once, on success or failure. */
   close(): void;
 };
 
-/** A body whose parts come when they come, and that may have no end. */
+/** A body whose chunks are produced by events. It may be endless. */
 export type BodyStream = {
-  /** The next part; empty while there is none, null after the last. */
+  /** Returns the next chunk, "" if none is ready, or null at the end. */
   next(): Uint8Array | "" | null;
-  /** Called after an empty part: `go` is to be called once, when there is something, or the end. */
+  /** Called after `next` returned "". Must call `go` once, when a chunk or the end is ready. */
   whenReady(go: () => void): void;
-  /** Called once, however it ends. */
+  /** Called exactly once, on success or failure. */
   close(): void;
 };
 
-/** A finished answer. `headers` is a flat list: name, value, name, value. */
+/** An HTTP response before it is written. `headers` is a flat list of names and values. */
 export type Reply = {
   readonly status: number;
   readonly headers: readonly string[];
   readonly body: string | Uint8Array;
-  /** It is shown by browsers, and may load and ask what this node serves; by default nothing is allowed to it. */
+  /** Uses the Content-Security-Policy of the web UI. The default policy allows nothing. */
   readonly isPage?: true;
-  /** What follows `body`; default nothing. */
+  /** The rest of the body, after `body`. */
   readonly rest?: BodyParts;
-  /** What comes after `body` for as long as the client listens; not with `rest`. */
+  /** Sent for as long as the client stays connected. It cannot be combined with `rest`. */
   readonly stream?: BodyStream;
 };

@@ -1,22 +1,20 @@
-/**
- * This file says how long the node may take for a request: as long as its own settings say, and less when the client waits less. A client
- * that gives up first never reads the verdict, and takes "nothing was written" for "who knows".
- */
+// A node responds before its client's timeout. A client that gives up first cannot tell "nothing was written" from an unknown
+// outcome.
 import type { IncomingMessage } from "node:http";
 
-/** The header in which a client, or a node that forwards a request, says for how many milliseconds it waits. */
+/** Carries the timeout of the client, or of the forwarding node. */
 export const timeoutHeader = "keyhold-timeout-ms";
 
-/** Milliseconds that an answer may need on its way and in queues; of a short wait it gets a quarter. */
-const answerOnItsWayMs = 500;
+/** Time reserved for the response to reach the client. It is capped at a quarter of the client's timeout. */
+const responseMarginMs = 500;
 
-/** Milliseconds after which to answer a client that waits for `waitedMs`; undefined when it did not say, and `limitMs` at most. */
-export function respondWithinMs(waitedMs: number | undefined, limitMs: number): number {
-  if (waitedMs === undefined) return limitMs;
-  return Math.min(limitMs, Math.max(1, Math.floor(waitedMs - Math.min(answerOnItsWayMs, waitedMs / 4))));
+/** The time within which to respond, given the client's timeout if it sent one. At most `limitMs`. */
+export function respondWithinMs(clientTimeoutMs: number | undefined, limitMs: number): number {
+  if (clientTimeoutMs === undefined) return limitMs;
+  return Math.min(limitMs, Math.max(1, Math.floor(clientTimeoutMs - Math.min(responseMarginMs, clientTimeoutMs / 4))));
 }
 
-/** Milliseconds that the node may take for `request`. A header that the document does not allow is refused elsewhere, and ignored here. */
+/** The time that the node may spend on `request`. A malformed header is ignored here; validation rejects it later. */
 export function requestTimeoutOf(
   request: Pick<IncomingMessage, "headers">,
   { requestTimeoutMs }: { readonly requestTimeoutMs: number },

@@ -1,11 +1,5 @@
-/**
- * This file writes every REST response, errors included, through `Responder.send`. So the position
- * headers, the security headers and the request id are on each of them by construction. Heads and bodies are written in one piece,
- * because Express's own helpers cost more than the work they do here.
- */
-import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import { type IncomingMessage, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
-import helmet from "helmet";
 import { callerUriOf } from "../../src/security/tls/verified-callers.ts";
 import type { KeyholdService, Position } from "../../src/service/service.ts";
 import { createDeniedLog, type DeniedRequest } from "../auth/denied-log.ts";
@@ -17,89 +11,89 @@ import type { AppRequest, AppResponse } from "./native-classes.ts";
 import { addressOf } from "./origin.ts";
 import { createQuotaWarning } from "./quota-warning.ts";
 import type { Reply } from "./reply.ts";
+import { apiPolicy, securityHeaders, uiPolicy } from "./security-headers.ts";
 
-/** Writes the responses of one node. */
+/**
+ * Writes every response, so that each one has the position, security and request id headers, and is counted and logged. It avoids
+ * Express's response helpers, which cost more than the work done here.
+ */
 export type Responder = {
-  /** Writes `reply` and ends the response; does nothing when the client has gone or an answer was begun. */
+  /** Writes `reply` and ends the response. Does nothing if the client has disconnected or the headers were already sent. */
   send(response: AppResponse, reply: Reply): void;
-  /** Writes a whole response to a socket without a response object, and ends the connection. */
+  /** Writes a response to a socket that has no response object, and closes the connection. */
   sendRaw(socket: Duplex, reply: Reply, request: IncomingMessage | undefined): void;
-  /** Part of an answer has this status, and the answer another one. */
+  /** Logs a 401 or 403 that is not the status of the response itself, such as that of one operation in a batch. */
   logIfDenied(response: AppResponse, status: number): void;
-  /** Somebody was refused without an answer of REST. */
-  logDenied(refused: DeniedRequest): void;
-  /** The id of a request in its answer, in logs and in the audit trail. */
+  /** Logs a denial that has no HTTP response, such as one on a Socket.IO connection. */
+  logDenied(denied: DeniedRequest): void;
+  /** The id of the request in its response, in log lines and in the audit log. */
   requestIdOf(request: IncomingMessage): string;
-  /** A write was refused because the store is full. */
+  /** Logs that a write exceeded the storage quota. */
   logQuotaExceeded(): void;
 };
 
-/** Milliseconds that the last answer on a connection may take to be read. */
-const partingMs = 2_000;
+/** How long a client has to read the response of `sendRaw`. */
+const lingerMs = 2_000;
 
-/** The headers of a JSON body. */
 export const jsonHeaders: readonly string[] = ["Content-Type", "application/json; charset=utf-8"];
 
-/** What responses contain, and where they are counted and logged. */
 export type ResponderOptions = {
   readonly ports: Pick<ApiPorts, "clock" | "timers" | "newId">;
   readonly service: Pick<KeyholdService, "position" | "status">;
   readonly metrics: Pick<Metrics, "observeRequest">;
-  /** Every answer is logged at its `debug` level: the access log. It has no paths, because they contain keys. */
+  /** The access log is written at the `debug` level. It omits paths, because they contain keys. */
   readonly logger: Pick<Logger, "debug" | "warn">;
   readonly answers: Pick<Answers, "write" | "writeParts" | "writeStream">;
-  /** While true, every answer is the last on its connection. */
+  /** While it returns true, every response closes its connection. */
   readonly closing: () => boolean;
 };
 
-/** A line of the access log. */
-type Answered = {
+type AccessLogEntry = {
   readonly method: string;
   readonly route: string;
   readonly status: number;
   readonly ms: number;
   readonly requestId?: string;
   readonly principal?: string | null;
-  /** Whom the certificate of the connection names. */
+  /** The identity in the client certificate. */
   readonly client?: string | null;
 };
 
-/** Makes the responder of one node. */
 export function createResponder({ service, metrics, logger, answers, closing, ports }: ResponderOptions): Responder {
-  const constantHeaders = ["Cache-Control", "no-store", ...collectSecurityHeaders(nothing)];
-  const pageLines = linesOf(["Cache-Control", "no-cache", ...collectSecurityHeaders(ownFiles)]);
+  const constantHeaders = ["Cache-Control", "no-store", ...securityHeaders(apiPolicy)];
+  const pageLines = linesOf(["Cache-Control", "no-cache", ...securityHeaders(uiPolicy)]);
   const requestIdOf = createRequestIds(ports.newId);
   const positionLines = createPositionLines(linesOf(constantHeaders));
-  /** What every head has; `request` is undefined when none could be parsed. */
+  /** The header lines of every response. `request` is undefined if it could not be parsed. */
   const commonLines = (request: IncomingMessage | undefined, position: Position, isPage = false): string =>
     `${isPage ? pageLines : positionLines(position)}Keyhold-Request-Id: ${requestIdOf(request)}\r\n${corsLines(request)}`;
-  const noteFull = createQuotaWarning({ service, logger, nowMs: ports.clock.monotonicMs });
-  const observe = (answered: Answered): void => {
-    const { method, route, status, ms } = answered;
+  const logQuotaExceeded = createQuotaWarning({ service, logger, nowMs: ports.clock.monotonicMs });
+  const observe = (entry: AccessLogEntry): void => {
+    const { method, route, status, ms } = entry;
     metrics.observeRequest({ method, route, status, seconds: ms / 1000 });
-    logger.debug(answered, "answered");
+    logger.debug(entry, "answered");
   };
-  const noteRefused = createDeniedLog({ logger, nowMs: ports.clock.monotonicMs });
-  const noteStatus = (response: AppResponse, status: number): void => {
+  const logDenied = createDeniedLog({ logger, nowMs: ports.clock.monotonicMs });
+  const logIfDenied = (response: AppResponse, status: number): void => {
     if (status !== 401 && status !== 403) return;
     const { req, caller, route } = response;
-    noteRefused({ status, caller, route, address: addressOf(req), requestId: requestIdOf(req) });
+    logDenied({ status, caller, route, address: addressOf(req), requestId: requestIdOf(req) });
   };
   return {
-    logQuotaExceeded: noteFull,
-    logIfDenied: noteStatus,
-    logDenied: noteRefused,
+    logQuotaExceeded,
+    logIfDenied,
+    logDenied,
     requestIdOf,
     sendRaw(socket, reply, request) {
       const statusLine = `HTTP/1.1 ${reply.status} ${STATUS_CODES[reply.status] ?? ""}\r\n`;
-      const ending = ["Content-Length", String(Buffer.byteLength(reply.body)), "Connection", "close"];
-      const head = statusLine + commonLines(request, service.position()) + linesOf([...reply.headers, ...ending]);
+      const framing = ["Content-Length", String(Buffer.byteLength(reply.body)), "Connection", "close"];
+      const head = statusLine + commonLines(request, service.position()) + linesOf([...reply.headers, ...framing]);
       socket.on("error", () => undefined);
       socket.end(`${head}\r\n${String(reply.body)}`);
-      // A client that does not close its side is disconnected.
+      // Disconnect a client that does not close its side.
       socket.once(
         "close",
-        ports.timers.after(partingMs, () => socket.destroy()),
+        ports.timers.after(lingerMs, () => socket.destroy()),
       );
       observe({ method: knownMethod(request?.method), route: "none", status: reply.status, ms: 0 });
     },
@@ -119,16 +113,16 @@ export function createResponder({ service, metrics, logger, answers, closing, po
       if (reply.stream !== undefined) headers.push("X-Accel-Buffering", "no");
       const position = positionFor(response, service.position());
       const { leaderUrl } = position;
-      // Not for everybody: it may be an address of an inner network.
-      const isKnown = response.caller !== undefined && response.caller.kind !== "nobody";
-      if (leaderUrl !== null && isKnown && reply.status < 400) headers.push("Keyhold-Leader", leaderUrl);
+      // Only authenticated callers get the leader's URL, because it may be an internal address.
+      const isAuthenticated = response.caller !== undefined && response.caller.kind !== "nobody";
+      if (leaderUrl !== null && isAuthenticated && reply.status < 400) headers.push("Keyhold-Leader", leaderUrl);
       response.rawHeaderLines = commonLines(response.req, position, reply.isPage);
       if (closing()) response.shouldKeepAlive = false;
       response.writeHead(reply.status, headers);
       if (body !== undefined && reply.rest !== undefined) answers.writeParts(response, body, reply.rest);
       else if (reply.stream !== undefined) answers.writeStream(response, reply.stream);
       else answers.write(response, body);
-      noteStatus(response, reply.status);
+      logIfDenied(response, reply.status);
       observe({
         method: knownMethod(response.req.method),
         route: response.route,
@@ -142,78 +136,36 @@ export function createResponder({ service, metrics, logger, answers, closing, po
   };
 }
 
-/** The answer to a GET names the revision at which it was read, so that a watch from the next one misses nothing. */
+/** A GET reports the revision at which it was read, so that a watch from the next revision misses nothing. */
 function positionFor({ readRevision: revision, req: { method } }: AppResponse, now: Position): Position {
   const isRead = method === "GET" || method === "HEAD";
   return isRead && revision !== undefined && revision !== now.revision ? { ...now, revision } : now;
 }
 
-/** A flat list of headers as lines, each with its end. */
+/** Formats a flat list of names and values as header lines. */
 function linesOf(headers: readonly string[]): string {
   let lines = "";
   for (let i = 0; i < headers.length; i += 2) lines += `${headers[i] ?? ""}: ${headers[i + 1] ?? ""}\r\n`;
   return lines;
 }
 
-/** The position of the node as lines of a head, with `others` after them. They are made once for each position. */
-function createPositionLines(others: string): (now: Position) => string {
-  let shown: Position | undefined;
+/** Returns a function that formats the position headers, followed by `constantLines`. It caches the last result. */
+function createPositionLines(constantLines: string): (position: Position) => string {
+  let cached: Position | undefined;
   let lines = "";
-  return (now) => {
-    const { revision, term, nodeId, storeId, appliedIndex } = now;
-    const isSame = appliedIndex === shown?.appliedIndex && term === shown.term && storeId === shown.storeId;
-    if (isSame && revision === shown?.revision) return lines;
-    shown = now;
-    const headers = [
-      ...["Keyhold-Revision", String(revision), "Keyhold-Term", String(term), "Keyhold-Served-By", nodeId],
-      ...["Keyhold-Store", storeId, "Keyhold-Position", `${storeId}.${appliedIndex}`],
-    ];
-    lines = linesOf(headers) + others;
+  return (position) => {
+    const { revision, term, nodeId, storeId, appliedIndex } = position;
+    const isSame = appliedIndex === cached?.appliedIndex && term === cached.term && storeId === cached.storeId;
+    if (isSame && revision === cached?.revision) return lines;
+    cached = position;
+    lines =
+      `Keyhold-Revision: ${revision}\r\nKeyhold-Term: ${term}\r\nKeyhold-Served-By: ${nodeId}\r\n` +
+      `Keyhold-Store: ${storeId}\r\nKeyhold-Position: ${storeId}.${appliedIndex}\r\n${constantLines}`;
     return lines;
   };
 }
 
-type Policy = Readonly<Record<string, readonly string[]>>;
-
-/** For all but our pages: a value may be HTML, and `raw` serves it under its own type. */
-const nothing: Policy = { defaultSrc: ["'none'"], frameAncestors: ["'none'"], sandbox: [] };
-/** For our pages: what this node serves, and nothing in the page itself that runs or styles. */
-const ownFiles: Policy = {
-  ...Object.fromEntries(["defaultSrc", "baseUri", "formAction", "frameAncestors"].map((name) => [name, ["'none'"]])),
-  ...Object.fromEntries(["scriptSrc", "styleSrc", "imgSrc", "connectSrc"].map((name) => [name, ["'self'"]])),
-};
-
-/**
- * The headers that helmet would set, collected once, because they are constant. No HSTS and no upgrade to https: many nodes
- * serve plain HTTP, and either would make browsers refuse it, on every port of the same name. Headers that
- * only matter to pages, or to browsers long gone, are left out: they would be bytes on every answer.
- */
-function collectSecurityHeaders(policy: Policy): readonly string[] {
-  const headers: string[] = [];
-  const recorder = {
-    setHeader: (name: string, value: string) => headers.push(name, String(value)),
-    removeHeader: () => undefined,
-  };
-  const middleware = helmet({
-    contentSecurityPolicy: {
-      useDefaults: false,
-      directives: policy,
-    },
-    xFrameOptions: { action: "deny" },
-    strictTransportSecurity: false,
-    originAgentCluster: false,
-    xDnsPrefetchControl: false,
-    xDownloadOptions: false,
-    xPermittedCrossDomainPolicies: false,
-    xPoweredBy: false,
-    xXssProtection: false,
-  });
-  // helmet touches only these two methods of a response, and nothing of a request.
-  middleware({} as IncomingMessage, recorder as unknown as ServerResponse, () => undefined);
-  return headers;
-}
-
-/** Returns the id that a client sent, when it is short and printable; otherwise a new one, unique over restarts, and always the same for one request. */
+/** Uses the client's request id if it is short and printable. Otherwise assigns one that is unique across restarts. */
 function createRequestIds(newId: () => string): (request: AppRequest | undefined) => string {
   const prefix = Buffer.from(newId().replaceAll("-", "").slice(0, 12), "hex").toString("base64url");
   let count = 0;
@@ -222,15 +174,15 @@ function createRequestIds(newId: () => string): (request: AppRequest | undefined
     if (typeof sent === "string" && /^[A-Za-z0-9_.:-]{1,128}$/.test(sent)) return sent;
     if (request?.requestId !== undefined) return request.requestId;
     count += 1;
-    const made = `${prefix}-${count.toString(36)}`;
-    if (request !== undefined) request.requestId = made;
-    return made;
+    const id = `${prefix}-${count.toString(36)}`;
+    if (request !== undefined) request.requestId = id;
+    return id;
   };
 }
 
 const methods: ReadonlySet<string> = new Set(["GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS"]);
 
-/** Clients may invent methods, so unknown ones share one label. */
+/** Clients can invent methods, so unknown ones share one metric label. */
 function knownMethod(method: string | undefined): string {
   return method !== undefined && methods.has(method) ? method : "other";
 }

@@ -1,7 +1,3 @@
-/**
- * This file lets clients in by TLS only. Those that speak plain HTTP, or show a wrong certificate, get an answer that says so, and nothing that
- * they send is read.
- */
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { Repeats } from "../../src/intake/repeats.ts";
@@ -12,34 +8,36 @@ import { invalidRequest, problemReply } from "../contract/problem.ts";
 
 type Context = RouteContext & Diagnostics;
 
-/** The certificate of the API, and whether clients need one. */
+/** The server certificate, and whether clients must present one. */
 export type ApiTls = Pick<TlsPortOptions, "credentials" | "certificates">;
 
-/** Milliseconds in which the same fault from the same address is logged once; all are counted. */
+/** The same failure from the same address is logged at most once in this time. All failures are counted. */
 const quietMs = 10_000;
 
 /**
- * To be called when `server` has all its listeners for connections, and before it listens. Without `tls` it only adds its metrics. Returns how to
- * end unfinished handshakes.
+ * Makes `server` accept only TLS. A client that sends plain HTTP or a bad certificate gets an error response, and its request is
+ * not parsed. Without `tls`, this only registers the metrics.
+ *
+ * Call it after all `connection` listeners are added and before `listen`. Returns a function that aborts pending handshakes.
  */
 export function enableTls(server: Server, tls: ApiTls | undefined, context: Context): () => void {
   const { limits, logger, metrics, responder, ports } = context;
   const waiting = new UnprovenConnections(limits.handshakes);
   const repeats = new Repeats({ quietMs, keysMax: 256 });
-  let refused = 0;
-  const note = (remote: string, why: string) => {
-    refused += 1;
+  let failures = 0;
+  const recordFailure = (remote: string, why: string) => {
+    failures += 1;
     const suppressed = repeats.note(`${remote} ${why}`, ports.clock.monotonicMs());
     if (suppressed !== undefined) logger.warn({ remote, why, suppressed }, "client TLS handshake failed");
   };
-  const answer = (socket: Socket, detail: string) => {
-    note(socket.remoteAddress ?? "unknown", detail);
-    // What is not taken from the kernel would end the connection with an error, and the answer with it.
+  const reject = (socket: Socket, detail: string) => {
+    recordFailure(socket.remoteAddress ?? "unknown", detail);
+    // Closing a socket with unread data sends a reset, which would discard the response.
     socket.resume();
     responder.sendRaw(socket, problemReply(invalidRequest(detail)), undefined);
   };
   metrics.add({ name: "keyhold_tls_waiting", value: () => waiting.size });
-  metrics.add({ name: "keyhold_tls_refused", value: () => refused + waiting.closed });
+  metrics.add({ name: "keyhold_tls_refused", value: () => failures + waiting.closed });
   if (tls === undefined) return () => undefined;
   terminateTls(server, {
     ...tls,
@@ -47,9 +45,9 @@ export function enableTls(server: Server, tls: ApiTls | undefined, context: Cont
     refuse: () => undefined,
     handshakeMsMax: limits.headersTimeoutMs,
     waiting,
-    onPlain: (socket) => answer(socket, "This port serves HTTPS. Use https:// instead of http://."),
-    onWrongCertificate: (socket, why) => answer(socket, `This node requires a client certificate signed by its CA: ${why}.`),
-    onFailed: note,
+    onPlain: (socket) => reject(socket, "This port serves HTTPS. Use https:// instead of http://."),
+    onWrongCertificate: (socket, why) => reject(socket, `This node requires a client certificate signed by its CA: ${why}.`),
+    onFailed: recordFailure,
   });
   return () => waiting.closeAll();
 }

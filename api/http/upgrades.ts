@@ -11,11 +11,10 @@ import type { AppResponse } from "./native-classes.ts";
 
 type Context = RouteContext & Pick<Shutdown, "closing">;
 
-/** Where upgrades go, and how they are checked. */
 export type UpgradeOptions = {
   readonly context: Context;
   readonly gateway: WatchGateway;
-  /** Checks every request. Browsers apply no same-origin rule to websockets, so the server must. */
+  /** Browsers do not apply the same-origin policy to WebSockets, so the server must check `Origin`. */
   readonly checkHead: (request: IncomingMessage) => Problem | null;
   readonly intake: Intake<AppResponse>;
 };
@@ -26,20 +25,20 @@ export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     const ignore = (): void => undefined;
     socket.on("error", ignore);
-    const refusal = checkHead(request) ?? refusalOf(request, context, gateway);
-    if (refusal !== null) {
+    const problem = checkHead(request) ?? checkHandshake(request, context, gateway);
+    if (problem !== null) {
       intake.discard(socket);
-      context.responder.sendRaw(socket, problemReply(refusal), request);
+      context.responder.sendRaw(socket, problemReply(problem), request);
       return;
     }
     socket.off("error", ignore);
-    // Subprotocols are ignored; Socket.IO would answer a malformed offer with HTML.
+    // Subprotocols are ignored. Socket.IO would respond to a malformed offer with HTML.
     delete request.headers["sec-websocket-protocol"];
     gateway.handleUpgrade(request, socket, head);
   });
 }
 
-function refusalOf(request: IncomingMessage, context: Context, gateway: WatchGateway): Problem | null {
+function checkHandshake(request: IncomingMessage, context: Context, gateway: WatchGateway): Problem | null {
   const url = request.url ?? "";
   const query = new URLSearchParams(url.slice(url.indexOf("?") + 1));
   const { headers } = request;

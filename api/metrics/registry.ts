@@ -12,7 +12,7 @@ export type Metrics = {
   add(source: MetricSource): void;
   /** The text exposition format. */
   render(): Promise<{ readonly contentType: string; readonly text: string }>;
-  /** One answered request; `route` is the path template of the document, or "none". */
+  /** Records one response. `route` is the path template, or "none". */
   observeRequest(observation: {
     readonly method: string;
     readonly route: string;
@@ -71,7 +71,7 @@ function counterOf(name: string, help: string, value: () => number): Counter {
 /** The metrics of one node, in a registry of its own, because a process may run several nodes. */
 export function createMetrics(service: Pick<KeyholdService, "status">): Metrics {
   const registry = new Registry();
-  // The library's monitor of the event loop cannot be left out, only made rare; the node adds such gauges of its own.
+  // prom-client's event-loop monitor cannot be disabled, only slowed down. The node registers its own gauges for that.
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: hourMs });
   for (const { name } of registry.getMetricsAsArray())
     if (name.startsWith("nodejs_eventloop_lag_")) registry.removeSingleMetric(name);
@@ -94,7 +94,7 @@ export function createMetrics(service: Pick<KeyholdService, "status">): Metrics 
     });
   };
   for (const { name, value } of statusGauges) add({ name, value: () => value(service.status()) });
-  // A text takes a millisecond or more, so those who ask together share one.
+  // Rendering takes a millisecond or more, so concurrent scrapes share one result.
   let rendering: Promise<string> | undefined;
   const textOf = () => (rendering ??= registry.metrics().finally(() => (rendering = undefined)));
   return {

@@ -1,21 +1,19 @@
-/**
- * This file turns the parameters that many operations share into options of the service: how to read, how to write,
- * where a list continues.
- */
+// Helpers for route handlers: they convert shared parameters to service options, and results to responses.
 
 import { assert } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
   type Caller,
+  type Page,
   type ReadOptions,
-  type ServiceError,
   type StorePosition,
   toLogIndex,
   toRevision,
   type WriteOptions,
 } from "../../src/service/service.ts";
 import type { RouteContext } from "../context.ts";
-import { type Problem, type RateLimited, serviceProblem } from "../contract/problem.ts";
+import { encodeCursor } from "../contract/cursor.ts";
+import { type CallError, type Problem, serviceProblem } from "../contract/problem.ts";
 import type { AppResponse } from "../http/native-classes.ts";
 import type { Reply } from "../http/reply.ts";
 import { jsonHeaders } from "../http/responder.ts";
@@ -23,33 +21,31 @@ import { fewAtOnce } from "./few-at-once.ts";
 
 type ReadQuery = { readonly consistency?: "linearizable" | "stale"; readonly minRevision?: number };
 
-/** What the document gives a default, which the check of the request filled in. */
+/** Narrows a field that has a default in the OpenAPI spec. Validation has filled it in. */
 export function defaulted<Value>(value: Value | undefined): Value {
   assert(value !== undefined, "the document gives this field a default, and it has no value");
   return value;
 }
 
-/** How many items a page has at most. */
 export function pageLimitOf(query: { readonly limit?: number }): number {
   return defaulted(query.limit);
 }
 
-/** Says how many ms are left of the time for a request, which begins now; at least 1. */
+/** Starts a deadline, and returns a function for the milliseconds that remain (at least 1). */
 export function timeLeft(timeoutMs: number, { ports: { clock } }: RouteContext): () => number {
   const endsAtMs = clock.monotonicMs() + timeoutMs;
   return () => Math.max(1, Math.round(endsAtMs - clock.monotonicMs()));
 }
 
-/** A request of a caller, that may take `timeoutMs` from now on. */
-type Asked = { readonly caller: Caller; readonly timeoutMs: number };
+type Call = { readonly caller: Caller; readonly timeoutMs: number };
 
-/** The service's options of a read, from its query, and from how long its client waits; nothing is read for a client that has left. */
+/** The service options of a read. The read is skipped if the client disconnects first. */
 export function readOptionsOf({
   caller,
   query,
   timeoutMs,
   response,
-}: Asked & { readonly query: ReadQuery; readonly response: AppResponse }): ReadOptions {
+}: Call & { readonly query: ReadQuery; readonly response: AppResponse }): ReadOptions {
   return {
     caller,
     consistency: query.consistency ?? "linearizable",
@@ -62,7 +58,7 @@ export function readOptionsOf({
   };
 }
 
-/** The flat headers of an answered read; a stale read also has its staleness. */
+/** The response headers of a read: its consistency, and the staleness of a stale read. */
 export function readHeaders(options: ReadOptions, context: RouteContext): readonly string[] {
   const consistency = ["Keyhold-Consistency", options.consistency];
   if (options.consistency === "linearizable") return consistency;
@@ -72,8 +68,7 @@ export function readHeaders(options: ReadOptions, context: RouteContext): readon
 
 type WriteHeaders = { readonly "Idempotency-Key"?: string; readonly "Keyhold-Request-Since"?: string };
 
-/** The service's options of a write, from its headers. */
-export function writeOptionsOf({ caller, headers, timeoutMs }: Asked & { readonly headers: WriteHeaders }): WriteOptions {
+export function writeOptionsOf({ caller, headers, timeoutMs }: Call & { readonly headers: WriteHeaders }): WriteOptions {
   const since = headers["Keyhold-Request-Since"];
   return {
     caller,
@@ -83,39 +78,39 @@ export function writeOptionsOf({ caller, headers, timeoutMs }: Asked & { readonl
   };
 }
 
-/** Parses a store's id, a dot, an index; the document's pattern has checked `text`. */
+/** Parses `storeId.index`. `text` must have passed validation against the spec. */
 export function parsePosition(text: string): StorePosition {
   const dot = text.lastIndexOf(".");
   return { storeId: text.slice(0, dot), index: toLogIndex(Number(text.slice(dot + 1))) };
 }
 
-/** An error of the service as a failed answer. */
-export function fail(error: ServiceError | RateLimited, context: RouteContext): Result<never, Problem> {
+/** Converts a service error to the result of a route. */
+export function fail(error: CallError, context: RouteContext): Result<never, Problem> {
   if (error.kind === "quotaExceeded") context.responder.logQuotaExceeded();
   return err(serviceProblem(error));
 }
 
-/** A JSON answer from JSON text. */
-export function jsonText(
-  json: string,
-  options: { readonly status?: number; readonly headers?: readonly string[] } = {},
-): Result<Reply, never> {
-  return ok({ status: options.status ?? 200, headers: [...jsonHeaders, ...(options.headers ?? [])], body: json });
+type JsonOptions = { readonly status?: number; readonly headers?: readonly string[] };
+
+/** A response whose body is already serialized. */
+export function jsonText(body: string, { status = 200, headers }: JsonOptions = {}): Result<Reply, never> {
+  return ok({ status, headers: headers === undefined ? jsonHeaders : jsonHeaders.concat(headers), body });
 }
 
-/** A JSON answer from a value. */
-export function json(
-  body: object,
-  options: { readonly status?: number; readonly headers?: readonly string[] } = {},
-): Result<Reply, never> {
+export function json(body: object, options?: JsonOptions): Result<Reply, never> {
   return jsonText(JSON.stringify(body), options);
 }
 
-/** `handle` for a route whose requests may cause much more work than their size says. */
+/** The response body for one page of the list called `list`, whose pages are not pinned to one revision. */
+export function pageShape(list: string, { next, revision }: Page<unknown>, items: readonly unknown[]): object {
+  return { items, cursor: next === null ? null : encodeCursor(list, { after: next, revision: null }), revision };
+}
+
+/** Limits the concurrency of a handler whose small requests can cause a lot of work. */
 export function limitConcurrency<Timed extends { readonly timeoutMs: number }, Context extends RouteContext>(
   handle: (exchange: Timed, context: Context) => Promise<Result<Reply, Problem>>,
   context: Context,
 ): (exchange: Timed) => Promise<Result<Reply, Problem>> {
-  const inTurn = fewAtOnce(context.ports);
-  return (exchange) => inTurn(exchange.timeoutMs, (timeoutMs) => handle({ ...exchange, timeoutMs }, context));
+  const limited = fewAtOnce(context.ports);
+  return (exchange) => limited(exchange.timeoutMs, (timeoutMs) => handle({ ...exchange, timeoutMs }, context));
 }

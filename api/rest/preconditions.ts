@@ -13,6 +13,10 @@ export type Conditions = { readonly ifMatch?: TagList; readonly ifNoneMatch?: Ta
 
 type ConditionalHeaders = { readonly "If-Match"?: string; readonly "If-None-Match"?: string };
 type Expectation = "absent" | "exists" | number | undefined;
+type ConditionalRequest = {
+  readonly headers: ConditionalHeaders & { readonly "Idempotency-Key"?: string };
+  readonly expect?: Expectation;
+};
 
 /** Attempts of a write whose condition accepts several versions, while other clients keep changing the key. */
 const attemptsMax = 8;
@@ -60,12 +64,19 @@ export function preconditionOf(expect: Expectation): Precondition {
  * The state machine compares a key with one version only. When the headers accept several, the first attempt guesses. A failed attempt
  * writes nothing and reports the actual version; if the headers accept that version, the next attempt is pinned to it.
  */
-export async function writeConditionally<Value>(
-  request: { readonly headers: ConditionalHeaders & { readonly "Idempotency-Key"?: string }; readonly expect?: Expectation },
+export function writeConditionally<Value>(
+  request: ConditionalRequest,
   write: (precondition: Precondition) => Promise<Result<Value, Problem>>,
 ): Promise<Result<Value, Problem>> {
   const { headers, expect } = request;
-  if (headers["If-Match"] === undefined && headers["If-None-Match"] === undefined) return write(preconditionOf(expect));
+  const isConditional = headers["If-Match"] !== undefined || headers["If-None-Match"] !== undefined;
+  return isConditional ? writeUnderHeaders(request, write) : write(preconditionOf(expect));
+}
+
+async function writeUnderHeaders<Value>(
+  { headers, expect }: ConditionalRequest,
+  write: (precondition: Precondition) => Promise<Result<Value, Problem>>,
+): Promise<Result<Value, Problem>> {
   const conditions = conditionsOf(headers);
   if (!conditions.ok) return conditions;
   const { ifMatch, ifNoneMatch } = conditions.value;

@@ -1,7 +1,4 @@
-/**
- * This file binds operations of the document to handlers. A handler receives a request that is already checked and typed,
- * and returns a reply or a problem; reading, checking and writing happen here, once for all routes.
- */
+// The steps that every REST request goes through: authentication, rate limit, validation, admission control, handler, response.
 import type { IncomingMessage } from "node:http";
 import type { Express, Request, Response } from "express";
 import { err, ok, type Result } from "../../src/base/result.ts";
@@ -32,82 +29,91 @@ export type RouterContext = RouteContext &
   AuthContext &
   Pick<FlowControl, "answers" | "bodies" | "budgets" | "bulkTurns" | "shedding"> & { readonly contract: Contract };
 
-/** A request whose parameters and body satisfy the document. */
+/** A request that is authenticated, and valid according to the OpenAPI spec. */
 export type Exchange<Id extends OperationId> = Parameters<Id> & {
   readonly caller: Caller;
   readonly body: BodyOf<Id>;
-  /** The body, byte for byte, where the route takes it raw; else empty. */
+  /** The unparsed body if the route has `rawBody`, otherwise empty. */
   readonly bytes: Buffer;
-  /** Milliseconds that the answer may take from now on. */
+  /** The time left to respond. */
   readonly timeoutMs: number;
-  /** Whether the node has no time for it, so that only what is always served may be carried out. */
+  /** True if the node is overloaded. The handler must then run only operations that are always served. */
   readonly isShed: boolean;
   readonly request: IncomingMessage;
   readonly response: AppResponse;
 };
-/** What a handler returns: a reply, or a problem that is answered instead. */
+
 export type RouteResult = Result<Reply, Problem>;
-/** Answers one operation. It may throw only unexpected errors, which are answered `internal`. */
+
+/** Returns expected errors as problems. An exception is a bug or an I/O failure, and becomes a 500. */
 export type Handler<Id extends OperationId> = (exchange: Exchange<Id>) => Promise<RouteResult> | RouteResult;
 
-/** How the body and the answer of a route are treated. */
 export type RouteOptions = {
   /**
-   * When a read waits for room for its answer: never, because it reports the node's condition; before it is made,
-   * because it is expensive and usually large; or once it is made and turns out to be large. Default: `onceMade`.
+   * When a GET waits for the budget of unsent responses. `none` is for probes and status, `beforeHandler` for reads that are
+   * expensive and usually large, and `afterHandler`, the default, waits only if the response turns out to be large.
    */
   readonly backpressure?: "none" | "beforeHandler" | "afterHandler";
-  /** The body may have any media type and stays bytes; the handler checks it. Default: JSON that the document describes. */
+  /** Accepts any media type up to this size, and leaves parsing to the handler. Default: JSON that the spec describes. */
   readonly rawBody?: BodySize;
-  /** The raw body holds many operations, and takes turns with others that do. */
+  /** The body holds many operations, so the request is scheduled as bulk work. */
   readonly isBulk?: true;
 };
 
-/** Binds handlers to operations. */
 export type Router = {
-  /** Binds the operation `id`; its method and path come from the document. The first bound are the first tried. */
+  /** Binds a handler to the method and path that the spec gives the operation. Routes are tried in the order of binding. */
   bind<Id extends OperationId>(id: Id, handler: Handler<Id>, options?: RouteOptions): void;
   readonly bound: ReadonlySet<OperationId>;
 };
-
-/** A router over `app`. */
-export function createRouter(app: Express, context: RouterContext): Router {
-  const bound = new Set<OperationId>();
-  return {
-    bound,
-    bind(id, handler, options = {}) {
-      const operation = context.contract.operation(id);
-      bound.add(id);
-      const method = operation.method.toLowerCase() as "get" | "put" | "post" | "patch" | "delete";
-      app[method](expressPath(operation.template), async (request: Request, expressResponse: Response) => {
-        const response = expressResponse as unknown as AppResponse;
-        response.route = operation.template;
-        await serve({ operation, handler, options, context }, request, response);
-      });
-    },
-  };
-}
-
-/** A path template of the document in Express's syntax: `/v1/config/{key}` becomes `/v1/config/:key`. */
-export function expressPath(template: string): string {
-  return template.replaceAll(/\{(\w+)\}/g, ":$1");
-}
 
 type Route<Id extends OperationId> = {
   readonly operation: Operation<Id>;
   readonly handler: Handler<Id>;
   readonly options: RouteOptions;
+  readonly bodySize: BodySize;
   readonly context: RouterContext;
 };
 
-/** Answers one request. A read whose answer finds no room is made again once there is some; nothing large is kept meanwhile. */
+export function createRouter(app: Express, context: RouterContext): Router {
+  const bound = new Set<OperationId>();
+  const hint = "This operation takes only a few small fields.";
+  const jsonBodySize = { bytesMax: context.limits.bodyBytesMax, what: "The request body", hint };
+  return {
+    bound,
+    bind(id, handler, options = {}) {
+      const operation = context.contract.operation(id);
+      const route = { operation, handler, options, bodySize: options.rawBody ?? jsonBodySize, context };
+      const method = operation.method.toLowerCase() as "get" | "put" | "post" | "patch" | "delete";
+      // Only a read can wait for the budget, because it can run again. The result of a write is sent at once.
+      const hasBackpressure = method === "get" && options.backpressure !== "none";
+      bound.add(id);
+      app[method](expressPath(operation.template), (request: Request, expressResponse: Response) => {
+        const response = expressResponse as unknown as AppResponse;
+        response.route = operation.template;
+        return (hasBackpressure && request.method !== "HEAD" ? serveRead : serve)(route, request, response);
+      });
+    },
+  };
+}
+
+/** Converts a path template to Express syntax: `/v1/config/{key}` becomes `/v1/config/:key`. */
+export function expressPath(template: string): string {
+  return template.replaceAll(/\{(\w+)\}/g, ":$1");
+}
+
 async function serve<Id extends OperationId>(route: Route<Id>, request: Request, response: AppResponse): Promise<void> {
+  const result = await handle(route, request, response);
+  if (result !== null) route.context.responder.send(response, replyOf(result));
+}
+
+/** If the response does not fit into the budget, drops it, waits for free capacity, and runs the read again. */
+async function serveRead<Id extends OperationId>(route: Route<Id>, request: Request, response: AppResponse): Promise<void> {
   const { answers, responder, limits, ports } = route.context;
   let called = false;
   try {
-    while (!(await answerOnce(route, { request, response, called }))) {
-      const lateAtMs = response.startedAtMs + requestTimeoutOf(request, limits);
-      called = await answers.waitForRoom(response, lateAtMs - ports.clock.monotonicMs());
+    while (!(await tryRead(route, { request, response, called }))) {
+      const deadlineMs = response.startedAtMs + requestTimeoutOf(request, limits);
+      called = await answers.waitForRoom(response, deadlineMs - ports.clock.monotonicMs());
       if (called) continue;
       const overloaded = { kind: "overloaded", limit: "sendingBytes", max: limits.answers.sendingBytesMax } as const;
       responder.send(response, problemReply(serviceProblem(overloaded)));
@@ -118,101 +124,162 @@ async function serve<Id extends OperationId>(route: Route<Id>, request: Request,
   }
 }
 
-/** Returns false when the answer found no room; then it is not kept, not even by the caller's frame. */
-async function answerOnce<Id extends OperationId>(
+/** Returns false if the response does not fit. It is a function of its own so that no waiting frame retains that response. */
+async function tryRead<Id extends OperationId>(
   route: Route<Id>,
   { request, response, called }: { readonly request: Request; readonly response: AppResponse; readonly called: boolean },
 ): Promise<boolean> {
-  const { context, operation, options } = route;
-  const waits = options.backpressure ?? "afterHandler";
-  // The result of a write is answered at once; a read can be made again.
-  const mayWait = operation.method === "GET" && request.method !== "HEAD" && waits !== "none";
-  if (mayWait && waits === "beforeHandler" && !context.answers.hasRoomForLarge(called)) return false;
-  const reply = await answer(route, request, response);
-  if (reply === null) return true;
-  const body = inOnePiece(reply.body);
-  if (mayWait && !context.answers.hasRoom(body, called)) return false;
-  context.responder.send(response, { ...reply, body });
+  const { context, options } = route;
+  if (options.backpressure === "beforeHandler" && !context.answers.hasRoomForLarge(called)) return false;
+  const result = await handle(route, request, response);
+  if (result === null) return true;
+  const reply = replyOf(result);
+  if (!context.answers.hasRoom(reply.body, called)) return false;
+  context.responder.send(response, reply);
   return true;
 }
 
-/** Large text as bytes, so that its length is known and it is written once. */
-function inOnePiece(body: Reply["body"]): Reply["body"] {
-  return typeof body === "string" && body.length > largeTextLength ? Buffer.from(body) : body;
-}
+/** Runs all checks and the handler. Returns null if the client disconnected while it sent the body. */
+async function handle<Id extends OperationId>(
+  route: Route<Id>,
+  request: Request,
+  response: AppResponse,
+): Promise<RouteResult | null> {
+  const { operation, options, context } = route;
+  const { clock } = context.ports;
+  let timeoutMs = requestTimeoutOf(request, context.limits);
 
-/** The reply to one request; null when the client has gone. */
-async function answer<Id extends OperationId>(route: Route<Id>, request: Request, response: AppResponse): Promise<Reply | null> {
-  const { operation, context } = route;
-  // A caller that is not authenticated learns nothing of what is wrong with the request.
-  const { authorization } = request.headers;
-  const found =
-    operation.permission === "open"
-      ? ok(nobody)
-      : authenticateCaller(authorization, request, context, requestTimeoutOf(request, context.limits));
-  const askedAtMs = context.ports.clock.monotonicMs();
-  const caller = "ok" in found ? found : await found;
-  // A node that lags may wait long to learn of a new token.
-  const identifyMs = Math.floor(context.ports.clock.monotonicMs() - askedAtMs);
-  if (!caller.ok) return problemReply(caller.error);
-  // A read whose answer found no room is made again, and counts once.
-  const isCounted = response.caller !== undefined;
-  response.caller = caller.value;
-  const usedUp = isCounted
-    ? undefined
-    : context.budgets.take(caller.value, { response, isAlwaysServed: isAlwaysServed(operation.id) });
-  if (usedUp !== undefined) return problemReply(rateLimited(usedUp));
+  // Authentication comes first, so that an unauthenticated client learns nothing from validation errors.
+  let identified =
+    operation.permission === "open" ? anonymous : authenticateCaller(request.headers.authorization, request, context, timeoutMs);
+  if (!("ok" in identified)) {
+    // A lagging node can take a long time to learn of a new token.
+    const startedAtMs = clock.monotonicMs();
+    identified = await identified;
+    timeoutMs = Math.max(1, timeoutMs - Math.floor(clock.monotonicMs() - startedAtMs));
+  }
+  if (!identified.ok) return identified;
+  const caller = identified.value;
+
+  // A read that runs again after backpressure is charged only once.
+  if (response.caller === undefined) {
+    response.caller = caller;
+    const usedUp = context.budgets.take(caller, { response, isAlwaysServed: isAlwaysServed(operation.id) });
+    if (usedUp !== undefined) return err(rateLimited(usedUp));
+  }
+
   const parameters = operation.parameters(request, request.params as Record<string, string>);
-  if (!parameters.ok) return problemReply(validationProblem(parameters.error));
-  const unsupported = operation.method === "GET" ? undefined : unsupportedPrecondition(request.headers, parameters.value.headers);
-  if (unsupported !== undefined) return problemReply(unsupported);
+  if (!parameters.ok) return err(validationProblem(parameters.error));
+  const { path, query, headers } = parameters.value;
+  const unsupported = operation.method === "GET" ? undefined : unsupportedPrecondition(request.headers, headers);
+  if (unsupported !== undefined) return err(unsupported);
+
   let bytes: Buffer = noBytes;
   let body: unknown;
   if (operation.hasBody) {
-    const taken = await takeBody(route, request, response);
-    if (taken === null) return null;
-    if (!taken.ok) return problemReply(taken.error);
-    bytes = taken.value.bytes;
-    body = taken.value.body;
+    const wrongType = checkBodyHeaders(request, options);
+    if (wrongType !== null) return err(wrongType);
+    let read = await takeBytes({ request, response }, route.bodySize, context.bodies);
+    if (read === null || !read.ok) return read;
+    if (options.rawBody === undefined) {
+      const parsed = parseBody(operation, read.value);
+      if (!parsed.ok) return parsed;
+      body = parsed.value;
+      // This frame must not retain the bytes, because an acquire may wait for a minute.
+      read = null;
+    } else bytes = read.value;
   } else if (mayHaveBody(request)) {
-    // The operation has no body; unread, it would stay in memory until the answer.
+    // Discard an unexpected body. Unread, it would stay in memory until the response.
     request.resume();
   }
-  const timeoutMs = Math.max(1, requestTimeoutOf(request, context.limits) - identifyMs);
-  const { path, query, headers } = parameters.value;
-  const checked = { path, query, headers, body: body as BodyOf<Id>, bytes };
+
   const { shedding } = context;
   const isShed = shedding.isFull();
   if (isShed && mayBeShed(operation)) {
-    const refusal = problemReply(shedding.refuse());
+    const rejection = err(shedding.refuse());
     await shedding.holdBack({ timeoutMs, bytes });
-    return refusal;
+    return rejection;
   }
-  const leave = isShed || waitsForOthers(operation.id, checked) ? undefined : shedding.enter();
+  const leave = isShed || isLongPoll(operation.id, query, body) ? undefined : shedding.enter();
   try {
-    const isBulk = route.options.isBulk || isLargeJson(request, bytes);
-    const turn = isBulk ? await context.bulkTurns({ bytes: bytes.length, timeoutMs }) : ok(timeoutMs);
-    if (!turn.ok) return problemReply(turn.error);
-    const result = await route.handler({ caller: caller.value, ...checked, timeoutMs: turn.value, isShed, request, response });
-    return result.ok ? result.value : problemReply(result.error);
+    if (options.isBulk || isLargeJson(request, bytes)) {
+      const scheduled = await context.bulkTurns({ bytes: bytes.length, timeoutMs });
+      if (!scheduled.ok) return scheduled;
+      timeoutMs = scheduled.value;
+    }
+    return await route.handler({
+      caller,
+      path,
+      query,
+      headers,
+      body: body as BodyOf<Id>,
+      bytes,
+      timeoutMs,
+      isShed,
+      request,
+      response,
+    });
   } finally {
     leave?.();
   }
 }
 
-/** An operator must get through to an overloaded node, to see who causes it and to stop them. */
+const anonymous: Result<Caller, Problem> = ok({ kind: "nobody" });
+const noBytes = Buffer.alloc(0);
+const largeTextLength = 16 * 1024;
+
+/** Encodes large text here, so that measuring and writing it do not each encode it again. */
+function replyOf(result: RouteResult): Reply {
+  const reply = result.ok ? result.value : problemReply(result.error);
+  return typeof reply.body === "string" && reply.body.length > largeTextLength
+    ? { ...reply, body: Buffer.from(reply.body) }
+    : reply;
+}
+
+function checkBodyHeaders({ headers }: IncomingMessage, { rawBody }: RouteOptions): Problem | null {
+  const encoding = headers["content-encoding"];
+  if (encoding !== undefined && encoding.toLowerCase() !== "identity")
+    return unsupportedMediaType(
+      "Compressed request bodies are not supported. Remove Content-Encoding and send the body uncompressed.",
+    );
+  return rawBody === undefined ? checkJsonType(headers["content-type"]) : null;
+}
+
+/** Returns a problem unless the content type is JSON in UTF-8. */
+export function checkJsonType(contentType = ""): Problem | null {
+  if (mediaTypeOf(contentType) === "application/json" && isUtf8Charset(contentType)) return null;
+  return unsupportedMediaType("The body must be UTF-8 JSON. Send it with Content-Type: application/json.");
+}
+
+function parseBody<Id extends OperationId>(operation: Operation<Id>, bytes: Buffer): Result<BodyOf<Id>, Problem> {
+  const parsed = parseJson(bytes);
+  if (!parsed.ok) return parsed;
+  noteSpelling(parsed.value, bytes, 1);
+  const checked = operation.checkBody(parsed.value);
+  return checked.ok ? checked : err(validationProblem(checked.error));
+}
+
+function mayHaveBody({ headers }: IncomingMessage): boolean {
+  return headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > 0;
+}
+
+function isLargeJson({ headers }: IncomingMessage, bytes: Buffer): boolean {
+  return bytes.length > plainBytesMax && valueKindOf(headers["content-type"] ?? "") === "json";
+}
+
+/** An operator must be able to reach an overloaded node, to find the client that causes the load and to stop it. */
 function mayBeShed({ id, permission }: Pick<Operation<OperationId>, "id" | "permission">): boolean {
   return !isAlwaysServed(id) && !/^(open|cluster|identity|audit)\b/.test(permission);
 }
 
-/** What waits for a lock, for a change or for other parties is no load. */
-function waitsForOthers(id: OperationId, { body, query }: { readonly body: unknown; readonly query: unknown }): boolean {
+/** A request that waits for a lock, a change or a barrier does not count as load. */
+function isLongPoll(id: OperationId, query: unknown, body: unknown): boolean {
   if (id === "campaign" || id === "arriveAtBarrier") return true;
-  const asked = id === "getConfig" ? query : body;
-  return typeof asked === "object" && asked !== null && "waitMs" in asked && asked.waitMs !== 0;
+  const fields = id === "getConfig" ? query : body;
+  return typeof fields === "object" && fields !== null && "waitMs" in fields && fields.waitMs !== 0;
 }
 
-/** What keeps a lock, or gives it back, and batches, whose operations are looked at one by one. */
+/** Renewals and releases, and batches, whose operations are admitted one by one. */
 const alwaysServed: ReadonlySet<OperationId> = new Set([
   "keepAliveLease",
   "keepAliveLeases",
@@ -224,63 +291,7 @@ const alwaysServed: ReadonlySet<OperationId> = new Set([
   "runBatch",
 ]);
 
-/** Whether an operation is answered also when its principal has used up its budget, or the node is overloaded; but see `holder-writes.ts`. */
+/** Whether the operation is exempt from rate limits and load shedding. holder-writes.ts stops abuse of that exemption. */
 export function isAlwaysServed(id: OperationId): boolean {
   return alwaysServed.has(id);
-}
-
-const nobody: Caller = { kind: "nobody" };
-
-function mayHaveBody({ headers }: IncomingMessage): boolean {
-  return headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > 0;
-}
-
-function isLargeJson({ headers }: IncomingMessage, bytes: Buffer): boolean {
-  return bytes.length > plainBytesMax && valueKindOf(headers["content-type"] ?? "") === "json";
-}
-
-/** Characters from which on text is converted to bytes. */
-const largeTextLength = 16 * 1024;
-const noBytes = Buffer.alloc(0);
-
-type Taken = { readonly bytes: Buffer; readonly body: unknown };
-
-/** The problem of a body that must be JSON and has another type; null when it has that one. */
-export function checkJsonType(contentType = ""): Problem | null {
-  if (mediaTypeOf(contentType) === "application/json" && isUtf8Charset(contentType)) return null;
-  return unsupportedMediaType("The body must be UTF-8 JSON. Send it with Content-Type: application/json.");
-}
-
-/** The body, parsed and checked unless the route takes it raw; null when the client went away while sending. */
-async function takeBody<Id extends OperationId>(
-  { operation, options, context }: Route<Id>,
-  request: IncomingMessage,
-  response: AppResponse,
-): Promise<Result<Taken, Problem> | null> {
-  const encoding = request.headers["content-encoding"];
-  if (encoding !== undefined && encoding.toLowerCase() !== "identity") {
-    return err(
-      unsupportedMediaType(
-        "Compressed request bodies are not supported. Remove Content-Encoding and send the body uncompressed.",
-      ),
-    );
-  }
-  const raw = options.rawBody;
-  const wrongType = raw === undefined ? checkJsonType(request.headers["content-type"]) : null;
-  if (wrongType !== null) return err(wrongType);
-  const { bodyBytesMax } = context.limits;
-  const size = raw ?? {
-    bytesMax: bodyBytesMax,
-    what: "The request body",
-    hint: "This operation takes only a few small fields.",
-  };
-  const read = await takeBytes({ request, response }, size, context.bodies);
-  if (read === null || !read.ok) return read;
-  if (raw !== undefined) return ok({ bytes: read.value, body: undefined });
-  const parsed = parseJson(read.value);
-  if (!parsed.ok) return parsed;
-  noteSpelling(parsed.value, read.value, 1);
-  const checked = operation.checkBody(parsed.value);
-  // The bytes are not kept: an acquire may wait for a minute.
-  return checked.ok ? ok({ bytes: noBytes, body: checked.value }) : err(validationProblem(checked.error));
 }

@@ -1,12 +1,6 @@
-/**
- * This file is the overview of REST: what happens to a request, in order. Position, security and request-id
- * headers are not here: the responder puts them on every answer (respond.ts).
- */
-
-import type { ErrorRequestHandler, Express, Request, RequestHandler, Response } from "express";
+import type { ErrorRequestHandler, Express, Request, Response } from "express";
 import { assert } from "../../src/base/assert.ts";
 import type { Diagnostics, Shutdown } from "../context.ts";
-import { normaliseKeyPath } from "../contract/key-path.ts";
 import { internalProblem, invalidRequest, methodNotAllowed, notFound, type Problem, problemReply } from "../contract/problem.ts";
 import type { NodeFacts } from "../contract/wire-format.ts";
 import { type AppResponse, isForSocket } from "../http/native-classes.ts";
@@ -43,15 +37,6 @@ type FallbackContext = Pick<RouterContext, "responder" | "contract"> & Diagnosti
 
 /** Binds every operation of the OpenAPI spec. Express tries routes in order, so the most frequent come first. */
 export function bindRestRoutes(app: Express, context: Context, node: NodeFacts & OpsInfo): void {
-  app.disable("x-powered-by");
-  app.disable("etag");
-  app.set("trust proxy", false);
-  app.set("query parser", false);
-  app.enable("strict routing");
-  app.enable("case sensitive routing");
-
-  app.use(keyPaths(context));
-
   const router = createRouter(app, context);
   bindConfigRoutes(router, context);
   bindPatchRoute(router, context);
@@ -82,35 +67,21 @@ export function bindRestRoutes(app: Express, context: Context, node: NodeFacts &
 export function bindFallbacks(app: Express, context: FallbackContext): void {
   for (const [template, methods] of methodsByTemplate(context)) {
     app.route(expressPath(template)).all((request, response) => {
-      respond(context, response, methodNotAllowed(request.method, methods));
+      sendProblem(context, response, methodNotAllowed(request.method, methods));
     });
   }
   app.use((request, response) => {
     const lostUpgrade = isForSocket(request) && request.url.includes("transport=websocket");
-    respond(context, response, lostUpgrade ? invalidRequest(upgradeMissing, "header/Upgrade") : notFound(request.path));
+    sendProblem(context, response, lostUpgrade ? invalidRequest(upgradeMissing, "header/Upgrade") : notFound(request.path));
   });
-  app.use(lastResort(context));
+  app.use(handleException(context));
 }
 
-/** Turns keys in paths into one segment each. */
-function keyPaths(context: FallbackContext): RequestHandler {
-  return (request, response, next) => {
-    const url = normaliseKeyPath(request.method, request.url);
-    if (!url.ok) {
-      respond(context, response, invalidRequest(url.error, "path"));
-      return;
-    }
-    request.url = url.value;
-    request.originalUrl = url.value;
-    next();
-  };
-}
-
-/** Answers errors that were thrown rather than returned with `internal`, and logs them. */
-function lastResort(context: FallbackContext): ErrorRequestHandler {
+/** Logs an exception and responds with 500. */
+function handleException(context: FallbackContext): ErrorRequestHandler {
   return (error: unknown, request: Request, response: Response, _next) => {
     if (error instanceof URIError) {
-      respond(context, response, invalidRequest("The path is not valid percent-encoded UTF-8.", "path"));
+      sendProblem(context, response, invalidRequest("The path is not valid percent-encoded UTF-8.", "path"));
       return;
     }
     context.logger.error(
@@ -118,16 +89,16 @@ function lastResort(context: FallbackContext): ErrorRequestHandler {
       "request failed",
     );
     if (response.headersSent) response.destroy();
-    else respond(context, response, internalProblem());
+    else sendProblem(context, response, internalProblem());
     context.onInternalError(error);
   };
 }
 
-function respond(context: FallbackContext, response: Response, problem: Problem): void {
+function sendProblem(context: FallbackContext, response: Response, problem: Problem): void {
   context.responder.send(response as unknown as AppResponse, problemReply(problem));
 }
 
-/** The methods of each path; HEAD comes with GET. */
+/** The allowed methods of each path. GET implies HEAD. */
 function methodsByTemplate(context: FallbackContext): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, string[]>();
   for (const { template, method } of context.contract.operations) {

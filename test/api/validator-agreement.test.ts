@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import express, { type ErrorRequestHandler } from "express";
 import { middleware } from "express-openapi-validator";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { normaliseKeyPath } from "../../api/contract/key-path.ts";
+import { normalizeKeyPath } from "../../api/contract/key-path.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { type Method, sendRaw, startApi, type TestApi } from "./harness.ts";
 
@@ -19,7 +19,7 @@ beforeAll(async () => {
   const app = express();
   app.use((request, _response, next) => {
     // It matches on `originalUrl`, and knows one segment per parameter.
-    const url = normaliseKeyPath(request.method, request.url);
+    const url = normalizeKeyPath(request.method, request.url);
     if (url.ok) {
       request.url = url.value;
       request.originalUrl = url.value;

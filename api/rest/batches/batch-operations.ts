@@ -1,7 +1,4 @@
-/**
- * This file carries out one operation of a batch: it translates its JSON to what the routes of single requests call, so that
- * both have the same answers.
- */
+// Runs one operation of a batch through the same function as its single-request route, so that both give the same result.
 
 import { unreachable } from "../../../src/base/assert.ts";
 import { extended } from "../../../src/base/extended.ts";
@@ -25,10 +22,9 @@ import type { Exchange, RouteResult } from "../router.ts";
 
 type Context = RouteContext & Pick<FlowControl, "budgets">;
 
-/** An operation that satisfies the document. */
 export type BatchOperation = Schemas["BatchOperation"];
 
-/** Checks one operation against the document. */
+/** Validates one operation against the OpenAPI spec. */
 export type OperationCheck = (operation: unknown) => Result<BatchOperation, Problem>;
 
 const schemaNames = {
@@ -44,7 +40,7 @@ const schemaNames = {
   revokeLease: "RevokeLeaseOperation",
 } as const satisfies Record<BatchOperation["operation"], keyof Schemas>;
 
-/** Compiles the check; the name of an operation decides which schema it must satisfy. */
+/** The `operation` field selects the schema. */
 export function compileOperationCheck(contract: Contract): OperationCheck {
   const checks = new Map(Object.entries(schemaNames).map(([name, schema]) => [name, contract.part(schema)]));
   const names = Object.keys(schemaNames).join(", ");
@@ -55,59 +51,58 @@ export function compileOperationCheck(contract: Contract): OperationCheck {
     if (check === undefined) return err(invalidRequest(`\`operation\` must be one of ${names}.`, "body/operation"));
     const checked = check(operation);
     if (!checked.ok) return err(validationProblem(checked.error));
-    const fault = nameFaultIn(checked.value);
-    return fault === null ? checked : err(invalidRequest(fault, "body"));
+    const error = nameError(checked.value);
+    return error === null ? checked : err(invalidRequest(error, "body"));
   };
 }
 
-/** What is wrong with the key or the lock name; the document bounds its characters, and the service its bytes. */
-function nameFaultIn(operation: BatchOperation): string | null {
+/** The spec limits the characters of a key or lock name, but the service limits its bytes. */
+function nameError(operation: BatchOperation): string | null {
   if ("key" in operation) return keyError(operation.key);
   return "name" in operation ? keyError(operation.name) : null;
 }
 
-/** Whether an operation changes nothing. */
 export function readsOnly({ operation }: BatchOperation): boolean {
   return operation === "getConfig" || operation === "verifyLock";
 }
 
-/** The answer that a request of its own would have had. Rejects for unexpected errors only. */
+/** Returns the result that a single request would get. Rejects only on unexpected errors. */
 export function executeOperation(
   operation: BatchOperation,
-  asked: Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & Pick<Exchange<"runBatch">, "request">,
+  call: Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & Pick<Exchange<"runBatch">, "request">,
   context: Context,
 ): Promise<RouteResult> {
-  const { caller, timeoutMs, isWanted } = asked;
+  const { caller, timeoutMs, isWanted } = call;
   const reads: ReadOptions = { consistency: "linearizable", minRevision: null, caller, timeoutMs, isWanted };
   switch (operation.operation) {
     case "getConfig":
       return getEntry(operation, reads, context);
     case "putConfig":
-      return putEntry(operation, asked, context);
+      return putEntry(operation, call, context);
     case "deleteConfig": {
       const precondition = preconditionOf(operation.expect);
-      return deleteEntry({ key: operation.key, precondition }, writeOptionsOf(operation, asked), context);
+      return deleteEntry({ key: operation.key, precondition }, writeOptionsOf(operation, call), context);
     }
     case "addConfig":
       return add(
         extended(operation, { precondition: preconditionOf(operation.expect) }),
-        writeOptionsOf(operation, asked),
+        writeOptionsOf(operation, call),
         context,
       );
     case "acquireLock": {
-      const options = extended(writeOptionsOf(operation, asked), { holdMs: 0, signal: neverAborted });
+      const options = extended(writeOptionsOf(operation, call), { holdMs: 0, signal: neverAborted });
       return acquire({ name: operation.name, body: operation }, options, context);
     }
     case "releaseLock":
-      return release(operation, writeOptionsOf(operation, asked), context);
+      return release(operation, writeOptionsOf(operation, call), context);
     case "verifyLock":
       return verify(operation, reads, context);
     case "grantLease":
-      return grant(operation, writeOptionsOf(operation, asked), context);
+      return grant(operation, writeOptionsOf(operation, call), context);
     case "keepAliveLease":
-      return renew(operation.leaseId, writeOptionsOf({}, asked), context);
+      return renew(operation.leaseId, writeOptionsOf({}, call), context);
     case "revokeLease": {
-      const options = extended(writeOptionsOf(operation, asked), { origin: originOf(asked.request, context) });
+      const options = extended(writeOptionsOf(operation, call), { origin: originOf(call.request, context) });
       return revoke(operation.leaseId, options, context);
     }
     default:
@@ -122,11 +117,11 @@ async function getEntry(operation: Schemas["GetConfigOperation"], reads: ReadOpt
   return found.ok ? jsonText(hotEntryJson(found.value)) : found;
 }
 
-function putEntry(operation: Schemas["PutConfigOperation"], asked: CallOptions, context: Context): Promise<RouteResult> {
+function putEntry(operation: Schemas["PutConfigOperation"], call: CallOptions, context: Context): Promise<RouteResult> {
   const version = versionOf(operation, context);
   if (!version.ok) return Promise.resolve(version);
   const entry = extended(version.value, { precondition: preconditionOf(operation.expect) });
-  return writeEntry(entry, writeOptionsOf(operation, asked), context);
+  return writeEntry(entry, writeOptionsOf(operation, call), context);
 }
 
 type Named = { readonly idempotencyKey?: string; readonly requestSince?: string };

@@ -1,7 +1,3 @@
-/**
- * This file answers /v1/txn: writes that happen together, if all conditions hold.
- */
-
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { type Condition, toFence, type Write } from "../../../src/service/service.ts";
 import type { Schemas } from "../../contract/contract.ts";
@@ -21,7 +17,7 @@ import { type BatchContext, BatchResults } from "./batch-routes.ts";
 
 type Context = BatchContext & Pick<FlowControl, "wideTransactions">;
 
-/** A value may nest as deep as in a request of its own; around it are three more arrays and objects. */
+/** The levels of JSON around each value. They do not count toward the value's depth limit. */
 const nestingAroundValues = 3;
 const size = {
   bytesMax: batchBytesMax,
@@ -29,7 +25,6 @@ const size = {
   hint: "Store large data in a blob store, and keep its address here.",
 };
 
-/** Binds the operation on transactions. */
 export function bindTransactionRoute(router: Router, context: Context): void {
   const check = context.contract.part("TransactionRequest");
   router.bind(
@@ -67,7 +62,7 @@ async function transact(
   if (!otherwise.ok) return otherwise;
   const reads = parseItems(request.reads ?? [], "reads", (key) => keyOf(key, "body"));
   if (!reads.ok) return reads;
-  // Numbers may be longer as they are stored than as they were sent.
+  // A number can be longer when it is stored than in the request.
   const values = [...conditions.value, ...writes.value, ...otherwise.value].map((one) =>
     "value" in one ? one.value.byteLength : 0,
   );
@@ -82,17 +77,20 @@ async function transact(
   return jsonText(`{"succeeded":${unmet === null},"unmet":${unmet},"revision":${revision}${read}}`);
 }
 
-/** The keys as they are at the revision of a transaction, which this node has applied. It has happened, so each read fails alone. */
+/**
+ * Reads keys at the transaction's revision, which this node has applied. The transaction is committed, so a failed read affects
+ * only its own result.
+ */
 async function readAll(
   { keys, revision }: { readonly keys: readonly string[]; readonly revision: number },
   exchange: Exchange<"runTransaction">,
   context: Context,
 ): Promise<string> {
   const endsAtMs = context.ports.clock.monotonicMs() + exchange.timeoutMs;
-  const answers = new BatchResults(exchange, context);
+  const results = new BatchResults(exchange, context);
   const texts: string[] = [];
   for (const key of keys)
-    texts.push(await answers.answerBefore(endsAtMs, { operation: "getConfig", key, revision, consistency: "stale" }));
+    texts.push(await results.executeBefore(endsAtMs, { operation: "getConfig", key, revision, consistency: "stale" }));
   return texts.join(",");
 }
 
@@ -128,8 +126,8 @@ function writesOf(
   const keys = new Set<string>();
   return parseItems(writes, name, (write): Result<Write, Problem> => {
     const { key } = write;
-    const fault = keyError(key);
-    if (fault !== null) return err(invalidRequest(fault, "body/key"));
+    const error = keyError(key);
+    if (error !== null) return err(invalidRequest(error, "body/key"));
     if (keys.has(key)) return err(invalidRequest("A transaction must not write the same key twice.", "body/key"));
     keys.add(key);
     if (write.delete === true) return ok({ kind: "delete", key });

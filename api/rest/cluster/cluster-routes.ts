@@ -1,7 +1,3 @@
-/**
- * This file answers /v1/cluster: the status of the node that was asked, and, at the leader, changes of the membership. The
- * service decides what may be changed, and what a repeated request means.
- */
 import { err, ok } from "../../../src/base/result.ts";
 import {
   type AccessRefusal,
@@ -24,24 +20,24 @@ type Context = RouteContext & Pick<Diagnostics, "logger">;
 
 /** Binds the operations on the cluster. */
 export function bindClusterRoutes(router: Router, context: Context, facts: NodeFacts): void {
-  const look = (caller: Caller) => {
+  const statusFor = (caller: Caller) => {
     const status = context.service.statusFor({ caller });
     return status.ok ? status : fail(status.error, context);
   };
   router.bind(
     "getCluster",
     ({ caller }) => {
-      const status = look(caller);
+      const status = statusFor(caller);
       return status.ok ? json(clusterShape(status.value, facts)) : status;
     },
     { backpressure: "none" },
   );
-  const nodeViews = createStatusCollector(context, facts);
+  const collectStatuses = createStatusCollector(context, facts);
   router.bind(
     "listNodes",
     async ({ caller, request }) => {
-      const status = look(caller);
-      return status.ok ? json({ nodes: await nodeViews(forwardedCredentials(request, context)) }) : status;
+      const status = statusFor(caller);
+      return status.ok ? json({ nodes: await collectStatuses(forwardedCredentials(request, context)) }) : status;
     },
     { backpressure: "none" },
   );
@@ -55,23 +51,29 @@ export function bindClusterRoutes(router: Router, context: Context, facts: NodeF
 function addMember(exchange: Exchange<"addMember">, context: Context): Promise<RouteResult> {
   const { id, peerUrl, apiUrl } = exchange.body;
   const change = { kind: "addLearner" as const, id: toNodeId(id), address: { peerUrl, apiUrl } };
-  return make(exchange, context, { change, member: { id }, status: 201 });
+  return changeMembership(exchange, context, { change, member: { id }, status: 201 });
 }
 
 function promoteMember(exchange: Exchange<"promoteMember">, context: Context): Promise<RouteResult> {
   const id = toNodeId(exchange.path.id);
-  return make(exchange, context, { change: { kind: "promote", id, force: exchange.query.force === true }, member: { id } });
+  return changeMembership(exchange, context, {
+    change: { kind: "promote", id, force: exchange.query.force === true },
+    member: { id },
+  });
 }
 
 function removeMember(exchange: Exchange<"removeMember">, context: Context): Promise<RouteResult> {
   const id = toNodeId(exchange.path.id);
-  return make(exchange, context, { change: { kind: "remove", id, force: exchange.query.force === true }, member: { id } });
+  return changeMembership(exchange, context, {
+    change: { kind: "remove", id, force: exchange.query.force === true },
+    member: { id },
+  });
 }
 
 function replaceMember(exchange: Exchange<"replaceMember">, context: Context): Promise<RouteResult> {
   const id = toNodeId(exchange.path.id);
   const by = toNodeId(exchange.body.by);
-  return make(exchange, context, {
+  return changeMembership(exchange, context, {
     change: { kind: "replace", id, by, force: exchange.query.force === true },
     member: { id, learner: by },
   });
@@ -80,32 +82,34 @@ function replaceMember(exchange: Exchange<"replaceMember">, context: Context): P
 function transferLeadership(exchange: Exchange<"transferLeadership">, context: Context): Promise<RouteResult> {
   const to = exchange.body.to === undefined ? null : toNodeId(exchange.body.to);
   return runOnLeader(exchange, context, async (timeoutMs) => {
-    const end = await context.service.transferLeadership(to, { caller: exchange.caller, timeoutMs });
-    if (isDenied(end)) return ok(fail(end, context));
-    if (end.kind === "notLeader") return err(end);
-    if (end.kind !== "transferred") return ok(err(transferProblem(end, to)));
-    return ok(json({ leaderId: end.leaderId, term: end.term }));
+    const result = await context.service.transferLeadership(to, { caller: exchange.caller, timeoutMs });
+    if (isDenied(result)) return ok(fail(result, context));
+    if (result.kind === "notLeader") return err(result);
+    if (result.kind !== "transferred") return ok(err(transferProblem(result, to)));
+    return ok(json({ leaderId: result.leaderId, term: result.term }));
   });
 }
 
-function isDenied(end: { readonly kind: string }): end is AccessRefusal {
-  return end.kind === "unauthenticated" || end.kind === "permissionDenied";
+function isDenied(result: { readonly kind: string }): result is AccessRefusal {
+  return result.kind === "unauthenticated" || result.kind === "permissionDenied";
 }
 
-function make(
+function changeMembership(
   exchange: Forwardable & { readonly caller: Caller },
   context: Context,
-  asked: { readonly change: MembershipChange; readonly member: ChangedMember; readonly status?: number },
+  request: { readonly change: MembershipChange; readonly member: ChangedMember; readonly status?: number },
 ): Promise<RouteResult> {
-  const { change, member, status = 200 } = asked;
+  const { change, member, status = 200 } = request;
   return runOnLeader(exchange, context, async (timeoutMs) => {
-    const asked = { caller: exchange.caller, origin: originOf(exchange.request, context), timeoutMs };
-    const end = await context.service.changeMembership(change, asked);
-    if (isDenied(end)) return ok(fail(end, context));
-    if (end.kind === "refused")
-      return end.refusal.kind === "notLeader" ? err(end.refusal) : ok(err(membershipProblem({ ...end.refusal, ...member })));
-    if (end.kind === "unchanged") return ok(json(changedShape(false, context.service.status())));
-    if (end.kind !== "made") return ok(err(changeProblem(end)));
+    const options = { caller: exchange.caller, origin: originOf(exchange.request, context), timeoutMs };
+    const result = await context.service.changeMembership(change, options);
+    if (isDenied(result)) return ok(fail(result, context));
+    if (result.kind === "refused")
+      return result.refusal.kind === "notLeader"
+        ? err(result.refusal)
+        : ok(err(membershipProblem({ ...result.refusal, ...member })));
+    if (result.kind === "unchanged") return ok(json(changedShape(false, context.service.status())));
+    if (result.kind !== "made") return ok(err(changeProblem(result)));
     context.logger.info({ change }, "membership changed");
     return ok(json(changedShape(true, context.service.status()), { status }));
   });

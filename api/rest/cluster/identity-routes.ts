@@ -1,6 +1,3 @@
-/**
- * This file answers /v1/identity: roles, principals, their tokens, and what the caller itself may do.
- */
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   type CommandBody,
@@ -18,19 +15,18 @@ import {
 } from "../../../src/service/service.ts";
 import type { Diagnostics, RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
-import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { decodeCursor } from "../../contract/cursor.ts";
 import { parseItems } from "../../contract/fields.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import { isoTime } from "../../contract/wire-format.ts";
 import { originOf } from "../../http/origin.ts";
-import { fail, json, pageLimitOf, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
+import { fail, json, pageLimitOf, pageShape, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 
 type Context = RouteContext & Pick<Diagnostics, "logger">;
 
 type ListKind = "roleList" | "principalList" | "tokenList";
 
-/** Binds the operations on identity. */
 export function bindIdentityRoutes(router: Router, context: Context): void {
   router.bind("getSelf", (exchange) => getSelf(exchange, context));
   router.bind("getPermission", (exchange) => getPermission(exchange, context));
@@ -60,13 +56,13 @@ export function bindIdentityRoutes(router: Router, context: Context): void {
   router.bind("revokeToken", (exchange) => change({ kind: "tokenRevoke", id: exchange.path.token }, exchange, context));
 }
 
-type Asked = Pick<Exchange<"getSelf">, "caller" | "timeoutMs" | "response">;
+type ReadExchange = Pick<Exchange<"getSelf">, "caller" | "timeoutMs" | "response">;
 
-function readsOf(exchange: Asked): ReadOptions {
+function readsOf(exchange: ReadExchange): ReadOptions {
   return readOptionsOf({ ...exchange, query: {} });
 }
 
-async function getSelf(exchange: Asked, context: Context): Promise<RouteResult> {
+async function getSelf(exchange: ReadExchange, context: Context): Promise<RouteResult> {
   const options = readsOf(exchange);
   const found = await context.service.read({ kind: "self" }, options);
   if (!found.ok) return fail(found.error, context);
@@ -98,10 +94,9 @@ async function list(
   };
   const page = await context.service.read<ListKind>(query, options);
   if (!page.ok) return fail(page.error, context);
-  const { items, next, revision }: Page<object> = page.value;
+  const { items }: Page<object> = page.value;
   const shown = items.map((item) => ("id" in item ? tokenShape(item as TokenView) : item));
-  const following = next === null ? null : encodeCursor(kind, { after: next, revision: null });
-  return json({ items: shown, cursor: following, revision }, { headers: readHeaders(options, context) });
+  return json(pageShape(kind, page.value, shown), { headers: readHeaders(options, context) });
 }
 
 type Change = Extract<
@@ -109,12 +104,12 @@ type Change = Extract<
   { readonly kind: "rolePut" | "roleDelete" | "principalPut" | "principalLimit" | "principalDelete" | "tokenRevoke" }
 >;
 
-async function change(body: Change, exchange: Changing, context: Context): Promise<RouteResult> {
+async function change(body: Change, exchange: WriteExchange, context: Context): Promise<RouteResult> {
   const changed = await context.service.execute<Change["kind"]>(body, optionsOf(exchange, context));
   if (!changed.ok) return fail(changed.error, context);
   context.logger.info({ change: body.kind, by: nameOf(exchange) }, "identity changed");
-  const isGone = body.kind === "roleDelete" || body.kind === "principalDelete" || body.kind === "tokenRevoke";
-  return json(isGone ? { deleted: true } : changed.value);
+  const isDeletion = body.kind === "roleDelete" || body.kind === "principalDelete" || body.kind === "tokenRevoke";
+  return json(isDeletion ? { deleted: true } : changed.value);
 }
 
 async function createToken(exchange: Exchange<"createToken">, context: Context): Promise<RouteResult> {
@@ -124,34 +119,33 @@ async function createToken(exchange: Exchange<"createToken">, context: Context):
   const { newId, newSecret, clock } = context.ports;
   const options = optionsOf(exchange, context);
   const { requestId } = options;
-  // Of a named request, the id can be told to whoever repeats it.
+  // With an Idempotency-Key, the id is derived from it, so that a retry can be told which token was created.
   const id = (requestId === null ? newId() : digestOf(requestId).toLowerCase()).replaceAll(/[-_]/g, "").slice(0, 16);
   const secret = newSecret();
   const expiresAtMs = expiresInMs === undefined ? null : Math.trunc(clock.wallTimeMs()) + expiresInMs;
   const body = { kind: "tokenCreate", id, principal, digest: digestOf(secret), expiresAtMs, label } as const;
   const created = await context.service.execute<"tokenCreate">(body, options);
-  // Every attempt has a secret of its own, so a repeat is another request.
-  const isRepeat = created.ok ? !created.value.created : created.error.kind === "requestMismatch";
-  if (isRepeat && requestId !== null) return err(tokenIsOut(id));
+  // Each attempt generates a new secret, so a retry has a different fingerprint.
+  const isRetry = created.ok ? !created.value.created : created.error.kind === "requestMismatch";
+  if (isRetry && requestId !== null) return err(tokenAlreadyCreated(id));
   if (!created.ok) return fail(created.error, context);
-  // By chance there is a token with this id.
+  // The random id collided with an existing token.
   if (!created.value.created) return createToken(exchange, context);
   context.logger.info({ change: body.kind, id, principal, by: nameOf(exchange) }, "identity changed");
   return json({ id, token: tokenText(id, secret), principal, expiresAt: timeText(expiresAtMs) }, { status: 201 });
 }
 
-function tokenIsOut(id: string): Problem {
+function tokenAlreadyCreated(id: string): Problem {
   const detail = `No token was created by this attempt. If the first request with this Idempotency-Key created one, its id is ${id}, and its secret cannot be shown again. Revoke it, and create another with a new key.`;
   return { code: "request_mismatch", detail };
 }
 
-type Changing = Pick<Exchange<"putRole">, "caller" | "headers" | "timeoutMs" | "request">;
+type WriteExchange = Pick<Exchange<"putRole">, "caller" | "headers" | "timeoutMs" | "request">;
 
-function optionsOf(exchange: Changing, context: Context): WriteOptions {
+function optionsOf(exchange: WriteExchange, context: Context): WriteOptions {
   return { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) };
 }
 
-/** Who made a change, for the log. */
 function nameOf({ caller }: Pick<WriteOptions, "caller">): string {
   return caller.kind === "principal" ? caller.name : caller.kind;
 }
@@ -166,14 +160,14 @@ function timeText(unixMs: number | null): string | null {
 
 type Scope = { readonly exact: string } | { readonly prefix: string };
 
-/** The scope of a grant or a question; only keys and locks have names. */
+/** The scope of a grant or a permission query. Only keys and locks have names. */
 function scopeOf({ kind, exact, prefix }: Pick<Schemas["Grant"], "kind" | "exact" | "prefix">): Result<Scope, Problem> {
   if (exact !== undefined && prefix !== undefined)
     return err(invalidRequest("Give either a name or a prefix, not both.", "prefix"));
   const isNamed = kind === "config" || kind === "lock";
   if (!isNamed && (exact !== undefined || (prefix ?? "") !== ""))
     return err(invalidRequest(`Permissions on ${kind} cannot be limited to a name or a prefix. Omit it.`, "kind"));
-  // The document bounds characters, and the state machine bytes.
+  // The spec limits characters, but the state machine limits bytes.
   if (Buffer.byteLength(exact ?? prefix ?? "") > nameBytesMax)
     return err(invalidRequest(`The name or prefix exceeds the limit of ${nameBytesMax} bytes of UTF-8.`, "prefix"));
   return ok(exact === undefined ? { prefix: prefix ?? "" } : { exact });

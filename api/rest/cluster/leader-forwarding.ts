@@ -1,7 +1,3 @@
-/**
- * This file forwards a request that only a leader can answer to the leader: one hop over HTTP, to the address that the
- * membership has for it. The hop is marked, so that two nodes that disagree about the leader do not send it back and forth.
- */
 import type { IncomingMessage } from "node:http";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { NodeId } from "../../../src/service/service.ts";
@@ -12,26 +8,26 @@ import { addressOf, forwardedBy, forwardedFor } from "../../http/origin.ts";
 import { requestTimeoutOf, respondWithinMs, timeoutHeader } from "../../http/request-timeout.ts";
 import type { RouteResult } from "../router.ts";
 
-/** The request to be forwarded. Its path and JSON body were checked; `body` is undefined when it has none. */
+/** A validated request. `body` is undefined if it has none. */
 export type Forwardable = { readonly request: IncomingMessage; readonly body: unknown };
 
-/** The service of this node did nothing, because it does not lead; `leaderId` is the leader it knows. */
+/** Nothing was done, because this node is not the leader. `leaderId` is the leader that it knows of. */
 export type NotLeader = { readonly leaderId: NodeId | null };
 
 /**
- * Asks the service of this node, with the time that it may take; where that does not lead, asks the leader, and answers what it
- * answered. Without a leader, or when it cannot be reached, nothing was changed.
+ * Calls `runLocally`. If this node is not the leader, forwards the request to the leader's API URL and relays the response. A
+ * request is forwarded at most once, so two nodes that disagree about the leader cannot form a loop.
  */
 export async function runOnLeader(
   exchange: Forwardable,
   context: RouteContext,
-  askHere: (timeoutMs: number) => Promise<Result<RouteResult, NotLeader>>,
+  runLocally: (timeoutMs: number) => Promise<Result<RouteResult, NotLeader>>,
 ): Promise<RouteResult> {
   const limitMs = requestTimeoutOf(exchange.request, context.limits);
   const sender = exchange.request.headers[forwardedBy];
-  const asked = await askHere(limitMs);
-  if (asked.ok) return asked.value;
-  const { leaderId } = asked.error;
+  const result = await runLocally(limitMs);
+  if (result.ok) return result.value;
+  const { leaderId } = result.error;
   const { nodeId, members } = context.service.status();
   if (sender !== undefined) return err(forwardLoop({ nodeId, sender: String(sender), leaderId }));
   const leader = members.find((member) => member.id === leaderId);
@@ -48,17 +44,17 @@ async function forward({ request, body }: Forwardable, hop: Hop, context: RouteC
   const requestId = request.headers["keyhold-request-id"];
   const headers = {
     [forwardedBy]: hop.nodeId,
-    // The leader answers before this node gives up, and this node before its client does.
+    // The leader must respond before this node times out, and this node before its client does.
     [timeoutHeader]: String(hop.timeoutMs),
     "content-length": String(bytes.length),
     ...(bytes.length === 0 ? {} : { "content-type": "application/json" }),
     ...(typeof requestId === "string" ? { "keyhold-request-id": requestId } : {}),
-    // The leader asks the caller who it is, as this node did.
+    // The leader authenticates the caller again.
     ...forwardedCredentials(request, context),
     [forwardedFor]: addressOf(request),
   };
   const { url, timeoutMs } = hop;
-  const asked = await context.ports.callNode({
+  const result = await context.ports.callNode({
     url,
     timeoutMs,
     method: request.method ?? "",
@@ -66,8 +62,8 @@ async function forward({ request, body }: Forwardable, hop: Hop, context: RouteC
     headers,
     bytes,
   });
-  if (asked.ok) return ok(asked.value);
-  if (!asked.error.left) return err(noLeaderProblem(`The leader ${hop.leaderId} is not reachable at ${hop.url}.`));
+  if (result.ok) return ok(result.value);
+  if (!result.error.wasSent) return err(noLeaderProblem(`The leader ${hop.leaderId} is not reachable at ${hop.url}.`));
   return err(
     outcomeUnknownProblem(`The leader ${hop.leaderId} did not respond in time. Check GET /v1/cluster before you retry.`),
   );

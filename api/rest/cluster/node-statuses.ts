@@ -1,52 +1,52 @@
-/**
- * This file asks all members how each sees itself, for people who want to see the cluster and can reach one node of it.
- */
 import type { MemberStatus } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { clusterShape, type NodeFacts } from "../../contract/wire-format.ts";
 
-type NodeView = Schemas["ClusterNodes"]["nodes"][number];
+type MemberReport = Schemas["ClusterNodes"]["nodes"][number];
 
-/** Milliseconds that another node may take; one that takes longer serves nobody. */
-const answerMsMax = 1_000;
-/** Milliseconds for which an answer is given again, so that many pages cost the cluster no more than one. */
-const freshMs = 500;
+/** A node that takes longer than this is reported as unreachable. */
+const timeoutMs = 1_000;
+/** The result is cached for this long, so that many open dashboards cost the cluster no more than one. */
+const cacheMs = 500;
 
-/** The headers by which the other nodes recognize who asks. */
+/** The headers that authenticate the caller to the other nodes. */
 type Credentials = Readonly<Record<string, string>>;
 
-/** Makes the question: it resolves with all members, those that do not answer without a status. */
+/**
+ * Returns a function that collects every member's own status, for a client that can reach only one node. The status of an
+ * unreachable member is null.
+ */
 export function createStatusCollector(
   context: RouteContext,
   facts: NodeFacts,
-): (credentials: Credentials) => Promise<readonly NodeView[]> {
+): (credentials: Credentials) => Promise<readonly MemberReport[]> {
   const { clock } = context.ports;
-  let last: { readonly askedAtMs: number; readonly views: Promise<readonly NodeView[]> } | undefined;
+  let last: { readonly startedAtMs: number; readonly reports: Promise<readonly MemberReport[]> } | undefined;
   return (credentials) => {
     const nowMs = clock.monotonicMs();
-    if (last !== undefined && nowMs - last.askedAtMs < freshMs) return last.views;
-    const asked = { askedAtMs: nowMs, views: askAll(context, facts, credentials) };
-    last = asked;
-    asked.views.catch(() => {
-      // An error of ours, which the one who asked is told; the next one asks anew.
-      if (last === asked) last = undefined;
+    if (last !== undefined && nowMs - last.startedAtMs < cacheMs) return last.reports;
+    const started = { startedAtMs: nowMs, reports: fetchAll(context, facts, credentials) };
+    last = started;
+    started.reports.catch(() => {
+      // Do not cache an exception.
+      if (last === started) last = undefined;
     });
-    return asked.views;
+    return started.reports;
   };
 }
 
-async function askAll(context: RouteContext, facts: NodeFacts, credentials: Credentials): Promise<readonly NodeView[]> {
+async function fetchAll(context: RouteContext, facts: NodeFacts, credentials: Credentials): Promise<readonly MemberReport[]> {
   const own = clusterShape(context.service.status(), facts);
-  const views = context.service.status().members.map(async (member): Promise<NodeView> => {
+  const reports = context.service.status().members.map(async (member): Promise<MemberReport> => {
     const { id, kind, address } = member;
-    const status = id === own.nodeId ? own : await ask(context, member, { clusterId: own.clusterId, credentials });
+    const status = id === own.nodeId ? own : await fetchStatus(context, member, { clusterId: own.clusterId, credentials });
     return { id, kind, apiUrl: address.apiUrl, status };
   });
-  return (await Promise.all(views)).sort((a, b) => (a.id < b.id ? -1 : 1));
+  return (await Promise.all(reports)).sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-async function ask(
+async function fetchStatus(
   { ports }: RouteContext,
   { id, address, kind, version }: MemberStatus,
   { clusterId, credentials }: { readonly clusterId: string; readonly credentials: Credentials },
@@ -54,13 +54,13 @@ async function ask(
   // A learner's address is unverified until it has joined, so no token is sent there.
   if (kind === "learner" && version === null) return null;
   const call = { url: address.apiUrl, method: "GET", path: "/v1/cluster", headers: credentials, bytes: Buffer.alloc(0) };
-  const answer = await ports.callNode({ ...call, timeoutMs: answerMsMax });
-  if (!answer.ok || answer.value.status !== 200) return null;
+  const response = await ports.callNode({ ...call, timeoutMs });
+  if (!response.ok || response.value.status !== 200) return null;
   try {
-    const status = JSON.parse(answer.value.body) as Schemas["ClusterStatus"];
+    const status = JSON.parse(response.value.body) as Schemas["ClusterStatus"];
     return status.nodeId === id && status.clusterId === clusterId ? status : null;
   } catch {
-    // Whatever answers there, it is no node.
+    // The server at that address is not a Keyhold node.
     return null;
   }
 }

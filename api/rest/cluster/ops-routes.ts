@@ -1,6 +1,3 @@
-/**
- * This file answers operators and tools: probes, metrics, the document.
- */
 import { err, ok } from "../../../src/base/result.ts";
 import { readinessOf } from "../../../src/service/service.ts";
 import type { Diagnostics, RouteContext, Shutdown } from "../../context.ts";
@@ -17,12 +14,12 @@ export type OpsInfo = {
   readonly noLeaderAdvice: () => string | undefined;
 };
 
-/** Options of routes that are answered at once, however much other clients do not read. */
-const vital = { backpressure: "none" } as const;
+/** Probes must respond even while other clients do not read their responses. */
+const immediate = { backpressure: "none" } as const;
 
-/** Binds the operations that need no cluster. */
+/** Binds the probes, the metrics and the OpenAPI spec. They work without a quorum. */
 export function bindOpsRoutes(router: Router, context: Context, info: OpsInfo): void {
-  // Shows only that the process serves requests: a node must not be restarted because it has no leader.
+  // Reports only that the process serves requests, because a node must not be restarted for having no leader.
   router.bind(
     "getLiveness",
     ({ query }) =>
@@ -31,7 +28,7 @@ export function bindOpsRoutes(router: Router, context: Context, info: OpsInfo): 
           ? { status: "ok" }
           : { status: "ok", checks: [{ name: "process", ok: true, detail: "serves" }] },
       ),
-    vital,
+    immediate,
   );
   router.bind(
     "getReadiness",
@@ -44,7 +41,7 @@ export function bindOpsRoutes(router: Router, context: Context, info: OpsInfo): 
       const detail = failed.map((check) => `${check.name}: ${check.detail}`).join("; ");
       return err(notReady(detail, verbose ? checks : undefined));
     },
-    vital,
+    immediate,
   );
   router.bind(
     "getMetrics",
@@ -54,13 +51,13 @@ export function bindOpsRoutes(router: Router, context: Context, info: OpsInfo): 
       const { contentType, text } = await context.metrics.render();
       return ok({ status: 200, headers: ["Content-Type", contentType], body: text });
     },
-    vital,
+    immediate,
   );
-  // One buffer for all readers, made for the first of them.
+  // Serialized on first use, and shared by all responses.
   let document: Buffer | undefined;
   const documentReply = () => {
     document ??= Buffer.from(JSON.stringify(info.document));
     return ok({ status: 200, headers: jsonHeaders, body: document });
   };
-  router.bind("getOpenApi", documentReply, vital);
+  router.bind("getOpenApi", documentReply, immediate);
 }

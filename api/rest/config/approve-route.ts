@@ -1,6 +1,4 @@
-/**
- * This file approves a staged change: one transaction makes it and takes it from the stage.
- */
+// Approves a staged change. One transaction applies the change and deletes the staged key.
 
 import { type ConfigRecord, deletionType, stagedRoot, type Write } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
@@ -10,7 +8,6 @@ import type { Exchange, RouteResult, Router } from "../router.ts";
 import { failWithCurrentRevision, readEntry } from "./config-routes.ts";
 import { readVersion } from "./history-routes.ts";
 
-/** Binds the operation. */
 export function bindApproveRoute(router: Router, context: RouteContext): void {
   router.bind("approveChange", limitConcurrency(approve, context));
 }
@@ -21,7 +18,8 @@ async function approve(exchange: Exchange<"approveChange">, context: RouteContex
   if (!staged.ok) return staged;
   const leftMs = timeLeft(exchange.timeoutMs, context);
   const reads = () => readOptionsOf({ ...exchange, query: {}, timeoutMs: leftMs() });
-  // The reviewed version is read, not the newest: so a repeat is the same transaction, though the first one has deleted the key.
+  // Read the reviewed version, not the latest. A retry then builds the same transaction, although the first attempt deleted the
+  // key.
   const found = await readVersion({ key: staged.value, revision }, reads(), context);
   if (!found.ok && found.error.code !== "compacted" && found.error.code !== "future_revision") return found;
   if (!found.ok || found.value?.modRevision !== revision) {
@@ -30,7 +28,7 @@ async function approve(exchange: Exchange<"approveChange">, context: RouteContex
   }
   const conditions = [
     { kind: "key", key: staged.value, precondition: { kind: "modRevision", revision: found.value.modRevision } },
-    // What was reviewed counts as conditional, where a policy asks for that.
+    // A reviewed change satisfies a policy that requires a precondition.
     { kind: "key", key, precondition: { kind: "none" } },
   ] as const;
   const writes = [writeOf(key, found.value), { kind: "delete", key: staged.value } as const];

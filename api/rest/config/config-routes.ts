@@ -1,7 +1,3 @@
-/**
- * This file answers /v1/config: entries with compare-and-set, and lists at one revision.
- */
-
 import { extended } from "../../../src/base/extended.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
@@ -18,7 +14,7 @@ import {
 import type { RouteContext } from "../../context.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { matchesRevision } from "../../contract/entity-tags.ts";
-import { keyOf, leaseIdOf } from "../../contract/fields.ts";
+import { keyOf, optionalLeaseIdOf } from "../../contract/fields.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import { configEntryJson, hotEntryJson, pastVersionJson } from "../../contract/wire-format.ts";
 import { fail, json, jsonText, pageLimitOf, readHeaders, readOptionsOf, timeLeft, writeOptionsOf } from "../handler.ts";
@@ -27,7 +23,7 @@ import type { Exchange, RouteResult, Router } from "../router.ts";
 import { awaitChange, type WaitContext } from "./key-wait.ts";
 import { checkValue, decodeComment, valueSize, type WrittenEntry } from "./values.ts";
 
-/** Binds the operations on config; get and put first, because they are the most frequent. */
+/** Get and put are bound first, because they are the most frequent. */
 export function bindConfigRoutes(router: Router, context: WaitContext): void {
   router.bind("getConfig", (exchange) => (exchange.query.waitMs === undefined ? getConfig : pollConfig)(exchange, context));
   router.bind("putConfig", (exchange) => putConfig(exchange, context), { rawBody: valueSize(context) });
@@ -62,7 +58,7 @@ function headerOf(contentType: string): string {
   return contentType.replaceAll(/[^\t\x20-\x7e]/g, "");
 }
 
-/** A long poll: reads again after each change of the key, until the client would be told something new. */
+/** A long poll. Reads again after each change of the key, until the response differs from what the client has. */
 async function pollConfig(exchange: Exchange<"getConfig">, context: WaitContext): Promise<RouteResult> {
   const { path, query, headers } = exchange;
   if (query.revision !== undefined)
@@ -70,23 +66,23 @@ async function pollConfig(exchange: Exchange<"getConfig">, context: WaitContext)
   const leftMs = timeLeft(query.waitMs ?? 0, context);
   for (;;) {
     const reached = context.service.position().revision;
-    const answer = await getConfig(exchange, context);
-    const isKnown = answer.ok
-      ? answer.value.status === 304
-      : answer.error.code === "key_not_found" && headers["If-None-Match"] === undefined;
-    if (!isKnown) return answer;
+    const result = await getConfig(exchange, context);
+    const isUnchanged = result.ok
+      ? result.value.status === 304
+      : result.error.code === "key_not_found" && headers["If-None-Match"] === undefined;
+    if (!isUnchanged) return result;
     // A lagging node may have applied the client's version only for this read. That is not a change to wait for.
     const after = Math.max(reached, exchange.response.readRevision ?? 0);
     const changed = await awaitChange({ key: path.key, after, waitMs: leftMs(), isAwaited: () => true }, exchange, context);
     if (!changed.ok && changed.error.code !== "compacted") return changed;
     const isOver = changed.ok && changed.value === null;
-    if (isOver && (context.closing() || exchange.response.destroyed)) return answer;
-    // Also when nothing was heard: a node that was paused or cut off hears nothing.
+    if (isOver && (context.closing() || exchange.response.destroyed)) return result;
+    // Read again after a timeout too, because a paused or partitioned node sees no changes.
     if (isOver || leftMs() <= 1) return getConfig(exchange, context);
   }
 }
 
-/** The hold on which a write depends, as a field of its command. */
+/** The `guard` field of a command that requires a lock to be held with a given fencing token. */
 export function guardOf({
   lock,
   fence,
@@ -100,7 +96,7 @@ export function guardOf({
   return name.ok ? ok({ guard: { name: lock, fence: toFence(fence) } }) : name;
 }
 
-/** The entry of a key, or why there is none. */
+/** Reads a key. Fails with `key_not_found` if it does not exist. */
 export async function readEntry(
   { key, revision }: { readonly key: string; readonly revision: number | undefined },
   options: ReadOptions,
@@ -114,13 +110,13 @@ export async function readEntry(
   return found.value === null ? fail({ kind: "keyNotFound" }, context) : ok(found.value);
 }
 
-/** The answer to a write whose condition on `key` did not hold in a transaction: which version the key has now. */
+/** Fails with `revision_mismatch` and the key's current revision, after a transaction's condition on `key` failed. */
 export async function failWithCurrentRevision(key: string, options: ReadOptions, context: RouteContext): Promise<RouteResult> {
-  const newest = await readEntry({ key, revision: undefined }, options, context);
-  return fail({ kind: "revisionMismatch", actual: newest.ok ? newest.value.record.modRevision : null }, context);
+  const latest = await readEntry({ key, revision: undefined }, options, context);
+  return fail({ kind: "revisionMismatch", actual: latest.ok ? latest.value.record.modRevision : null }, context);
 }
 
-/** Whether the caller may write the key at all, so that one who may not is not told first whether there is one. */
+/** Checks the write permission up front, so that a caller without it cannot learn whether the key exists. */
 export async function checkWrite(
   { path, caller, timeoutMs }: Pick<Exchange<"putConfig">, "path" | "caller" | "timeoutMs">,
   context: RouteContext,
@@ -133,13 +129,13 @@ export async function checkWrite(
   return found.value.allowed ? ok(true) : fail(denied, context);
 }
 
-async function putConfig(exchange: Exchange<"putConfig">, context: RouteContext): Promise<RouteResult> {
+function putConfig(exchange: Exchange<"putConfig">, context: RouteContext): Promise<RouteResult> | RouteResult {
   const { path, query, headers, bytes, request } = exchange;
   const contentType = checkValue(request.headers["content-type"], bytes);
   if (!contentType.ok) return contentType;
   const comment = decodeComment(headers["Keyhold-Comment"]);
   if (!comment.ok) return comment;
-  const leaseId = query.lease === undefined ? ok(null) : leaseIdOf(query.lease);
+  const leaseId = optionalLeaseIdOf(query.lease);
   if (!leaseId.ok) return leaseId;
   const guard = guardOf(query);
   if (!guard.ok) return guard;
@@ -178,14 +174,14 @@ async function getPolicies(exchange: Exchange<"getPolicies">, context: RouteCont
   return json({ items }, { headers: readHeaders(options, context) });
 }
 
-/** Writes an entry, and answers what a put answers. */
+/** Executes a put. Batches and rollbacks share it. */
 export async function writeEntry(entry: WrittenEntry, options: WriteOptions, context: RouteContext): Promise<RouteResult> {
   const written = await context.service.execute<"configPut">({ kind: "configPut", ...entry, author: null }, options);
   if (!written.ok) return fail(written.error, context);
   return writtenJson(entry.key, written.value);
 }
 
-/** What a write answers. */
+/** The response to a write. It is formatted by hand, because this is the hot path. */
 export function writtenJson(key: string, { created, version, createRevision, modRevision }: ConfigWritten): RouteResult {
   return jsonText(
     `{"key":${JSON.stringify(key)},"created":${created},"version":${version},"createRevision":${createRevision},"modRevision":${modRevision}}`,
@@ -193,7 +189,7 @@ export function writtenJson(key: string, { created, version, createRevision, mod
   );
 }
 
-async function deleteConfig(exchange: Exchange<"deleteConfig">, context: RouteContext): Promise<RouteResult> {
+function deleteConfig(exchange: Exchange<"deleteConfig">, context: RouteContext): Promise<RouteResult> | RouteResult {
   const guard = guardOf(exchange.query);
   if (!guard.ok) return guard;
   return writeConditionally(exchange, (precondition) =>
@@ -201,7 +197,7 @@ async function deleteConfig(exchange: Exchange<"deleteConfig">, context: RouteCo
   );
 }
 
-/** Deletes an entry, and answers what a delete answers. */
+/** Executes a delete. Batches share it. */
 export async function deleteEntry(
   entry: { readonly key: string; readonly precondition: Precondition; readonly guard?: Guard },
   options: WriteOptions,
@@ -233,7 +229,7 @@ async function listConfig(exchange: Exchange<"listConfig">, context: RouteContex
   const keysOnly = query.keysOnly === true;
   const { itemsJson, next } = pageJson(page.value, {
     textOf: (entry) => configEntryJson(entry, { keysOnly }),
-    placeOf: ({ key }) => key,
+    cursorOf: ({ key }) => key,
     bytesMax: context.limits.pageBytesMax,
   });
   const after = next === null ? null : encodeCursor("config", { after: next, revision });
@@ -258,7 +254,7 @@ async function getConfigHistory(exchange: Exchange<"getConfigHistory">, context:
   if (!page.ok) return fail(page.error, context);
   const { itemsJson, next } = pageJson(page.value, {
     textOf: (version) => pastVersionJson(path.key, version),
-    placeOf: ({ record }) => String(record.modRevision),
+    cursorOf: ({ record }) => String(record.modRevision),
     bytesMax,
   });
   const after = next === null ? null : encodeCursor("history", { after: path.key, revision: toRevision(Number(next)) });
@@ -267,12 +263,12 @@ async function getConfigHistory(exchange: Exchange<"getConfigHistory">, context:
   });
 }
 
-/** The items that fit, at least one. As text they may take six times the bytes by which the page was bounded. */
+/** Serializes the items that fit into `bytesMax`, and at least one. Escaping can make them six times their stored size. */
 function pageJson<Item>(
   page: Page<Item>,
   options: {
     readonly textOf: (item: Item) => string;
-    readonly placeOf: (item: Item) => string;
+    readonly cursorOf: (item: Item) => string;
     readonly bytesMax: number;
   },
 ): { readonly itemsJson: string; readonly next: string | null } {
@@ -284,7 +280,7 @@ function pageJson<Item>(
     bytes += Buffer.byteLength(text);
     if (last !== null && bytes > options.bytesMax) return { itemsJson: texts.join(","), next: last };
     texts.push(text);
-    last = options.placeOf(item);
+    last = options.cursorOf(item);
   }
   return { itemsJson: texts.join(","), next: page.next };
 }

@@ -1,6 +1,4 @@
-/**
- * This file answers /v1/dump: the keys under a prefix at one revision, one on each line. Memory holds one page of them.
- */
+// Streams the keys under a prefix at one revision, one per line. Only one page is in memory at a time.
 import { err, ok } from "../../../src/base/result.ts";
 import type { WatchSnapshot } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
@@ -9,7 +7,6 @@ import type { BodyParts } from "../../http/reply.ts";
 import { fail, readHeaders, readOptionsOf } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 
-/** Binds the operation. */
 export function bindDumpRoute(router: Router, context: RouteContext): void {
   router.bind("dumpConfig", (exchange) => dump(exchange, context), { backpressure: "beforeHandler" });
 }
@@ -17,13 +14,13 @@ export function bindDumpRoute(router: Router, context: RouteContext): void {
 async function dump(exchange: Exchange<"dumpConfig">, context: RouteContext): Promise<RouteResult> {
   const { service, limits } = context;
   const options = readOptionsOf(exchange);
-  // Any read says that this node is as far as the client asks.
+  // Any read waits until this node satisfies the requested consistency.
   const confirmed = await service.read({ kind: "self" }, options);
   if (!confirmed.ok) return fail(confirmed.error, context);
   const visible = await service.visibleTargets([{ kind: "config", prefix: exchange.query.prefix ?? "" }], options);
   if (!visible.ok) return fail(visible.error, context);
   const opened = service.openSnapshot(visible.value, exchange);
-  if (!opened.ok) return fail(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+  if (!opened.ok) return fail(opened.error, context);
   exchange.response.readRevision = opened.value.revision;
   const headers = ["Content-Type", "application/x-ndjson", ...readHeaders(options, context)];
   return ok({ status: 200, headers, body: "", rest: linesOf(opened.value, limits.watch.packetBytesMax) });
@@ -37,7 +34,7 @@ function linesOf(snapshot: WatchSnapshot, bytesMax: number): BodyParts {
       if (ended) return ok(null);
       const page = snapshot.next({ bytesMax });
       if (!page.ok) return err("history was compacted, or a permission was revoked, before the client had read the dump");
-      // In JSON a line can end only between its parts, where a space means the same.
+      // Valid JSON has line breaks only between tokens, where a space is equivalent.
       const lines = page.value.config.map((entry) => configEntryJson(entry).replaceAll(/[\r\n]/g, " "));
       count += lines.length;
       ended = page.value.done;

@@ -1,7 +1,3 @@
-/**
- * This file answers what is done with the past of one key, /v1/diff and /v1/rollback, and /v1/compact, which drops the past of all.
- */
-
 import { ok, type Result } from "../../../src/base/result.ts";
 import { type ConfigRecord, type ReadOptions, toRevision } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
@@ -18,17 +14,16 @@ import { checkWrite, writeEntry } from "./config-routes.ts";
 
 type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
 
-/** Binds the operations. */
 export function bindHistoryRoutes(router: Router, context: Context): void {
-  const diffInTurn = limitConcurrency(diff, context);
+  const limitedDiff = limitConcurrency(diff, context);
   router.bind(
     "diffConfig",
     async (exchange) => {
-      if (exchange.query.minRevision === undefined) return diffInTurn(exchange);
-      // Before its turn: a revision that never comes would keep all other diffs out.
+      if (exchange.query.minRevision === undefined) return limitedDiff(exchange);
+      // Wait before taking a slot. Otherwise a revision that never arrives would block all other diffs.
       const leftMs = timeLeft(exchange.timeoutMs, context);
       const reached = await context.service.read({ kind: "self" }, readOptionsOf(exchange));
-      return reached.ok ? diffInTurn({ ...exchange, timeoutMs: leftMs() }) : fail(reached.error, context);
+      return reached.ok ? limitedDiff({ ...exchange, timeoutMs: leftMs() }) : fail(reached.error, context);
     },
     { backpressure: "beforeHandler" },
   );
@@ -40,7 +35,7 @@ export function bindHistoryRoutes(router: Router, context: Context): void {
   });
 }
 
-/** The version that a key had at a revision, as far as its history reaches; undefined when it had none. */
+/** The version that a key had at a revision, from its history. Returns undefined if the key did not exist then. */
 export async function readVersion(
   { key, revision }: { readonly key: string; readonly revision: number },
   options: ReadOptions,
@@ -50,7 +45,7 @@ export async function readVersion(
   return found.ok ? ok(found.value?.record) : fail(found.error, context);
 }
 
-/** The comment of versions that a rollback writes. */
+/** The comment for the versions that a rollback writes. */
 export function rollbackComment({ comment, toRevision: revision }: BodyOf<"rollbackConfig">): Result<string | null, Problem> {
   return commentOf(comment ?? `rollback to revision ${revision}`);
 }
@@ -60,14 +55,14 @@ async function diff(exchange: Exchange<"diffConfig">, context: Context): Promise
   const options = readOptionsOf(exchange);
   const from = await readVersion({ key, revision: query.from }, options, context);
   if (!from.ok) return from;
-  // The node has everything that the first read had to see.
+  // The first read has already established the requested consistency.
   const revision = query.to ?? context.service.position().revision;
   const to = await readVersion({ key, revision }, { ...options, consistency: "stale" }, context);
   if (!to.ok) return to;
   if (from.value === undefined && to.value === undefined) return fail({ kind: "keyNotFound" }, context);
   const bytes = (from.value?.value.byteLength ?? 0) + (to.value?.value.byteLength ?? 0);
-  const turn = await context.bulkTurns({ bytes, timeoutMs: exchange.timeoutMs });
-  if (!turn.ok) return turn;
+  const scheduled = await context.bulkTurns({ bytes, timeoutMs: exchange.timeoutMs });
+  if (!scheduled.ok) return scheduled;
   const changes = patchJson(from.value && shownJson(from.value), to.value && shownJson(to.value));
   if (query.to === undefined) exchange.response.readRevision = toRevision(revision);
   const versions = { from: from.value?.modRevision ?? null, to: to.value?.modRevision ?? null };

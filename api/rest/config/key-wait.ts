@@ -1,6 +1,3 @@
-/**
- * This file holds an answer back until a key changes. Such a wait is a watch: it counts as one, and misses nothing.
- */
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { type Caller, type Change, toRevision, type Watch } from "../../../src/service/service.ts";
 import type { RouteContext, Shutdown } from "../../context.ts";
@@ -11,7 +8,7 @@ import { fail } from "../handler.ts";
 
 export type WaitContext = RouteContext & Shutdown & Pick<FlowControl, "watches">;
 
-/** What is waited for: a change of `key` after the revision `after` that `isAwaited` takes, for `waitMs` at most. */
+/** A wait of up to `waitMs` for a change of `key`, after the revision `after`, that satisfies `isAwaited`. */
 export type KeyWait = {
   readonly key: string;
   readonly after: number;
@@ -21,15 +18,18 @@ export type KeyWait = {
 
 type Waiter = { readonly caller: Caller; readonly response: AppResponse };
 
-/** The first such change; null when the time is up, the client has gone, or the node stops. */
+/**
+ * Returns the first matching change, or null on timeout, disconnect or shutdown. The wait is a watch, so it misses no change and
+ * counts toward the watch limits.
+ */
 export async function awaitChange(
   wait: KeyWait,
   { caller, response }: Waiter,
   context: WaitContext,
 ): Promise<Result<Change | null, Problem>> {
   const { service, ports, onClosing } = context;
-  const place = context.watches.enter(caller);
-  if (!place.ok) return err(tooManyOpen(place.error));
+  const slot = context.watches.enter(caller);
+  if (!slot.ok) return err(tooManyOpen(slot.error));
   let wake = (): void => undefined;
   let isOver = context.closing() || response.destroyed;
   const end = (): void => {
@@ -43,7 +43,7 @@ export async function awaitChange(
   try {
     const targets = [{ kind: "config", key: wait.key }] as const;
     const opened = service.openWatch({ caller, targets, from: toRevision(wait.after + 1), onReady: () => wake() });
-    if (!opened.ok) return fail(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+    if (!opened.ok) return fail(opened.error, context);
     watch = opened.value;
     for (;;) {
       const found = nextAwaited(watch, wait, context);
@@ -57,7 +57,7 @@ export async function awaitChange(
     response.off("close", end);
     onClosing.delete(end);
     stopTimer();
-    place.value();
+    slot.value();
   }
 }
 

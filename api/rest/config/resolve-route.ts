@@ -1,7 +1,5 @@
-/**
- * This file answers /v1/resolve/{key}: the value of a key, with the values of other keys in the places that refer to them, all at one revision. A
- * reference is an object with nothing but a `$ref`, which begins with `keyhold:`; the rest of it is the key.
- */
+// Reads a value and replaces its references with the values that they name, all at one revision. A reference is an object whose
+// only property is `"$ref": "keyhold:KEY"`.
 import { exactJson } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { nameBytesMax, nameFault, type ReadOptions, toRevision } from "../../../src/service/service.ts";
@@ -18,33 +16,32 @@ import { readEntry } from "./config-routes.ts";
 
 type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
 
-/** References that are followed for one answer. */
+/** The number of references that one request may follow. */
 const referencesMax = 256;
-/** Keys on the way from the one that is asked for to the last one: a value nests deep enough by itself. */
-const stepsMax = 8;
+/** The length of a chain of references. Each value can also be deeply nested itself. */
+const chainLengthMax = 8;
 const scheme = "keyhold:";
 
-/** Binds the operation. */
 export function bindResolveRoute(router: Router, context: Context): void {
-  const inTurn = fewAtOnce(context.ports);
-  router.bind("resolveConfig", (exchange) => resolveConfig(exchange, inTurn, context), { backpressure: "beforeHandler" });
+  const limited = fewAtOnce(context.ports);
+  router.bind("resolveConfig", (exchange) => resolveConfig(exchange, limited, context), { backpressure: "beforeHandler" });
 }
 
-/** A short request may parse and write a MiB, so few are under way at once, and each step takes its turn with batches. */
-async function resolveConfig(exchange: Exchange<"resolveConfig">, inTurn: FewAtOnce, context: Context): Promise<RouteResult> {
+/** A small request can parse and serialize a MiB, so concurrency is limited and each step is scheduled as bulk work. */
+async function resolveConfig(exchange: Exchange<"resolveConfig">, limited: FewAtOnce, context: Context): Promise<RouteResult> {
   const { path, query, response } = exchange;
   const leftMs = timeLeft(exchange.timeoutMs, context);
   const options = readOptionsOf(exchange);
   const newest = await readEntry({ key: path.key, revision: query.revision }, options, context);
   if (!newest.ok) return newest;
-  // The node has what that read has shown, and more perhaps: from here on everything is read as it is now.
+  // That read established the requested consistency. All further reads are local, at one revision.
   const revision = query.revision ?? context.service.position().revision;
-  return inTurn(leftMs(), async (timeoutMs) => {
+  return limited(leftMs(), async (timeoutMs) => {
     const resolution = new Resolution(revision, { ...options, consistency: "stale", minRevision: null, timeoutMs }, context);
     const value = await resolution.valueOf(path.key, []);
     if (!value.ok) return value;
-    const turn = await context.bulkTurns({ bytes: resolution.bytes, timeoutMs: leftMs() });
-    if (!turn.ok) return turn;
+    const scheduled = await context.bulkTurns({ bytes: resolution.bytes, timeoutMs: leftMs() });
+    if (!scheduled.ok) return scheduled;
     const references = Object.fromEntries(resolution.references);
     if (query.revision === undefined) response.readRevision = toRevision(revision);
     const json = exactJson.stringify({ key: path.key, value: value.value, revision, references });
@@ -52,12 +49,12 @@ async function resolveConfig(exchange: Exchange<"resolveConfig">, inTurn: FewAtO
   });
 }
 
-/** A place that refers to another key; what is there is to be put in its place. */
+/** `holder[name]` is a reference to `key`. */
 type Reference = { readonly holder: Record<string, unknown>; readonly name: string | number; readonly key: string };
 
-/** One answer in the making. */
+/** The state of one request. */
 class Resolution {
-  /** The modRevision of each key that was referred to. */
+  /** The modRevision of each referenced key. */
   readonly references = new Map<string, number>();
   readonly #revision: number;
   readonly #options: ReadOptions;
@@ -71,14 +68,14 @@ class Resolution {
     this.#context = context;
   }
 
-  /** Bytes of the values that were read so far. */
+  /** The total size of the values read so far. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** The value of a key without references; `way` are the keys that led to it. */
-  async valueOf(key: string, way: readonly string[]): Promise<Result<unknown, Problem>> {
-    const from = way.at(-1);
+  /** Returns the resolved value of `key`. `chain` holds the keys that led to it. */
+  async valueOf(key: string, chain: readonly string[]): Promise<Result<unknown, Problem>> {
+    const from = chain.at(-1);
     const found = await readEntry({ key, revision: this.#revision }, this.#options, this.#context);
     if (!found.ok)
       return from !== undefined && found.error.code === "key_not_found" ? broken(from, key, "does not exist") : found;
@@ -92,19 +89,20 @@ class Resolution {
     const kind = valueKindOf(contentType);
     if (kind === "text") return ok(bytes.toString());
     if (kind === "bytes") return broken(from ?? key, key, "is neither JSON nor text");
-    const turn = await this.#context.bulkTurns({ bytes: value.byteLength, timeoutMs: this.#options.timeoutMs });
-    if (!turn.ok) return turn;
+    const scheduled = await this.#context.bulkTurns({ bytes: value.byteLength, timeoutMs: this.#options.timeoutMs });
+    if (!scheduled.ok) return scheduled;
     const parsed = parseParts(bytes, 0, { keepsSpelling: this.#bytes <= spelledBytesMax });
     if (!parsed.ok) return broken(from ?? key, key, "is too deeply nested, or has too many items, to resolve");
     const top = { value: parsed.value.value };
     for (const reference of referencesIn(top)) {
-      // Nothing can have such a name, and the state is not asked for it.
+      // An invalid name must not reach the state machine.
       if (nameFault(reference.key) !== null) return broken(key, reference.key.slice(0, nameBytesMax), "is not a valid key");
-      const step = [...way, key];
-      if (step.includes(reference.key)) return broken(key, reference.key, "creates a reference cycle");
-      if (step.length > stepsMax) return broken(key, reference.key, `is more than ${stepsMax} references deep`);
+      const longerChain = [...chain, key];
+      if (longerChain.includes(reference.key)) return broken(key, reference.key, "creates a reference cycle");
+      if (longerChain.length > chainLengthMax)
+        return broken(key, reference.key, `is more than ${chainLengthMax} references deep`);
       if (++this.#followed > referencesMax) return broken(key, reference.key, `exceeds the limit of ${referencesMax} references`);
-      const inner = await this.valueOf(reference.key, step);
+      const inner = await this.valueOf(reference.key, longerChain);
       if (!inner.ok) return inner;
       reference.holder[reference.name] = inner.value;
     }
@@ -112,12 +110,12 @@ class Resolution {
   }
 }
 
-/** All references in a value, the top of which may be one itself. */
+/** Finds all references in `top.value`, which may itself be one. */
 function referencesIn(top: Record<string, unknown>): readonly Reference[] {
   const found: Reference[] = [];
-  const left: Record<string, unknown>[] = [top];
-  for (let holder = left.pop(); holder !== undefined; holder = left.pop()) {
-    // `Object.entries` of an array makes a string and a pair for each item: tenths of a second for a large value.
+  const pending: Record<string, unknown>[] = [top];
+  for (let holder = pending.pop(); holder !== undefined; holder = pending.pop()) {
+    // `Object.entries` allocates a string and a pair for each array item, which takes tenths of a second for a large value.
     for (const name of Array.isArray(holder) ? holder.keys() : Object.keys(holder)) {
       const inner = holder[name];
       if (typeof inner !== "object" || inner === null) continue;
@@ -125,7 +123,7 @@ function referencesIn(top: Record<string, unknown>): readonly Reference[] {
       const { $ref: target } = fields;
       const isReference = typeof target === "string" && target.startsWith(scheme) && Object.keys(fields).length === 1;
       if (isReference) found.push({ holder, name, key: target.slice(scheme.length) });
-      else left.push(fields);
+      else pending.push(fields);
     }
   }
   return found;

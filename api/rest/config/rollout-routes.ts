@@ -1,7 +1,3 @@
-/**
- * This file answers /v1/rollouts/{key}.
- */
-
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   hasUnreachableStep,
@@ -21,7 +17,6 @@ import { writeConditionally } from "../preconditions.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 import { writtenJson } from "./config-routes.ts";
 
-/** Binds the operations on rollouts. */
 export function bindRolloutRoutes(router: Router, context: RouteContext): void {
   router.bind("startRollout", limitConcurrency(start, context));
   router.bind(

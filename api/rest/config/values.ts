@@ -1,16 +1,16 @@
 import { isUtf8 } from "node:buffer";
 import { unreachable } from "../../../src/base/assert.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { type CommandBody, commentBytesMax, commentFault, labelBytesMax } from "../../../src/service/service.ts";
+import { type CommandBody, labelBytesMax } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
-import { leaseIdOf } from "../../contract/fields.ts";
+import { commentOf, optionalLeaseIdOf } from "../../contract/fields.ts";
 import { checkJsonSyntax } from "../../contract/json-text.ts";
 import { invalidRequest, type Problem, tooLarge, unsupportedMediaType } from "../../contract/problem.ts";
 import { jsonBytesOf } from "../../contract/spelling.ts";
 import { isUtf8Charset, mediaTypeOf, valueKindOf } from "../../contract/wire-format.ts";
 
-/** The size of a value at most, and what to say of a larger one. */
+/** The size limit of a value, and the wording of its error. */
 export function valueSize({ limits }: RouteContext): {
   readonly bytesMax: number;
   readonly what: string;
@@ -20,14 +20,14 @@ export function valueSize({ limits }: RouteContext): {
   return { bytesMax: limits.valueBytesMax, what: "The value", hint };
 }
 
-/** What a put writes; all of it was checked. */
+/** The validated fields of a put. */
 export type WrittenEntry = Omit<Extract<CommandBody, { readonly kind: "configPut" }>, "kind" | "author">;
 
-/** A content type header, in the commonly used part of RFC 9110's grammar. */
+/** The commonly used subset of the media type grammar (RFC 9110 §8.3.1). */
 const contentTypeGrammar = /^[\w!#$&^.+-]{1,100}\/[\w!#$&^.+-]{1,100}([ \t]*;[\x20-\x7e]{0,250})?$/;
 const formTypes: ReadonlySet<string> = new Set(["application/x-www-form-urlencoded", "multipart/form-data"]);
 
-/** The content type to store with `bytes`, or the problem when they do not match it. */
+/** Validates `bytes` against the `Content-Type` header, and returns the content type to store. */
 export function checkValue(header: string | undefined, bytes: Buffer): Result<string, Problem> {
   const contentType = header?.trim() ?? "application/octet-stream";
   // The grammar is ASCII, so characters are bytes.
@@ -65,7 +65,7 @@ export function checkValue(header: string | undefined, bytes: Buffer): Result<st
   }
 }
 
-/** The text of `Keyhold-Comment`. Node.js reads header bytes as Latin-1; here they are UTF-8, or percent-encoded. */
+/** Decodes `Keyhold-Comment`, which is UTF-8 and may be percent-encoded. Node.js has decoded the header bytes as Latin-1. */
 export function decodeComment(header: string | undefined): Result<string | null, Problem> {
   if (header === undefined) return ok(null);
   const bytes = Buffer.from(header, "latin1");
@@ -73,7 +73,7 @@ export function decodeComment(header: string | undefined): Result<string | null,
     try {
       return ok(decodeURIComponent(bytes.toString("utf8")));
     } catch {
-      // Refused below.
+      // Rejected below.
     }
   }
   return err(
@@ -81,42 +81,42 @@ export function decodeComment(header: string | undefined): Result<string | null,
   );
 }
 
-/** How a value is written in JSON. */
+/** A put inside the JSON body of a batch or transaction. */
 export type JsonVersion = Pick<
   Schemas["PutConfigOperation"],
   "key" | "value" | "encoding" | "contentType" | "leaseId" | "comment"
 >;
 
-/** The version to write, or what is wrong with it: the same that a put of its own would be refused for. */
-export function versionOf(asked: JsonVersion, context: RouteContext): Result<Omit<WrittenEntry, "precondition">, Problem> {
-  const { key, comment = null } = asked;
-  // As a header has it: the same put has the same name in a batch and alone, and its type can be the header of an answer.
-  const contentType = (asked.contentType ?? "application/json").trim();
-  const value = valueBytes(asked, contentType, context);
+/** Validates such a put by the same rules as a single one, and encodes its value. */
+export function versionOf(put: JsonVersion, context: RouteContext): Result<Omit<WrittenEntry, "precondition">, Problem> {
+  const { key } = put;
+  // Trimmed like a header, so that a put has the same fingerprint in a batch as alone, and the type is a valid response header.
+  const contentType = (put.contentType ?? "application/json").trim();
+  const value = valueBytes(put, contentType, context);
   if (!value.ok) return value;
   const size = valueSize(context);
   if (value.value.length > size.bytesMax) return err(tooLarge(size));
-  if (comment !== null && commentFault(comment) !== null)
-    return err(invalidRequest(`The comment exceeds the limit of ${commentBytesMax} bytes of UTF-8.`, "body/comment"));
-  const leaseId = asked.leaseId === undefined ? ok(null) : leaseIdOf(asked.leaseId);
+  const comment = commentOf(put.comment);
+  if (!comment.ok) return comment;
+  const leaseId = optionalLeaseIdOf(put.leaseId);
   if (!leaseId.ok) return leaseId;
-  return ok({ key, value: value.value, contentType, leaseId: leaseId.value, comment });
+  return ok({ key, value: value.value, contentType, leaseId: leaseId.value, comment: comment.value });
 }
 
-/** The bytes to store. They match `contentType`; a JSON value is compact, and its numbers are as they were sent. */
-function valueBytes(asked: JsonVersion, contentType: string, context: RouteContext): Result<Buffer, Problem> {
-  const { value, encoding } = asked;
-  if (encoding === undefined && contentType === "application/json") return ok(jsonBytes(asked, context));
-  const bytes = encoding === undefined ? plainBytes(asked, contentType, context) : base64Bytes(value);
+/** The bytes to store, checked against `contentType`. JSON is stored compactly, with its numbers as they were sent. */
+function valueBytes(put: JsonVersion, contentType: string, context: RouteContext): Result<Buffer, Problem> {
+  const { value, encoding } = put;
+  if (encoding === undefined && contentType === "application/json") return ok(jsonBytes(put, context));
+  const bytes = encoding === undefined ? plainBytes(put, contentType, context) : base64Bytes(value);
   if (!bytes.ok) return bytes;
   const checked = checkValue(contentType, bytes.value);
   return checked.ok ? bytes : checked;
 }
 
-function plainBytes(asked: JsonVersion, contentType: string, context: RouteContext): Result<Buffer, Problem> {
+function plainBytes(put: JsonVersion, contentType: string, context: RouteContext): Result<Buffer, Problem> {
   const kind = valueKindOf(contentType);
-  if (kind === "json") return ok(jsonBytes(asked, context));
-  if (kind === "text" && typeof asked.value === "string") return ok(Buffer.from(asked.value));
+  if (kind === "json") return ok(jsonBytes(put, context));
+  if (kind === "text" && typeof put.value === "string") return ok(Buffer.from(put.value));
   return err(
     invalidRequest(
       `A value of type ${contentType} must be ${kind === "text" ? "a string" : "sent with encoding base64"}.`,
@@ -125,8 +125,8 @@ function plainBytes(asked: JsonVersion, contentType: string, context: RouteConte
   );
 }
 
-function jsonBytes(asked: JsonVersion, { limits, service }: RouteContext): Buffer {
-  return jsonBytesOf(asked, limits.valueBytesMax, service);
+function jsonBytes(put: JsonVersion, { limits, service }: RouteContext): Buffer {
+  return jsonBytesOf(put, limits.valueBytesMax, service);
 }
 
 function base64Bytes(value: unknown): Result<Buffer, Problem> {

@@ -1,17 +1,12 @@
-/**
- * This file answers /v1/audit: who did what.
- */
-
 import { err } from "../../../src/base/result.ts";
 import type { AuditView } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { Schemas } from "../../contract/contract.ts";
-import { badCursor, decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { badCursor, decodeCursor } from "../../contract/cursor.ts";
 import { isoTime } from "../../contract/wire-format.ts";
-import { fail, json, pageLimitOf, readHeaders, readOptionsOf } from "../handler.ts";
+import { fail, json, pageLimitOf, pageShape, readHeaders, readOptionsOf } from "../handler.ts";
 import type { Router } from "../router.ts";
 
-/** Binds the operation. */
 export function bindAuditRoute(router: Router, context: RouteContext): void {
   router.bind("listAudit", async (exchange) => {
     const { principal = null, action = null, after = null, cursor: text } = exchange.query;
@@ -23,13 +18,10 @@ export function bindAuditRoute(router: Router, context: RouteContext): void {
     const limit = pageLimitOf(exchange.query);
     const page = await context.service.read({ kind: "auditList", principal, action, after, before, limit }, options);
     if (!page.ok) return fail(page.error, context);
-    const { items, next, revision } = page.value;
-    const following = next === null ? null : encodeCursor("audit", { after: next, revision: null });
-    return json({ items: items.map(recordShape), cursor: following, revision }, { headers: readHeaders(options, context) });
+    return json(pageShape("audit", page.value, page.value.items.map(recordShape)), { headers: readHeaders(options, context) });
   });
 }
 
-/** A record as the document describes it. */
 export function recordShape({ number, wallTimeMs, ...record }: AuditView): Schemas["AuditRecord"] {
   return { number, at: isoTime(wallTimeMs), ...record, about: [...record.about] };
 }

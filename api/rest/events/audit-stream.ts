@@ -1,7 +1,5 @@
-/**
- * This file sends the audit trail as server-sent events, oldest record first. Records have no revision and do not pass the watch hub, so a
- * stream reads this node's state a few times a second, each time with the present rights of its caller.
- */
+// Streams the audit log as server-sent events, oldest first. Audit records have no revision and bypass the watch hub, so the
+// stream polls this node's state. Each poll checks the caller's current permissions.
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { Caller, ServiceError } from "../../../src/service/service.ts";
@@ -14,12 +12,11 @@ import { recordShape } from "./audit-route.ts";
 
 type Context = RouteContext & Pick<Shutdown, "closing"> & Pick<Diagnostics, "onInternalError">;
 
-const lookMs = 250;
-/** Records that are read at a time. */
-const portion = 128;
-const wholeTrail = { kind: "auditList", principal: null, action: null, after: null, before: null } as const;
+const pollMs = 250;
+const chunkSize = 128;
+const allRecords = { kind: "auditList", principal: null, action: null, after: null, before: null } as const;
 
-/** `from`: the number of the first record, by default that of the next one. `waitMs`: it ends when there was none for so long. */
+/** `from` is the first record to send, by default the next new one. The stream ends after `waitMs` without a record. */
 export type AuditWatch = {
   readonly caller: Caller;
   readonly from: number | undefined;
@@ -27,11 +24,11 @@ export type AuditWatch = {
   readonly timeoutMs: number;
 };
 
-/** Opens a stream that holds every record from `from` on that was committed before, and is still kept. */
+/** Opens a stream. It includes every retained record from `from` on that was committed before this call. */
 export async function openAuditStream(watch: AuditWatch, context: Context): Promise<Result<BodyStream, Problem>> {
   const { caller, timeoutMs, from } = watch;
   const newest = await context.service.read<"auditList">(
-    { ...wholeTrail, limit: 1 },
+    { ...allRecords, limit: 1 },
     { caller, timeoutMs, consistency: "linearizable", minRevision: null },
   );
   if (!newest.ok) return fail(newest.error, context);
@@ -47,12 +44,12 @@ export async function openAuditStream(watch: AuditWatch, context: Context): Prom
 class AuditStream implements BodyStream {
   readonly #watch: AuditWatch;
   readonly #context: Context;
-  /** Up to this number the trail was read. */
+  /** The number of the last record that was read. */
   #after: number;
   #unsent: string;
   #isOver = false;
   #pauseMs = 0;
-  #heardAtMs: number;
+  #lastRecordAtMs: number;
   #sentAtMs = 0;
   #stopTimer: () => void = () => undefined;
 
@@ -62,7 +59,7 @@ class AuditStream implements BodyStream {
     this.#after = watch.after;
     // Lets a client resume if it disconnects before the first record. Some clients drop an id that comes without data.
     this.#unsent = `id: ${watch.after}\nevent: progress\ndata: {"number":${watch.after}}\n\n`;
-    this.#heardAtMs = context.ports.clock.monotonicMs();
+    this.#lastRecordAtMs = context.ports.clock.monotonicMs();
   }
 
   next(): Uint8Array | "" | null {
@@ -78,7 +75,7 @@ class AuditStream implements BodyStream {
       this.#isOver = true;
       this.#context.onInternalError(error);
     };
-    this.#stopTimer = this.#context.ports.timers.after(this.#pauseMs, () => void this.#look().catch(failed).then(go));
+    this.#stopTimer = this.#context.ports.timers.after(this.#pauseMs, () => void this.#poll().catch(failed).then(go));
   }
 
   close(): void {
@@ -86,26 +83,26 @@ class AuditStream implements BodyStream {
     this.#stopTimer();
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { ports, limits } = this.#context;
-    const found = await this.#readPortion();
+    const found = await this.#readChunk();
     const nowMs = ports.clock.monotonicMs();
-    this.#pauseMs = found.ok && found.value ? 0 : lookMs;
+    this.#pauseMs = found.ok && found.value ? 0 : pollMs;
     if (!found.ok) this.#fail(found.error);
-    else if (found.value) this.#heardAtMs = nowMs;
-    else if (nowMs - this.#heardAtMs >= (this.#watch.waitMs ?? Number.POSITIVE_INFINITY)) this.#isOver = true;
+    else if (found.value) this.#lastRecordAtMs = nowMs;
+    else if (nowMs - this.#lastRecordAtMs >= (this.#watch.waitMs ?? Number.POSITIVE_INFINITY)) this.#isOver = true;
     else if (nowMs - this.#sentAtMs >= limits.watch.progressIntervalMs) this.#unsent = ":\n\n";
   }
 
-  /** Says whether the trail went on. The list has the newest first, so a portion is a range of numbers. */
-  async #readPortion(): Promise<Result<boolean, ServiceError>> {
+  /** Returns whether there were new records. The list is sorted newest first, so a chunk is selected as a range of numbers. */
+  async #readChunk(): Promise<Result<boolean, ServiceError>> {
     const newest = await this.#read({ before: null, limit: 1 });
     if (!newest.ok) return newest;
-    const last = Math.min(newest.value.items[0]?.number ?? 0, this.#after + portion);
+    const last = Math.min(newest.value.items[0]?.number ?? 0, this.#after + chunkSize);
     if (last <= this.#after) return ok(false);
     let events = "";
     for (let before: number | null = last + 1; before !== null; ) {
-      const page = await this.#read({ before, limit: portion });
+      const page = await this.#read({ before, limit: chunkSize });
       if (!page.ok) return page;
       for (const record of page.value.items)
         events = `id: ${record.number}\nevent: audit\ndata: ${JSON.stringify(recordShape(record))}\n\n${events}`;
@@ -119,7 +116,7 @@ class AuditStream implements BodyStream {
   #read(range: { readonly before: number | null; readonly limit: number }) {
     const { caller, timeoutMs } = this.#watch;
     return this.#context.service.read<"auditList">(
-      { ...wholeTrail, after: this.#after, ...range },
+      { ...allRecords, after: this.#after, ...range },
       { caller, timeoutMs, consistency: "stale", minRevision: null },
     );
   }

@@ -1,24 +1,21 @@
-/**
- * This file answers /v1/elections and /v1/groups. A leader is the holder of a lock, and a member that of a lock below the name of its group; their
- * value is the owner of the hold. So all that is promised of locks holds for them.
- */
+// Elections and groups are locks, and have the same guarantees. A leader holds the election's lock, and a member holds a lock
+// under the group's prefix. Their value is the owner of the hold.
 import type { Result } from "../../../src/base/result.ts";
 import { type LockView, toFence, type WriteOptions, waitMsMax } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { BodyOf, Schemas } from "../../contract/contract.ts";
-import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { decodeCursor } from "../../contract/cursor.ts";
 import { keyOf, leaseIdOf, ownerOf } from "../../contract/fields.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { groupPrefix } from "../../contract/watch.ts";
 import { remaining } from "../../contract/wire-format.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { fail, json, pageLimitOf, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
+import { fail, json, pageLimitOf, pageShape, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 import { acquire, acquireLock, neverAborted, release } from "./lock-routes.ts";
 
 type Context = RouteContext & Pick<FlowControl, "budgets" | "waiters">;
 
-/** Binds the operations on elections and groups. */
 export function bindElectionRoutes(router: Router, context: Context): void {
   router.bind("getElection", (exchange) => getElection(exchange, context));
   router.bind("campaign", (exchange) =>
@@ -38,16 +35,16 @@ export function bindElectionRoutes(router: Router, context: Context): void {
   });
 }
 
-/** Gives a hold another owner, and answers what a proclamation answers. */
+/** Changes the owner of a hold. */
 export async function proclaim(
-  asked: BodyOf<"proclaim"> & { readonly name: string },
+  request: BodyOf<"proclaim"> & { readonly name: string },
   options: WriteOptions,
   context: Context,
 ): Promise<RouteResult> {
-  const { name, fence } = asked;
-  const leaseId = leaseIdOf(asked.leaseId);
+  const { name, fence } = request;
+  const leaseId = leaseIdOf(request.leaseId);
   if (!leaseId.ok) return leaseId;
-  const owner = ownerOf(asked.value);
+  const owner = ownerOf(request.value);
   if (!owner.ok) return owner;
   const done = await context.service.execute<"lockProclaim">(
     { kind: "lockProclaim", name, leaseId: leaseId.value, fence: toFence(fence), owner: owner.value },
@@ -75,11 +72,9 @@ async function listGroup(exchange: Exchange<"listGroup">, context: Context): Pro
   const after = cursor.value?.after ?? null;
   const page = await context.service.read({ kind: "lockList", prefix, after, limit: pageLimitOf(query) }, options);
   if (!page.ok) return fail(page.error, context);
-  const { next, revision } = page.value;
   const held = page.value.items.filter(({ holders }) => holders.length > 0);
   const items = held.map((lock) => ({ member: lock.name.slice(prefix.length), ...holderOf(lock) }));
-  const following = next === null ? null : encodeCursor("locks", { after: next, revision: null });
-  return json({ items, cursor: following, revision }, { headers: readHeaders(options, context) });
+  return json(pageShape("locks", page.value, items), { headers: readHeaders(options, context) });
 }
 
 function asAcquire({ value, ...rest }: BodyOf<"campaign">): BodyOf<"acquireLock"> {

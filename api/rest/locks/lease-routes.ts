@@ -1,36 +1,32 @@
-/**
- * This file answers /v1/leases.
- */
-
 import { at } from "../../../src/base/at.ts";
 import { extended } from "../../../src/base/extended.ts";
 import { ok } from "../../../src/base/result.ts";
 import type { WriteOptions } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
-import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { decodeCursor } from "../../contract/cursor.ts";
 import { allLeaseIds, leaseIdOf, ownerOf } from "../../contract/fields.ts";
 import { leaseShape, renewalsShape } from "../../contract/wire-format.ts";
 import { originOf } from "../../http/origin.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { executeForHolder } from "../../limits/holder-writes.ts";
-import { fail, json, pageLimitOf, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
+import { fail, json, pageLimitOf, pageShape, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 
 type Context = RouteContext & Pick<FlowControl, "budgets">;
 
-/** Binds the operations on leases; keepalive first, because it is the most frequent. */
+/** Keepalive is bound first, because it is the most frequent. */
 export function bindLeaseRoutes(router: Router, context: Context): void {
-  router.bind("keepAliveLease", (exchange) => keepAliveLease(exchange, context));
+  router.bind("keepAliveLease", (exchange) =>
+    renew(exchange.path.id, { caller: exchange.caller, requestId: null, timeoutMs: exchange.timeoutMs }, context),
+  );
   router.bind("keepAliveLeases", (exchange) => keepAliveLeases(exchange, context));
-  router.bind("grantLease", (exchange) => grantLease(exchange, context));
+  router.bind("grantLease", (exchange) => grant(exchange.body, writeOptionsOf(exchange), context));
   router.bind("getLease", (exchange) => getLease(exchange, context));
-  router.bind("revokeLease", (exchange) => revokeLease(exchange, context));
+  router.bind("revokeLease", (exchange) =>
+    revoke(exchange.path.id, extended(writeOptionsOf(exchange), { origin: originOf(exchange.request, context) }), context),
+  );
   router.bind("listLeases", (exchange) => listLeases(exchange, context), { backpressure: "beforeHandler" });
-}
-
-async function keepAliveLease(exchange: Exchange<"keepAliveLease">, context: Context): Promise<RouteResult> {
-  return renew(exchange.path.id, { caller: exchange.caller, requestId: null, timeoutMs: exchange.timeoutMs }, context);
 }
 
 async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveLeases">, context: Context): Promise<RouteResult> {
@@ -41,7 +37,7 @@ async function keepAliveLeases({ body, caller, timeoutMs }: Exchange<"keepAliveL
   return renewed.ok ? json({ renewals: renewalsShape(renewed.value) }) : fail(renewed.error, context);
 }
 
-/** Renews the lease named `id`, and answers what a keepalive answers. */
+/** Renews one lease. Batches share it. */
 export async function renew(id: string, options: WriteOptions, context: Context): Promise<RouteResult> {
   const parsed = leaseIdOf(id);
   if (!parsed.ok) return parsed;
@@ -52,12 +48,8 @@ export async function renew(id: string, options: WriteOptions, context: Context)
   return renewal.ttlMs === null ? fail({ kind: "leaseNotFound", leaseId }, context) : json(renewal);
 }
 
-async function grantLease(exchange: Exchange<"grantLease">, context: Context): Promise<RouteResult> {
-  return grant(exchange.body, writeOptionsOf(exchange), context);
-}
-
-/** Grants a lease, and answers what a grant answers. */
-export async function grant(lease: BodyOf<"grantLease">, options: WriteOptions, context: Context): Promise<RouteResult> {
+/** Grants a lease. Batches share it. */
+export async function grant(lease: BodyOf<"grantLease">, options: WriteOptions, context: RouteContext): Promise<RouteResult> {
   const owner = ownerOf(lease.owner);
   if (!owner.ok) return owner;
   const granted = await context.service.execute<"leaseGrant">(
@@ -81,11 +73,7 @@ async function getLease(exchange: Exchange<"getLease">, context: Context): Promi
   return json(leaseShape(found.value), { headers: readHeaders(options, context) });
 }
 
-async function revokeLease(exchange: Exchange<"revokeLease">, context: Context): Promise<RouteResult> {
-  return revoke(exchange.path.id, extended(writeOptionsOf(exchange), { origin: originOf(exchange.request, context) }), context);
-}
-
-/** Ends the lease named `id`, and answers what a revoke answers. */
+/** Revokes a lease. Batches share it. */
 export async function revoke(id: string, options: WriteOptions, context: Context): Promise<RouteResult> {
   const parsed = leaseIdOf(id);
   if (!parsed.ok) return parsed;
@@ -108,7 +96,5 @@ async function listLeases(exchange: Exchange<"listLeases">, context: Context): P
     options,
   );
   if (!page.ok) return fail(page.error, context);
-  const { items, next, revision } = page.value;
-  const following = next === null ? null : encodeCursor("leases", { after: next, revision: null });
-  return json({ items: items.map(leaseShape), cursor: following, revision }, { headers: readHeaders(options, context) });
+  return json(pageShape("leases", page.value, page.value.items.map(leaseShape)), { headers: readHeaders(options, context) });
 }

@@ -1,15 +1,9 @@
-/**
- * This file answers /v1/locks.
- */
-
 import type { ServerResponse } from "node:http";
 import { at } from "../../../src/base/at.ts";
 import { extended } from "../../../src/base/extended.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   type CommandBody,
-  commentBytesMax,
-  commentFault,
   type ReadOptions,
   termsOf,
   toFence,
@@ -19,24 +13,28 @@ import {
 } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
-import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
+import { decodeCursor } from "../../contract/cursor.ts";
 import { commentOf, keyOf, leaseIdOf, ownerOf, parseItems } from "../../contract/fields.ts";
-import { invalidRequest, type Problem, tooManyOpen } from "../../contract/problem.ts";
+import { type Problem, tooManyOpen } from "../../contract/problem.ts";
 import { lockShape, remaining } from "../../contract/wire-format.ts";
 import { originOf } from "../../http/origin.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import { executeForHolder } from "../../limits/holder-writes.ts";
-import { defaulted, fail, json, pageLimitOf, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
+import { defaulted, fail, json, pageLimitOf, pageShape, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 
 type Context = RouteContext & Pick<FlowControl, "budgets" | "waiters">;
 
-/** Binds the operations on locks; acquire and release first, because they are the most frequent. */
+/** Acquire and release are bound first, because they are the most frequent. */
 export function bindLockRoutes(router: Router, context: Context): void {
   router.bind("acquireLock", (exchange) => acquireLock(exchange, context));
-  router.bind("releaseLock", (exchange) => releaseLock(exchange, context));
+  router.bind("releaseLock", (exchange) =>
+    release({ name: exchange.path.name, ...exchange.body }, writeOptionsOf(exchange), context),
+  );
   router.bind("acquireLocks", (exchange) => acquireLocks(exchange, context));
-  router.bind("verifyLock", (exchange) => verifyLock(exchange, context));
+  router.bind("verifyLock", (exchange) =>
+    verify({ name: exchange.path.name, ...exchange.body }, readOptionsOf({ ...exchange, query: {} }), context),
+  );
   router.bind("getLock", (exchange) => getLock(exchange, context));
   router.bind("listLocks", (exchange) => listLocks(exchange, context), { backpressure: "beforeHandler" });
   router.bind("cancelWait", (exchange) => cancelWait(exchange, context));
@@ -44,20 +42,20 @@ export function bindLockRoutes(router: Router, context: Context): void {
   router.bind("askForRelease", (exchange) => askForRelease(exchange, context));
 }
 
-/** Acquires, and holds the answer back while the request waits in the queue. */
+/** Acquires a lock, and long-polls while the request is queued. */
 export async function acquireLock(exchange: Exchange<"acquireLock">, context: Context): Promise<RouteResult> {
   const { path, query, body, response, caller } = exchange;
-  const asked = { name: path.name, body };
+  const request = { name: path.name, body };
   const options = extended(writeOptionsOf(exchange), {
     holdMs: Math.min(defaulted(query.holdMs), context.limits.acquireHoldMsMax),
   });
-  if ((body.waitMs ?? 0) === 0) return acquire(asked, { ...options, signal: neverAborted }, context);
-  const place = context.waiters.enter(caller);
-  if (!place.ok) return err(tooManyOpen(place.error));
-  return acquire(asked, extended(options, { signal: signalOf(response) }), context).finally(place.value);
+  if ((body.waitMs ?? 0) === 0) return acquire(request, { ...options, signal: neverAborted }, context);
+  const slot = context.waiters.enter(caller);
+  if (!slot.ok) return err(tooManyOpen(slot.error));
+  return acquire(request, extended(options, { signal: signalOf(response) }), context).finally(slot.value);
 }
 
-/** Asks for a lock, and answers what an acquire answers. With `neverAborted` as signal for one that does not wait. */
+/** Executes an acquire. One that does not wait passes `neverAborted` as its signal. */
 export async function acquire(
   { name, body }: { readonly name: string; readonly body: BodyOf<"acquireLock"> },
   write: WriteOptions & { readonly holdMs: number; readonly signal: AbortSignal },
@@ -67,7 +65,7 @@ export async function acquire(
   if (!owner.ok) return owner;
   const lease = leaseChoiceOf(body);
   if (!lease.ok) return lease;
-  // After a 202 the client continues to wait by repeating the request, so it needs an id.
+  // After a 202, the client continues to wait by retrying the request, so the request needs an id.
   const requestId = write.requestId ?? context.ports.newId();
   const { waitMs = 0, limit = 1 } = body;
   const acquired = await context.service.acquire(
@@ -75,13 +73,13 @@ export async function acquire(
     { ...write, requestId },
   );
   if (!acquired.ok) return fail(acquired.error, context);
-  const answer = acquired.value;
-  if (answer.kind === "queued") {
-    const { ticket, position, leaseId, ttlMs } = answer;
+  const result = acquired.value;
+  if (result.kind === "queued") {
+    const { ticket, position, leaseId, ttlMs } = result;
     const remainingMs = context.service.remainingMs(leaseId);
     return json({ name, ticket, position, leaseId, ttlMs, remainingMs, idempotencyKey: requestId }, { status: 202 });
   }
-  const { fence, leaseId, ttlMs, ticket, count } = answer;
+  const { fence, leaseId, ttlMs, ticket, count } = result;
   const { storeId } = context.service.position();
   const remainingMs = context.service.remainingMs(leaseId, [{ name, fence }]);
   return json({ name, fence, storeId, leaseId, ttlMs, remainingMs, ticket, count });
@@ -101,16 +99,12 @@ async function acquireLocks(exchange: Exchange<"acquireLocks">, context: Context
   );
   if (!acquired.ok) return fail(acquired.error, context);
   const { fences, leaseId, ttlMs } = acquired.value;
-  const locks = names.value.map((name, place) => ({ name, fence: at(fences, place) }));
+  const locks = names.value.map((name, index) => ({ name, fence: at(fences, index) }));
   const remainingMs = context.service.remainingMs(leaseId, locks);
   return json({ locks, storeId: context.service.position().storeId, leaseId, ttlMs, remainingMs });
 }
 
-async function releaseLock(exchange: Exchange<"releaseLock">, context: Context): Promise<RouteResult> {
-  return release({ name: exchange.path.name, ...exchange.body }, writeOptionsOf(exchange), context);
-}
-
-/** Ends a hold, and answers what a release answers. */
+/** Releases a lock. Batches, elections and groups share it. */
 export async function release(
   hold: { readonly name: string; readonly leaseId: string; readonly fence: number },
   options: WriteOptions,
@@ -129,17 +123,13 @@ export async function release(
   return json({ name, fence, ...released.value });
 }
 
-async function verifyLock(exchange: Exchange<"verifyLock">, context: Context): Promise<RouteResult> {
-  return verify({ name: exchange.path.name, ...exchange.body }, readOptionsOf({ ...exchange, query: {} }), context);
-}
-
-/** Asks whether a fence holds a lock, and answers what a verify answers. */
+/** Checks that a fencing token still holds a lock. Batches share it. */
 export async function verify(
-  { name, fence: asked }: { readonly name: string; readonly fence: number },
+  { name, fence: claimed }: { readonly name: string; readonly fence: number },
   options: ReadOptions,
   context: RouteContext,
 ): Promise<RouteResult> {
-  const found = await context.service.read({ kind: "fence", name, fence: toFence(asked) }, options);
+  const found = await context.service.read({ kind: "fence", name, fence: toFence(claimed) }, options);
   if (!found.ok) return fail(found.error, context);
   if (found.value.kind === "notHeld") return fail({ kind: "notHolder", fence: found.value.fence }, context);
   const { fence, leaseId, owner, remainingMs } = found.value.hold;
@@ -168,9 +158,7 @@ async function listLocks(exchange: Exchange<"listLocks">, context: Context): Pro
     options,
   );
   if (!page.ok) return fail(page.error, context);
-  const { items, next, revision } = page.value;
-  const following = next === null ? null : encodeCursor("locks", { after: next, revision: null });
-  return json({ items: items.map(lockShape), cursor: following, revision }, { headers: readHeaders(options, context) });
+  return json(pageShape("locks", page.value, page.value.items.map(lockShape)), { headers: readHeaders(options, context) });
 }
 
 async function cancelWait(exchange: Exchange<"cancelWait">, context: Context): Promise<RouteResult> {
@@ -200,15 +188,14 @@ async function askForRelease(exchange: Exchange<"askForRelease">, context: Conte
   const { name } = exchange.path;
   const by = ownerOf(exchange.body.by);
   if (!by.ok) return by;
-  const { reason = null } = exchange.body;
-  if (reason !== null && commentFault(reason) !== null)
-    return err(invalidRequest(`The reason exceeds the limit of ${commentBytesMax} bytes of UTF-8.`, "body/reason"));
-  const asked = await context.service.execute<"lockAsk">(
-    { kind: "lockAsk", name, by: by.value, reason },
+  const reason = commentOf(exchange.body.reason, "body/reason");
+  if (!reason.ok) return reason;
+  const result = await context.service.execute<"lockAsk">(
+    { kind: "lockAsk", name, by: by.value, reason: reason.value },
     writeOptionsOf(exchange),
   );
-  if (!asked.ok) return fail(asked.error, context);
-  return json({ name, ...asked.value });
+  if (!result.ok) return fail(result.error, context);
+  return json({ name, ...result.value });
 }
 
 type LeaseChoice = Extract<CommandBody, { readonly kind: "lockAcquire" }>["lease"];
@@ -219,10 +206,9 @@ function leaseChoiceOf(body: BodyOf<"acquireLock">): Result<LeaseChoice, Problem
   return leaseId.ok ? ok({ kind: "existing", leaseId: leaseId.value }) : leaseId;
 }
 
-/** The signal of an acquire that does not wait. */
 export const neverAborted: AbortSignal = new AbortController().signal;
 
-/** Aborted when the client goes away before it was answered. */
+/** Returns a signal that aborts if the client disconnects before the response is sent. */
 export function signalOf(response: ServerResponse): AbortSignal {
   const controller = new AbortController();
   response.once("close", () => {

@@ -4,7 +4,7 @@
  */
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
-import type { Assembly } from "../../../api/app.ts";
+import type { App } from "../../../api/app.ts";
 import type { AppResponse } from "../../../api/http/native-classes.ts";
 import { assert } from "../../../src/base/assert.ts";
 
@@ -35,7 +35,7 @@ export function resetConnection(): TypeError {
  * The function returned is the client that goes away.
  */
 export function exchange(
-  { classes, handle }: Assembly,
+  { classes, handle }: App,
   { request, bytes }: { readonly request: Request; readonly bytes: Buffer },
   done: (response: Response | null) => void,
 ): () => void {

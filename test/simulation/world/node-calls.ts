@@ -16,7 +16,7 @@ export function callNode(world: CallsWorld, from: SimNode, call: NodeCall): Retu
   const to = world.machineOf(toNodeId(new URL(call.url).hostname));
   const isCut = (): boolean => world.network().isBlocked(from.index, to.index) || world.network().isBlocked(to.index, from.index);
   return new Promise((resolve) => {
-    let left = false;
+    let wasSent = false;
     const settle = (result: Result<NodeResponse, NodeCallError>): void => {
       scheduler.touched();
       resolve(result);
@@ -24,15 +24,15 @@ export function callNode(world: CallsWorld, from: SimNode, call: NodeCall): Retu
     const hangUp = new AbortController();
     scheduler.after(from.clock.realMs(call.timeoutMs), () => {
       hangUp.abort();
-      settle(err({ left }));
+      settle(err({ wasSent }));
     });
     const later = (run: () => void): void => void scheduler.after(streams.net.exponential(delayMsMean), run);
     later(() => {
       // Nobody answers a connection that is cut, until the time is over; a machine without a process refuses it.
       if (isCut()) return;
       const { process } = to;
-      if (process === null) return later(() => settle(err({ left })));
-      left = true;
+      if (process === null) return later(() => settle(err({ wasSent })));
+      wasSent = true;
       const { method, headers, bytes, path } = call;
       const body = bytes.length === 0 ? {} : { body: Buffer.from(bytes) };
       const request = new Request(call.url + path, { method, headers, signal: hangUp.signal, ...body });
@@ -44,7 +44,7 @@ export function callNode(world: CallsWorld, from: SimNode, call: NodeCall): Retu
             if (isCut() || (!isCalm() && streams.net.chance(lossOfAnswers))) return;
             later(() => settle(ok(answer)));
           },
-          () => later(() => settle(err({ left }))),
+          () => later(() => settle(err({ wasSent }))),
         );
     });
   });
