@@ -1,6 +1,4 @@
-/**
- * This file answers /v1/watch: changes as server-sent events, for whoever has no more than HTTP.
- */
+// Watches as server-sent events, for clients that have only HTTP.
 
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { type ChangeBatch, type Revision, toRevision, type Watch, type WatchTarget } from "../../../src/service/service.ts";
@@ -25,13 +23,12 @@ type Context = RouteContext &
 
 const streamHeaders = ["Content-Type", "text/event-stream"];
 
-/** Binds the operation. */
 export function bindChangesRoute(router: Router, context: Context): void {
   const check = context.contract.schema("WatchTarget");
   router.bind(
     "streamChanges",
     (exchange) => {
-      const target = exchange.query.kind === "audit" ? ok(null) : check(askedTarget(exchange.query));
+      const target = exchange.query.kind === "audit" ? ok(null) : check(targetInQuery(exchange.query));
       return target.ok ? streamInPlace({ ...exchange, target: target.value && targetOf(target.value) }, context) : err(noTarget);
     },
     { backpressure: "none" },
@@ -43,15 +40,15 @@ const noTarget = invalidRequest(
   "query/kind",
 );
 
-/** The query as a target of the document, yet to be checked. */
-function askedTarget({ kind, key, prefix = "", events, previous }: Exchange<"streamChanges">["query"]): object {
+/** Converts the query to a `WatchTarget`, which is not validated yet. */
+function targetInQuery({ kind, key, prefix = "", events, previous }: Exchange<"streamChanges">["query"]): object {
   const filter = events === undefined ? {} : { events: events.split(",") };
   if (kind === "member") return { kind, ...filter };
   const names = { ...(key === undefined ? {} : { key }), ...(key === undefined || prefix !== "" ? { prefix } : {}) };
   return { kind, ...names, ...filter, ...(previous === true ? { previous } : {}) };
 }
 
-/** `target` is null for the audit trail. */
+/** `target` is null for the audit log. */
 type Asked = Exchange<"streamChanges"> & { readonly target: WatchTarget | null };
 
 async function streamInPlace(exchange: Asked, context: Context): Promise<RouteResult> {
@@ -66,47 +63,49 @@ async function streamChanges(exchange: Asked, context: Context): Promise<Result<
   const { service } = context;
   const leftMs = timeLeft(exchange.timeoutMs, context);
   const last = headers["Last-Event-ID"];
-  // An `EventSource` that goes on asks for the same URL again.
+  // An `EventSource` reconnects with the same URL, so its header takes precedence.
   const first = last === undefined ? query.from : Math.min(last + 1, Number.MAX_SAFE_INTEGER);
   const from = first === undefined ? null : toRevision(first);
   if (target === null) return openAuditStream({ caller, from: first, waitMs: query.waitMs, timeoutMs: leftMs() }, context);
   if (query.waitMs !== undefined) {
     // A client that polls must get every change that any node has acknowledged, so this node catches up first.
-    const asks = { kind: "permission", touch: { kind: "config", verb: "read", prefix: "" } } as const;
-    const read = await service.read(asks, { caller, consistency: "linearizable", minRevision: null, timeoutMs: leftMs() });
+    const anyQuery = { kind: "permission", touch: { kind: "config", verb: "read", prefix: "" } } as const;
+    const read = await service.read(anyQuery, { caller, consistency: "linearizable", minRevision: null, timeoutMs: leftMs() });
     if (!read.ok) return fail(read.error, context);
   }
   const visible = await service.visibleTargets([target], { caller, timeoutMs: leftMs() });
   if (!visible.ok) return fail(visible.error, context);
   // A poll whose URL names its start can repeat that URL. Every other client needs an id before the first change.
-  const isPlaced = query.waitMs !== undefined && query.from !== undefined && last === undefined;
-  const stream = new ChangeStream(context, visible.value, { waitMs: query.waitMs, isPlaced });
+  const canResume = query.waitMs !== undefined && query.from !== undefined && last === undefined;
+  const stream = new ChangeStream(context, visible.value, { waitMs: query.waitMs, canResume });
   const opened = await openWhenReached({ service, from, timeoutMs: leftMs() }, () =>
     service.openWatch({ caller, targets: stream.targets, from, onReady: () => stream.wake() }),
   );
   if (!opened.ok) stream.close();
-  if (!opened.ok) return fail(opened.error.kind === "storeChanged" ? { kind: "recovering" } : opened.error, context);
+  if (!opened.ok) return fail(opened.error, context);
   stream.begin(opened.value);
   return ok(stream);
 }
 
-/** The events of one client. */
 class ChangeStream implements BodyStream {
-  /** The same array for equal streams, where there is room for it: then a change is read and encoded once for them. */
+  /**
+   * Streams with equal targets share this array while the budget allows, so that a change is read and encoded once for all of
+   * them.
+   */
   readonly targets: readonly WatchTarget[];
   #shared: TargetSet | undefined;
   readonly #context: Context;
-  /** Milliseconds without a change after which it ends. */
+  /** The stream ends after this long without a change. */
   readonly #waitMs: number;
   #watch: Watch | undefined;
   #isOver = false;
   #go: (() => void) | undefined;
   #stopTimer: () => void = () => undefined;
-  #toldRevision = 0;
-  /** Whether the client knows where it is, and could go on after a lost connection. */
-  #isPlaced: boolean;
-  #heardAtMs: number;
-  #tellsProgress = false;
+  #sentRevision = 0;
+  /** Whether the client has a revision from which it can resume. */
+  #canResume: boolean;
+  #lastChangeAtMs: number;
+  #isProgressDue = false;
   readonly #end = (): void => {
     this.#isOver = true;
     this.wake();
@@ -115,32 +114,32 @@ class ChangeStream implements BodyStream {
   constructor(
     context: Context,
     targets: readonly WatchTarget[],
-    { waitMs = Number.POSITIVE_INFINITY, isPlaced }: { readonly waitMs: number | undefined; readonly isPlaced: boolean },
+    { waitMs = Number.POSITIVE_INFINITY, canResume }: { readonly waitMs: number | undefined; readonly canResume: boolean },
   ) {
     this.#shared = context.targetSets.take(targets);
     this.targets = this.#shared?.targets ?? targets;
     this.#context = context;
     this.#waitMs = waitMs;
-    this.#isPlaced = isPlaced;
-    this.#heardAtMs = context.ports.clock.monotonicMs();
+    this.#canResume = canResume;
+    this.#lastChangeAtMs = context.ports.clock.monotonicMs();
   }
 
-  /** To be called once, before the answer is sent. */
+  /** Call it once, before the response is sent. */
   begin(watch: Watch): void {
     this.#watch = watch;
     this.#context.onClosing.add(this.#end);
     if (this.#context.closing()) this.#end();
   }
 
-  get #present(): Revision {
+  get #currentRevision(): Revision {
     return this.#context.service.position().revision;
   }
 
   next(): Uint8Array | "" | null {
     const watch = this.#watch;
     if (watch === undefined) return null;
-    if (!this.#isPlaced) {
-      this.#isPlaced = true;
+    if (!this.#canResume) {
+      this.#canResume = true;
       return this.#position(watch.revision);
     }
     if (this.#isOver) return null;
@@ -152,29 +151,28 @@ class ChangeStream implements BodyStream {
     }
     const last = found.value.at(-1);
     if (last !== undefined) {
-      this.#toldRevision = last.revision;
-      this.#heardAtMs = this.#context.ports.clock.monotonicMs();
+      this.#sentRevision = last.revision;
+      this.#lastChangeAtMs = this.#context.ports.clock.monotonicMs();
       return eventsOf(found.value);
     }
-    if (this.#waitMs === 0 && watch.revision >= this.#present) return null;
+    if (this.#waitMs === 0 && watch.revision >= this.#currentRevision) return null;
     return this.#progress(watch.revision);
   }
 
   whenReady(go: () => void): void {
     this.#go = go;
     const { timers, clock } = this.#context.ports;
-    // What is there already comes before the end.
-    const isBehind = this.#watch !== undefined && this.#watch.revision < this.#present;
-    const leftMs = isBehind ? Number.POSITIVE_INFINITY : this.#heardAtMs + this.#waitMs - clock.monotonicMs();
+    // Changes that are already applied are sent before the stream times out.
+    const isBehind = this.#watch !== undefined && this.#watch.revision < this.#currentRevision;
+    const leftMs = isBehind ? Number.POSITIVE_INFINITY : this.#lastChangeAtMs + this.#waitMs - clock.monotonicMs();
     const { progressIntervalMs } = this.#context.limits.watch;
     this.#stopTimer = timers.after(Math.max(0, Math.min(leftMs, progressIntervalMs)), () => {
       if (leftMs <= progressIntervalMs) this.#isOver = true;
-      else this.#tellsProgress = true;
+      else this.#isProgressDue = true;
       this.wake();
     });
   }
 
-  /** There may be something. */
   wake(): void {
     const go = this.#go;
     this.#go = undefined;
@@ -191,23 +189,23 @@ class ChangeStream implements BodyStream {
     this.#shared = undefined;
   }
 
-  /** Keeps the connection alive, and spares whoever comes back a look at revisions that hold nothing. */
+  /** A keepalive. It also advances the client's revision, so that a resumed watch does not rescan revisions without matches. */
   #progress(revision: Revision): Uint8Array | "" {
-    if (!this.#tellsProgress) return "";
-    this.#tellsProgress = false;
-    return revision <= this.#toldRevision ? Buffer.from(":\n\n") : this.#position(revision);
+    if (!this.#isProgressDue) return "";
+    this.#isProgressDue = false;
+    return revision <= this.#sentRevision ? Buffer.from(":\n\n") : this.#position(revision);
   }
 
   /** The id comes with data, because some clients, such as npm's eventsource, drop a block that has none. */
   #position(revision: Revision): Uint8Array {
-    this.#toldRevision = revision;
+    this.#sentRevision = revision;
     return Buffer.from(`id: ${revision}\nevent: progress\ndata: {"revision":${revision}}\n\n`);
   }
 }
 
 const [lineFeed, carriageReturn, space] = [0x0a, 0x0d, 0x20];
 
-/** What was written for the batches that many streams with the same target are given together. */
+/** Streams with the same target receive the same array of batches, so it is encoded once. */
 const written = new WeakMap<readonly ChangeBatch[], Uint8Array>();
 
 function eventsOf(batches: readonly ChangeBatch[]): Uint8Array {
@@ -220,7 +218,7 @@ function eventsOf(batches: readonly ChangeBatch[]): Uint8Array {
 
 function eventOf(batch: ChangeBatch): Buffer {
   const json = batchJson(batch);
-  // Between the parts of JSON a line may end, and would end the event's line as well.
+  // A line break between JSON tokens would end the event's `data` line.
   for (const end of [lineFeed, carriageReturn])
     for (let at = json.indexOf(end); at !== -1; at = json.indexOf(end, at + 1)) json[at] = space;
   return Buffer.concat([Buffer.from(`id: ${batch.revision}\nevent: change\ndata: `), json, Buffer.from("\n\n")]);
