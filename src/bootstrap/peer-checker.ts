@@ -7,7 +7,7 @@
  */
 import type { NodeId } from "../raft/types.ts";
 import type { CheckPeer, Incarnation, IncarnationRecords, PeerIncarnation } from "../transport/incarnation.ts";
-import type { FolderRecords } from "./folder-records.ts";
+import type { DirectoryRecords } from "./directory-records.ts";
 import { IncarnationRegister, outdatedDetail, supersedes } from "./incarnations.ts";
 
 /**
@@ -20,7 +20,7 @@ export type PeerCheckerOptions = {
   readonly nodeId: NodeId;
   /** This node's current incarnation. */
   readonly self: Incarnation;
-  readonly records: Pick<FolderRecords, "readPeers" | "writePeers">;
+  readonly records: Pick<DirectoryRecords, "readPeers" | "writePeers">;
   /** For `records` that write in the background. The transport delivers no message of a new incarnation before its record is durable. */
   readonly pendingWrite?: IncarnationRecords["pendingWrite"];
   readonly peerTimeoutMs: number;

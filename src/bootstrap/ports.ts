@@ -4,7 +4,7 @@ import type { Config } from "../config/config.ts";
 import type { NodeId } from "../raft/types.ts";
 import type { GenesisFailure, GenesisResponse } from "../transport/genesis.ts";
 import type { ForeignCaller } from "../transport/handshake.ts";
-import type { FolderRecords } from "./folder-records.ts";
+import type { DirectoryRecords } from "./directory-records.ts";
 
 export type BootstrapConfig = Pick<
   Config,
@@ -18,7 +18,7 @@ export type BootstrapLog = {
 };
 
 export type BootstrapPorts = {
-  readonly records: Pick<FolderRecords, "readIdentity" | "writeIdentity">;
+  readonly records: Pick<DirectoryRecords, "readIdentity" | "writeIdentity">;
   /** Both ids are random and globally unique. */
   readonly newInstanceId: () => string;
   readonly newRunId: () => string;
@@ -45,7 +45,7 @@ export type BootstrapOptions = {
   /** Called with the cause while the node waits to form or join a cluster, and so cannot vote. */
   readonly onWaiting?: (cause: string) => void;
   /** Takes the writes of `Established` that happen while the node serves. Default: `ports.records`. */
-  readonly backgroundRecords?: Pick<FolderRecords, "writeIdentity">;
+  readonly backgroundRecords?: Pick<DirectoryRecords, "writeIdentity">;
   readonly signal: AbortSignal;
   readonly ports: BootstrapPorts;
 };

@@ -7,7 +7,7 @@ import { type GenesisResponse, requestGenesis } from "../transport/genesis.ts";
 import type { ForeignCaller } from "../transport/handshake.ts";
 import { PeerAgents, type PeerCredentials } from "../transport/peer-connection.ts";
 import { PeerServer } from "../transport/peer-server.ts";
-import { recordsIn } from "./folder-records.ts";
+import { recordsIn } from "./directory-records.ts";
 import type { BootstrapPorts } from "./ports.ts";
 
 /** Lock the data directory before using `records`. */

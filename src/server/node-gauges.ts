@@ -6,15 +6,15 @@ import type { ProtocolErrorLog } from "./protocol-errors.ts";
 
 export type NodeGauge = MetricSource;
 
-type Gauged = {
+type MetricSources = {
   readonly service: KeyholdNode;
   readonly storage: LmdbStorage;
   readonly transport: HttpTransport;
-  readonly faults: ProtocolErrorLog;
+  readonly protocolErrors: ProtocolErrorLog;
 };
 
 /** The metrics that a node adds to those of the API. Each is computed at scrape time. */
-export function gaugesOf({ service, storage, transport, faults }: Gauged): readonly NodeGauge[] {
+export function gaugesOf({ service, storage, transport, protocolErrors }: MetricSources): readonly NodeGauge[] {
   const peers = () => [...transport.stats().values()];
   return [
     { name: "keyhold_storage_bytes", value: () => storage.usage().bytes },
@@ -32,7 +32,7 @@ export function gaugesOf({ service, storage, transport, faults }: Gauged): reado
     { name: "keyhold_entries_skipped", value: () => service.skippedEntries },
     { name: "keyhold_peer_refused", value: () => transport.strangers().refused },
     { name: "keyhold_peer_crowded_out", value: () => transport.strangers().closed },
-    { name: "keyhold_peer_messages_refused", value: faults.rejectedCount },
+    { name: "keyhold_peer_messages_refused", value: protocolErrors.rejectedCount },
     { name: "keyhold_peer_dropped_frames", value: () => sum(peers(), "droppedFrames") },
   ];
 }

@@ -1,6 +1,6 @@
 /**
- * This file is the composition root: it opens disk and network, puts the node between them and the API in front, and closes
- * all of it in the order that loses nothing. It is also how another program embeds a node.
+ * The composition root. It opens the storage and the transport, builds the node on them, serves the API, and shuts all of it down
+ * in an order that loses nothing. Programs that embed a node also start here.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -9,8 +9,8 @@ import { createWaitingServer } from "../../api/http/waiting-server.ts";
 import { createApiServer } from "../../api/server.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { type Bootstrapped, bootstrap } from "../bootstrap/bootstrap.ts";
+import { recordsIn } from "../bootstrap/directory-records.ts";
 import type { Established } from "../bootstrap/establish.ts";
-import { recordsIn } from "../bootstrap/folder-records.ts";
 import { type IncarnationErrorCode, rejectedIncarnationAdvice } from "../bootstrap/incarnations.ts";
 import { createPeerChecker } from "../bootstrap/peer-checker.ts";
 import { addressChecker, membershipWarning, reachabilityWarning } from "../config/address-warnings.ts";
@@ -44,22 +44,24 @@ import { proposeApproval } from "./recovery.ts";
 import { type Retire, retirement, retirementKindOf } from "./retirement.ts";
 import { transportLog } from "./stream-log.ts";
 
-/** Milliseconds for requests under way to end by themselves at a stop, before those that only wait are ended. */
+/** At shutdown, how long requests in flight may run before the node stops and long polls are cut short. */
 const drainMs = 500;
 
-/** A started node. */
 export type RunningNode = {
   readonly apiUrl: string;
   /**
-   * Refuses new requests, ends watches with `shutting_down`, answers requests under way within the grace, closes the disk. Resolves
-   * when ports and folder are free. Call once.
+   * Rejects new requests, ends watches with `shutting_down`, lets requests in flight finish within the grace period, and closes
+   * the storage. Resolves when the ports and the data directory are free. Call it once.
    */
   stop(): Promise<void>;
-  /** Uses certificates and keys that were replaced now, instead of at the next regular look. */
+  /** Reloads certificates and keys now, without waiting for the next poll. */
   reloadKeys(): Promise<void>;
 };
 
-/** Resolves when the API listens; /readyz says whether a leader is known. Rejects when a port, the folder, a certificate or a key cannot be used. */
+/**
+ * Resolves when the API is listening; `/readyz` reports when a leader is known. Rejects if a port, the data directory, a
+ * certificate or a key is unusable.
+ */
 export async function startNode(configured: Config, host: NodeHost): Promise<RunningNode> {
   for (const warning of configured.warnings) host.logger.warn({}, warning);
   const config = withLocalSecret(configured, host.logger);
@@ -101,8 +103,8 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
     await closeAll();
     throw error;
   });
-  // No step after this one waits: from here on the host stops the node.
-  await endIfAborted(host.signal, async () => {
+  // The last check for an abort. Nothing below awaits, and from here on the host must call `stop`.
+  await throwIfAborted(host.signal, async () => {
     await api.close(0);
     await closeAll();
   });
@@ -126,25 +128,25 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
     async stop() {
       stopping.abort();
       const closed = api.close(config.shutdownGraceMs);
-      // With a transfer the successor takes over at once; otherwise the others need an election timeout.
+      // A transfer lets the successor take over immediately, without an election timeout.
       if (service.status().role === "leader") await service.transferLeadership(null, { caller: thisNode, timeoutMs: drainMs });
-      // Requests that wait for a lock may wait for a minute; stopping the node ends them with an answer.
+      // A long poll for a lock can last a minute. Stopping the service completes it with a response.
       await Promise.race([closed, delay(Math.min(drainMs, config.shutdownGraceMs))]);
       service.stop();
       await closed;
-      // Before the folder is given up: a new master key would be written into it.
+      // Stop reloading before the data directory is unlocked, because a key rotation writes to it.
       keys.close();
       await close();
     },
   };
 }
 
-/** A started node with its disk and its network, which `close` closes; stop the node first. */
+/** Opens the storage and the transport, and starts the service. Stop the service before calling `close`. */
 async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   const { logger } = host;
   const signal = host.signal ?? new AbortController().signal;
-  const unreached = reachabilityWarning(config);
-  if (unreached !== undefined) logger.warn({}, unreached);
+  const warning = reachabilityWarning(config);
+  if (warning !== undefined) logger.warn({}, warning);
   await migrateDataDirectory({ ...migrationOptions(config), unlock: host.keys.master.unlock, log: logger });
   const waiting = createWaitingServer({
     listen: { host: config.apiHost, port: config.apiPort },
@@ -159,22 +161,22 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
     signal,
     credentials: host.keys.certificates.peers,
   }).finally(waiting.close);
-  await endIfAborted(signal, () => established.ownership.release());
+  await throwIfAborted(signal, () => established.ownership.release());
   const { nodeId } = established;
   const peerTimeoutMs = config.tickMs * config.electionTicks;
   const storage = await openStorage(config, host, established);
-  await endIfAborted(signal, () => storage.close());
+  await throwIfAborted(signal, () => storage.close());
   const retire = retirement(nodeId, {
     ...host,
     onRetired: (retirement) => {
-      // `stop` waits for this write, so that a restart knows it.
+      // `stop` waits for this write, so that every later start fails with the same message.
       if (retirement.kind === "copied" || retirement.kind === "dataLost") established.refuse(retirement.message);
       host.onRetired(retirement);
     },
   });
-  const faults = protocolErrorLog({ logger, retire: () => retire("foreignHistory") });
+  const protocolErrors = protocolErrorLog({ logger, retire: () => retire("foreignHistory") });
   const checkAddress = addressChecker(config, (advice) => logger.warn({}, advice));
-  // Everything is made before the peer port is opened, so whatever comes in finds all of it; nothing is sent before the node starts.
+  // The transport is opened last, so that incoming messages find everything else in place. Nothing sends before `service.start`.
   const network: Network & SnapshotChannel = {
     send: (message) => transport.send(message),
     setPeers: (peers) => transport.setPeers(peers),
@@ -199,7 +201,7 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
       },
       onRemoved: () => retire("removed"),
       onForeignInstance: () => retire("dataLost"),
-      onProtocolError: (fault) => faults.record(fault, performance.now()),
+      onProtocolError: (error) => protocolErrors.record(error, performance.now()),
       onRequestFailed: (error) => logger.error({ err: error }, "a request failed without a response to its client"),
       onFatal: host.onFatal,
     },
@@ -210,14 +212,14 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
       throw error;
     },
   );
-  const closePorts = async () => {
+  const closeResources = async () => {
     await snapshots.close();
     await transport.close();
     await schemas.close();
     await writer.close();
     await storage.close();
   };
-  await endIfAborted(signal, closePorts);
+  await throwIfAborted(signal, closeResources);
   service.start();
   checkAddress(service.membership());
   const promiseEnd = setTimeout(established.promiseEnded, established.earlierPromiseMs);
@@ -227,12 +229,12 @@ async function openNode(config: Config, host: KeyedHost): Promise<OpenNode> {
   const close = async () => {
     clearTimeout(promiseEnd);
     clearInterval(voteCheck);
-    await closePorts();
+    await closeResources();
   };
-  return { service, close, established, gauges: [...loop.gauges, ...gaugesOf({ service, storage, transport, faults })] };
+  return { service, close, established, gauges: [...loop.gauges, ...gaugesOf({ service, storage, transport, protocolErrors })] };
 }
 
-/** Releases the folder when it rejects. */
+/** Unlocks the data directory if it rejects. */
 async function openStorage(
   config: Config,
   { keys, logger, onFatal }: KeyedHost,
@@ -247,14 +249,14 @@ async function openStorage(
   return LmdbStorage.open({ ...storageOptions(config), ...owner, onFatal, onEvent: (event) => logStorage(logger, event) });
 }
 
-/** To be awaited after each step of a start: rejects with the reason of `signal` when it was aborted meanwhile, after `giveBack`. */
-async function endIfAborted(signal: AbortSignal | undefined, giveBack: () => Promise<void>): Promise<void> {
+/** Await after each step of a start. If `signal` was aborted, it runs `cleanUp` and rejects with the signal's reason. */
+async function throwIfAborted(signal: AbortSignal | undefined, cleanUp: () => Promise<void>): Promise<void> {
   if (signal?.aborted !== true) return;
-  await giveBack();
+  await cleanUp();
   throw signal.reason;
 }
 
-/** Opens the peer port for good: from here on the folder has taken part. */
+/** Records that this data directory has taken part in the cluster, then opens the peer port for Raft. */
 async function openTransport(
   config: Config,
   { logger, keys }: KeyedHost,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { recordsIn } from "../../src/bootstrap/folder-records.ts";
+import { recordsIn } from "../../src/bootstrap/directory-records.ts";
 import { createPeerChecker, type PeerCheckerOptions } from "../../src/bootstrap/peer-checker.ts";
 import { type NodeId, toNodeId } from "../../src/raft/types.ts";
 import { readPeersFile, writePeersFile } from "../../src/storage/peers-file.ts";

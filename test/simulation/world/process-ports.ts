@@ -2,8 +2,9 @@
  * This file gives a simulated process what it needs beside its disk and its service: the streams to and from its peers, with the records of
  * its folder, and the transfer of whole states.
  */
+
+import type { DirectoryRecords } from "../../../src/bootstrap/directory-records.ts";
 import type { Established } from "../../../src/bootstrap/establish.ts";
-import type { FolderRecords } from "../../../src/bootstrap/folder-records.ts";
 import type { Timers } from "../../../src/replica/ports.ts";
 import { DiedAtWrite } from "./folder.ts";
 import type { NodeWorld, Process } from "./node-world.ts";
@@ -15,7 +16,7 @@ import type { SimNode } from "./sim-node.ts";
 const diesAtRecord = 0.003;
 
 /** The records of the folder that `node` has now. */
-export function recordsOf(node: SimNode, world: Pick<NodeWorld<SimNode>, "streams" | "strikes">): FolderRecords {
+export function recordsOf(node: SimNode, world: Pick<NodeWorld<SimNode>, "streams" | "strikes">): DirectoryRecords {
   const { folder } = node;
   const { streams } = world;
   const write = (change: () => void): void => {

@@ -4,7 +4,7 @@ import { type IdentityRecord, readIdentity, writeIdentity } from "../storage/ide
 import { type PeerRecord, readPeersFile, writePeersFile } from "../storage/peers-file.ts";
 
 /** The `IDENTITY` and `PEERS` files of a locked data directory. Each write is atomic, and durable when it returns. */
-export interface FolderRecords {
+export interface DirectoryRecords {
   /** Undefined in a new directory. Throws StorageError if the file is corrupt or has an unsupported version. */
   readIdentity(): IdentityRecord | undefined;
   writeIdentity(identity: IdentityRecord): void;
@@ -14,7 +14,7 @@ export interface FolderRecords {
 }
 
 /** The records in `directory`. With `writer`, writes do not block, and are durable only when its pending write resolves. */
-export function recordsIn(directory: string, writer?: BackgroundWriter): FolderRecords {
+export function recordsIn(directory: string, writer?: BackgroundWriter): DirectoryRecords {
   return {
     readIdentity: () => readIdentity(directory),
     writeIdentity: (identity) => writeIdentity(directory, identity, writer?.write),
