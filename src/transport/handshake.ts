@@ -172,7 +172,7 @@ function checkSender(
     return err(senderInvalid(`invalid sender id ${quoted(from)}`));
   }
   if (certified !== undefined && certified !== from) {
-    const detail = `the caller incarnations to be ${from}, but presents the certificate of ${quoted(certified)}`;
+    const detail = `the caller claims to be ${from}, but presents the certificate of ${quoted(certified)}`;
     return err({ status: 403, code: "certificate_mismatch", detail });
   }
   return ok(from);
