@@ -1,6 +1,4 @@
-/**
- * This file merges a patch into JSON, and finds the patch between two values. Numbers keep all of their digits, which is why no library does it.
- */
+// JSON Patch and JSON Merge Patch that keep every digit of a number, which libraries built on `JSON.parse` do not.
 
 import { ExactNumber, exactJson, jsonAsWritten } from "../../src/base/exact-json.ts";
 import { own } from "../../src/base/own.ts";
@@ -8,14 +6,14 @@ import type { Schemas } from "./contract.ts";
 import { isDeeperThan, jsonDepthMax } from "./json-text.ts";
 import { spelledBytesMax } from "./spelling.ts";
 
-/** Operations of a patch, and characters of a path in it; beyond them a patch would be far larger than the two values. */
+/** Beyond this many operations, or this path length, a patch would be far larger than the two values. */
 const changesMax = 1_000;
 const pathLengthMax = 1_024;
 
-/** Characters of two values that are looked into: some tens of ms in which the node does nothing else. */
+/** Longer values are not compared in detail. This much blocks the event loop for some tens of milliseconds. */
 const comparedLengthMax = 256 * 1024;
 
-/** The JSON Patch (RFC 6902) that makes `after` of `before`, all three as JSON; undefined is no value at all. */
+/** Returns the JSON Patch (RFC 6902) from `before` to `after`. All three are JSON text. Undefined stands for a missing value. */
 export function patchJson(before: string | undefined, after: string | undefined): string {
   if (before === after) return "[]";
   if (before === undefined) return `[{"op":"add","path":"","value":${after}}]`;
@@ -43,8 +41,8 @@ function patchBetween(before: unknown, after: unknown): readonly Schemas["ValueC
 }
 
 /**
- * RFC 7396: objects are merged member by member, null takes one away, and everything else takes the place of what was there. Changes `target` in
- * place, so that the work is in proportion to the patch and not to the value. Returns the new value; undefined when it is the old one.
+ * Applies a JSON Merge Patch (RFC 7396). Mutates `target`, so that the cost depends on the size of the patch and not of the
+ * value. Returns the new value, or undefined if nothing changed.
  */
 export function mergePatch(target: unknown, patch: unknown): unknown {
   if (!isObject(patch)) return isSame(target, patch) ? undefined : patch;
@@ -54,7 +52,7 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
     const inner = patch[name];
     const present = own(merged, name);
     const value = inner === null ? undefined : mergePatch(present, inner);
-    // Not by assignment, which has another meaning for the name `__proto__`.
+    // An assignment to `__proto__` would set the prototype.
     if (value !== undefined) Object.defineProperty(merged, name, { value, enumerable: true, writable: true, configurable: true });
     else if (inner === null && present !== undefined) delete merged[name];
     else continue;
@@ -63,7 +61,7 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
   return isChanged ? merged : undefined;
 }
 
-/** Whether two values are written alike. Most are not written to find out: a patch may have a hundred thousand. */
+/** Whether two values serialize identically. Avoids serializing scalars, because a patch can have 100,000 of them. */
 function isSame(one: unknown, other: unknown): boolean {
   if (typeof one !== "object" || typeof other !== "object") return one === other;
   if (one instanceof ExactNumber && other instanceof ExactNumber) return one.text === other.text;

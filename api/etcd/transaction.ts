@@ -2,8 +2,14 @@
 // with one command that requires those keys to be unchanged. On a conflict it starts again.
 
 import { type Err, ok, type Result } from "../../src/base/result.ts";
-import type { Condition, ConfigRecord, Guard, Revision, Write } from "../../src/service/service.ts";
-import { checkBlindWrites } from "../rest/blind-writes.ts";
+import {
+  type Condition,
+  type ConfigRecord,
+  checkBlindWrites,
+  type Guard,
+  type Revision,
+  type Write,
+} from "../../src/service/service.ts";
 import { narrowKeysMax } from "../rest/few-at-once.ts";
 import {
   before,
@@ -71,7 +77,7 @@ async function tryOnce(transaction: Transaction, call: Call): Promise<Result<Tra
   // be checked separately. It still detects writes that have no condition at all.
   const looksConditional = (key: string) => records.has(key) || guards.size > 0;
   const blind = writes.map(({ key }) => key).filter((key) => looksConditional(key) && !compared.has(key) && !isGuarded);
-  const mayBeBlind = await checkBlindWrites(blind, call.leftMs(), call.context);
+  const mayBeBlind = await checkBlindWrites(call.context.service, blind, call.leftMs());
   if (!mayBeBlind.ok) return rejectWithServiceError(mayBeBlind.error);
   const revision = await write(operations, snapshot.value, call);
   if (!revision.ok) return revision;

@@ -4,6 +4,7 @@ import { assert } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
   type Caller,
+  type CompoundCall,
   type Page,
   type ReadOptions,
   type StorePosition,
@@ -113,4 +114,20 @@ export function limitConcurrency<Timed extends { readonly timeoutMs: number }, C
 ): (exchange: Timed) => Promise<Result<Reply, Problem>> {
   const limited = fewAtOnce(context.ports);
   return (exchange) => limited(exchange.timeoutMs, (timeoutMs) => handle({ ...exchange, timeoutMs }, context));
+}
+
+/** Options for an operation that takes several calls to the service. They share the request's timeout, which starts now. */
+export function compoundCallOf(
+  request: Parameters<typeof writeOptionsOf>[0] & { readonly response: AppResponse },
+  context: RouteContext,
+): CompoundCall {
+  const { caller, headers, response, timeoutMs } = request;
+  const remainingMs = timeLeft(timeoutMs, context);
+  return {
+    service: context.service,
+    timeoutMs,
+    remainingMs,
+    reads: () => readOptionsOf({ caller, response, query: {}, timeoutMs: remainingMs() }),
+    writes: () => writeOptionsOf({ caller, headers, timeoutMs: remainingMs() }),
+  };
 }

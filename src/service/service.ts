@@ -20,7 +20,6 @@ export type {
 } from "../machine/command.ts";
 export { arrivalAt, hasReached, roundOf } from "../machine/config/barriers.ts";
 export type { PastVersion } from "../machine/config/history.ts";
-export { isRolledBack } from "../machine/config/rollbacks.ts";
 export { hasUnreachableStep } from "../machine/config/rollouts.ts";
 export { mayKnow } from "../machine/identity/authorize.ts";
 export {
@@ -47,7 +46,7 @@ export type {
   TokenView,
 } from "../machine/query.ts";
 export { waitersShownMax } from "../machine/reads/views.ts";
-export { deletionType, isReserved, isUnder, stagedRoot } from "../machine/rule-keys.ts";
+export { isReserved, stagedRoot } from "../machine/rule-keys.ts";
 export { compareKeys } from "../machine/state/tables.ts";
 export { commentFault, labelFault, nameFault, type TextFault } from "../machine/texts.ts";
 export type { ConfigRecord, Fence, LeaseId, LockHold, Revision, Rollout, Ticket } from "../machine/types.ts";
@@ -59,5 +58,9 @@ export type { LeadershipTransferResult } from "../replica/leadership-transfers.t
 export type { TransferProgress } from "../replica/snapshots/snapshot-transfer.ts";
 export { digestOf, partsOfToken, tokenText } from "./authorization.ts";
 export { readinessOf } from "./cluster/readiness.ts";
+export { approveChange } from "./config/approval.ts";
+export { type CompoundCall, checkBlindWrites } from "./config/compound-call.ts";
+export { rollbackPrefix, versionToRestore } from "./config/rollback.ts";
+export { updateValue } from "./config/update.ts";
 export type * from "./types.ts";
 export { bytesOfChange } from "./watches/batch-bytes.ts";

@@ -110,25 +110,6 @@ export async function readEntry(
   return found.value === null ? fail({ kind: "keyNotFound" }, context) : ok(found.value);
 }
 
-/** Fails with `revision_mismatch` and the key's current revision, after a transaction's condition on `key` failed. */
-export async function failWithCurrentRevision(key: string, options: ReadOptions, context: RouteContext): Promise<RouteResult> {
-  const latest = await readEntry({ key, revision: undefined }, options, context);
-  return fail({ kind: "revisionMismatch", actual: latest.ok ? latest.value.record.modRevision : null }, context);
-}
-
-/** Checks the write permission up front, so that a caller without it cannot learn whether the key exists. */
-export async function checkWrite(
-  { path, caller, timeoutMs }: Pick<Exchange<"putConfig">, "path" | "caller" | "timeoutMs">,
-  context: RouteContext,
-): Promise<Result<true, Problem>> {
-  const touch = { kind: "config", verb: "write", exact: path.key } as const;
-  const options = { caller, consistency: "stale", minRevision: null, timeoutMs } as const;
-  const found = await context.service.read({ kind: "permission", touch }, options);
-  if (!found.ok) return fail(found.error, context);
-  const denied = { kind: "permissionDenied", verb: "write", resource: "config", name: path.key } as const;
-  return found.value.allowed ? ok(true) : fail(denied, context);
-}
-
 function putConfig(exchange: Exchange<"putConfig">, context: RouteContext): Promise<RouteResult> | RouteResult {
   const { path, query, headers, bytes, request } = exchange;
   const contentType = checkValue(request.headers["content-type"], bytes);

@@ -1,5 +1,5 @@
 import { ok, type Result } from "../../../src/base/result.ts";
-import { type ConfigRecord, type ReadOptions, toRevision } from "../../../src/service/service.ts";
+import { type ConfigRecord, type ReadOptions, toRevision, versionToRestore } from "../../../src/service/service.ts";
 import type { RouteContext } from "../../context.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { commentOf } from "../../contract/fields.ts";
@@ -7,10 +7,10 @@ import { patchJson } from "../../contract/json-patches.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { shownJson } from "../../contract/wire-format.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { fail, json, jsonText, limitConcurrency, readHeaders, readOptionsOf, timeLeft, writeOptionsOf } from "../handler.ts";
+import { compoundCallOf, fail, json, jsonText, limitConcurrency, readHeaders, readOptionsOf, timeLeft } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
-import { checkWrite, writeEntry } from "./config-routes.ts";
+import { writeEntry } from "./config-routes.ts";
 
 type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
 
@@ -36,7 +36,7 @@ export function bindHistoryRoutes(router: Router, context: Context): void {
 }
 
 /** The version that a key had at a revision, from its history. Returns undefined if the key did not exist then. */
-export async function readVersion(
+async function readVersion(
   { key, revision }: { readonly key: string; readonly revision: number },
   options: ReadOptions,
   context: RouteContext,
@@ -75,15 +75,12 @@ async function rollback(exchange: Exchange<"rollbackConfig">, context: Context):
   const [{ key }, { body }] = [exchange.path, exchange];
   const comment = rollbackComment(body);
   if (!comment.ok) return comment;
-  const leftMs = timeLeft(exchange.timeoutMs, context);
-  const mayWrite = await checkWrite(exchange, context);
-  if (!mayWrite.ok) return mayWrite;
-  const old = await readVersion({ key, revision: body.toRevision }, readOptionsOf({ ...exchange, query: {} }), context);
-  if (!old.ok) return old;
-  if (old.value === undefined) return fail({ kind: "keyNotFound" }, context);
+  const call = compoundCallOf(exchange, context);
+  const old = await versionToRestore(call, key, toRevision(body.toRevision));
+  if (!old.ok) return fail(old.error, context);
   const { value, contentType } = old.value;
   const entry = { key, value, contentType, leaseId: null, comment: comment.value };
   return writeConditionally({ headers: exchange.headers, expect: body.expect }, (precondition) =>
-    writeEntry({ ...entry, precondition }, { ...writeOptionsOf(exchange), timeoutMs: leftMs() }, context),
+    writeEntry({ ...entry, precondition }, call.writes(), context),
   );
 }

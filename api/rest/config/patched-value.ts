@@ -1,7 +1,4 @@
-/**
- * This file makes the value that a patch leads to. A short patch may make the node parse and write a MiB, and a long one does so several
- * times, so the work takes turns with batches.
- */
+// Even a short patch can make the node parse and serialize a MiB of JSON, so the work is split into steps that yield in between.
 import { exactJson, jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import type { ConfigRecord } from "../../../src/service/service.ts";
@@ -14,12 +11,12 @@ import type { BodySize } from "../../http/request-body.ts";
 import { type BulkTurns, plainBytesMax } from "../bulk-turns.ts";
 import type { FewAtOnce } from "../few-at-once.ts";
 
-/** The turns that one request takes, and the milliseconds that it has left. */
+/** The limiters that a patch passes through, and its remaining time. */
 export type Pace = { readonly bulkTurns: BulkTurns; readonly largeMerges: FewAtOnce; readonly leftMs: () => number };
 
 type Change = { readonly patch: Buffer; readonly size: BodySize; readonly mayKeepSpelling: boolean };
 
-/** The new value as bytes, null when it is the old one; or why there is none. `patch` is JSON, and `size` bounds the result. */
+/** Returns the patched value, or null if it equals the old one. `patch` must be valid JSON. `size` limits the result. */
 export async function mergedInto(
   { value, contentType }: ConfigRecord,
   change: Change,
@@ -39,7 +36,7 @@ export async function mergedInto(
       if (step.done) return step.value;
     }
   };
-  // What is parsed is kept from turn to turn, and takes twenty times its bytes.
+  // Parsed JSON stays in memory between steps, at about twenty times the size of its text.
   const merged = await (isLarge ? pace.largeMerges(pace.leftMs(), merge) : merge());
   if (!merged.ok || merged.value === null) return merged;
   if (merged.value.length > size.bytesMax) return err(tooLarge(size));
@@ -49,14 +46,14 @@ export async function mergedInto(
   return err(invalidRequest(`The patched value is invalid: ${checked.error.detail}`, "body"));
 }
 
-/** Whether `bytes` are JSON within the limits of a patch. Keeps nothing of what it parses, for many patches may wait. */
+/** Validates `bytes` as JSON within the limits of a patch. Discards the parsed value, because many patches may be queued. */
 export async function checkInTurn(bytes: Buffer, { bulkTurns, leftMs }: Pace): Promise<Result<null, Problem>> {
   const turn = await bulkTurns({ bytes: bytes.length, timeoutMs: leftMs() });
   const parsed = turn.ok ? parseJson(bytes) : turn;
   return parsed.ok ? ok(null) : parsed;
 }
 
-/** Yields between steps, each of which may take as long as to check a put of these bytes. */
+/** Each step can take as long as validating a put of the same size. */
 function* mergeSteps(
   value: Uint8Array,
   { patch, size, mayKeepSpelling }: Change,
