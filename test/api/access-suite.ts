@@ -1,23 +1,21 @@
-/**
- * This file asks for every operation of the document, and sends every message of Socket.IO, as everybody: without a token, with one that does not
- * count, with one right too few, and with just enough. What each takes is read from its `x-permission`, so that this and what is checked cannot differ.
- */
+// Sends every operation and Socket.IO message without a token, with an invalid one, with one permission missing, and with exactly
+// the required ones. The required permissions come from `x-permission`, so the spec cannot drift from the checks.
 
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { createContract, type OperationId } from "../../api/contract/contract.ts";
 import { document } from "../../openapi/generated/document.ts";
 import type { Grant } from "../../src/service/service.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
+import { voidTokens } from "./invalid-tokens.ts";
 import { samples } from "./samples.ts";
 import { type SocketSample, sendAfterHandshake, socketSamples } from "./socket-samples.ts";
-import { voidTokens } from "./void-tokens.ts";
 import { WatchClient } from "./watch-client.ts";
 
 const contract = createContract(document);
 const kinds = ["config", "lock", "lease", "cluster", "identity", "audit"] as const;
 const verbs = ["read", "write", "delete", "acquire", "break", "manage"] as const;
 
-/** What `x-permission` names, as grants. */
+/** The grants that `x-permission` requires. */
 function grantsIn(permission: string): readonly Grant[] {
   if (permission === "authenticated") return [];
   return permission.split(" ").map((right) => {
@@ -28,7 +26,7 @@ function grantsIn(permission: string): readonly Grant[] {
   });
 }
 
-/** Everything but one right. */
+/** Every permission except one. */
 function allBut({ kind: without, verbs: [verb] }: Grant): readonly Grant[] {
   return kinds.map((kind) => ({ kind, verbs: verbs.filter((one) => kind !== without || one !== verb), prefix: "" }));
 }
@@ -36,7 +34,6 @@ function allBut({ kind: without, verbs: [verb] }: Grant): readonly Grant[] {
 const operations = Object.keys(samples).map((id) => contract.operation(id as OperationId));
 const closed = operations.filter(({ permission }) => permission !== "open");
 
-/** Tests that start an API of their own. */
 export function describeAccess(): void {
   let guarded: GuardedApi | undefined;
   const api = (): GuardedApi => guarded ?? expect.unreachable("not started");
@@ -46,7 +43,7 @@ export function describeAccess(): void {
   });
   afterAll(() => guarded?.on.stop());
 
-  test("there is a sample of every operation", () => {
+  test("every operation has a sample request", () => {
     expect(Object.keys(samples).sort()).toEqual(contract.operations.map(({ id }) => id).sort());
   });
 
@@ -65,13 +62,13 @@ export function describeAccess(): void {
     });
   });
 
-  test("probes and the document want no token", async () => {
+  test("probes and the OpenAPI spec need no token", async () => {
     const open = operations.filter(({ permission }) => permission === "open").map(({ id }) => id);
     expect(open.sort()).toEqual(["getLiveness", "getOpenApi", "getReadiness"]);
     for (const id of open) expect((await ask(null, id)).status, id).toBe(200);
   });
 
-  describe("a token that does not count is answered 401 by every operation, and no message is taken after it", () => {
+  describe("an invalid token gets 401 from every operation, and its socket accepts no message", () => {
     for (const [name, make] of Object.entries(voidTokens)) {
       test(name, async () => {
         const token = await make(api());
@@ -87,7 +84,7 @@ export function describeAccess(): void {
     }
   });
 
-  test("with one right too few every operation is refused, and with just enough none", async () => {
+  test("every operation is denied with one permission missing, and allowed with exactly the required ones", async () => {
     const tokens = new Map<string, string>();
     const tokenFor = async (grants: readonly Grant[]): Promise<string> => {
       const key = JSON.stringify(grants);
@@ -121,7 +118,7 @@ async function expectNoMessageTaken({ on }: GuardedApi, token: string | null): P
   expect(on.service.position().revision).toBe(revision);
 }
 
-/** These are about a watch of their own socket, which has ended with the token: they do nothing, and tell nothing. */
+/** These messages refer to a watch on their own socket, which ended with the token. They have no effect and reveal nothing. */
 const harmless: Readonly<Record<string, string>> = { "watch:ack": "silence", "watch:close": "ok" };
 
 function describeMessage(sample: SocketSample, api: () => GuardedApi): void {
@@ -133,7 +130,7 @@ function describeMessage(sample: SocketSample, api: () => GuardedApi): void {
     return client;
   };
 
-  test("is refused with one right too few, and not with just enough", async () => {
+  test("is denied with one permission missing, and allowed with exactly the required ones", async () => {
     for (const grant of needed) expect(await outcomeOf(await connected(allBut(grant)), sample)).toBe("permission_denied");
     expect(["ok", "silence", "not_holder"]).toContain(await outcomeOf(await connected(needed), sample));
   });
@@ -147,7 +144,7 @@ function describeMessage(sample: SocketSample, api: () => GuardedApi): void {
   });
 }
 
-/** The code with which a message is refused, "ok", or "silence" for one that has no acknowledgement. */
+/** The error code of a message, "ok", or "silence" if it is not acknowledged. */
 async function outcomeOf(client: WatchClient, { event, payload, isAcknowledged }: SocketSample): Promise<string> {
   if (!isAcknowledged) {
     client.socket.emit(event, payload);

@@ -1,17 +1,13 @@
-/**
- * This file tests POST /v1/add/{key}: numbers that many add to.
- */
 import { expect, test } from "vitest";
 import { commandSinceVersion } from "../../src/machine/commands/table.ts";
 import { send, type TestApi, until } from "./harness.ts";
 
-/** Tests that need a running API. */
 export function describeAdditions(api: () => TestApi): void {
   const add = (key: string, body: object, headers = {}) => send(api(), "POST", `/v1/add/${key}`, { body, headers });
   const put = (key: string, body: unknown) =>
     send(api(), "PUT", `/v1/config/${key}`, { body: JSON.stringify(body), headers: { "content-type": "application/json" } });
 
-  test("each of many has a sum of its own, and a repeat has the same one", async () => {
+  test("concurrent additions each get a distinct sum, and a retry gets the same one", async () => {
     await until(() => api().service.status().clusterVersion >= commandSinceVersion.configAdd);
     const first = await add("add/many", {}, { "idempotency-key": "add-once" });
     expect(first).toMatchObject({ status: 201, body: { key: "add/many", value: 1, created: true, version: 1 } });
@@ -25,7 +21,7 @@ export function describeAdditions(api: () => TestApi): void {
     expect([last.status, last.body["value"], last.headers["etag"]]).toEqual([200, 81, `"${last.body["modRevision"]}"`]);
   });
 
-  test("a sum beyond its bounds is refused, and what is no number", async () => {
+  test("an addition fails if the sum is out of range or the value is not a number", async () => {
     await put("add/left", 1);
     expect((await add("add/left", { by: -1, min: 0 })).body["value"]).toBe(0);
     expect((await add("add/left", { by: -1, min: 0 })).body).toMatchObject({
@@ -49,7 +45,7 @@ export function describeAdditions(api: () => TestApi): void {
     expect((await send(api(), "POST", "/v1/add/add/left", form)).status).toBe(415);
   });
 
-  test("the sum is held against schemas and policies, however many add", async () => {
+  test("concurrent additions are validated against schemas and policies", async () => {
     await put("_schemas/add/few", { type: "integer", maximum: 12 });
     await put("_policies/add/few", { keysMax: 1, preconditionRequired: true });
     const added = await Promise.all(Array.from({ length: 15 }, () => add("add/few", {})));

@@ -1,11 +1,7 @@
-/**
- * This file tests /v1/audit, and what is logged of callers that are refused: on an API that asks its callers who they are.
- */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
 import { type Answer, type Method, send } from "./harness.ts";
 
-/** Tests that start an API of their own. */
 export function describeAudit(): void {
   let guarded: GuardedApi | undefined;
   const api = (): GuardedApi => guarded ?? expect.unreachable("not started");
@@ -19,7 +15,7 @@ export function describeAudit(): void {
   });
   afterAll(() => guarded?.on.stop());
 
-  test("what an admin does is told with who, from where, when, and the id of the request", async () => {
+  test("an admin action is recorded with its principal, address, time and request id", async () => {
     const headers = { authorization: `Bearer ${api().admin}`, "keyhold-request-id": "q-1" };
     const put = await send(api().on, "PUT", "/v1/identity/principals/ann", { headers, body: { roles: ["admin"] } });
     expect(put.status).toBe(200);
@@ -30,13 +26,13 @@ export function describeAudit(): void {
     });
   });
 
-  test("a request without an id of its own is found by the one in its answer", async () => {
+  test("a request without an id is recorded under the id in its response", async () => {
     const made = await admin("POST", "/v1/identity/tokens", { principal: "admin" });
     expect(await newest()).toMatchObject({ action: "tokenCreated", requestId: made.headers["keyhold-request-id"] });
     expect(JSON.stringify(await records())).not.toContain(made.body["token"]);
   });
 
-  test("locks that are broken and members that are added are told of", async () => {
+  test("breaking a lock and adding a member are recorded", async () => {
     expect((await admin("POST", "/v1/locks/n/acquire", { ttlMs: 10_000 })).status).toBe(200);
     expect((await admin("DELETE", "/v1/locks/n/holder")).status).toBe(200);
     expect(await newest()).toMatchObject({ action: "lockBroken", target: "n", principal: "admin", address: "127.0.0.1" });
@@ -45,7 +41,7 @@ export function describeAudit(): void {
     expect(await newest()).toMatchObject({ action: "memberAdded", target: "n9", principal: "admin", address: "127.0.0.1" });
   });
 
-  test("a lease of somebody else that is revoked is told of, alone and in a batch", async () => {
+  test("revoking another principal's lease is recorded, alone and in a batch", async () => {
     const token = await api().principal([{ kind: "lock", verbs: ["acquire"], prefix: "" }], "holder");
     const acquire = { method: "POST", path: "/v1/locks/held/acquire", body: { ttlMs: 10_000 } } as const;
     for (const revoke of [
@@ -61,13 +57,13 @@ export function describeAudit(): void {
     }
   });
 
-  test("who claims to be a node cannot hide its own address", async () => {
+  test("a client that claims to be a forwarding node cannot hide its address", async () => {
     const headers = { authorization: `Bearer ${api().admin}`, "keyhold-forwarded-by": "n2", "keyhold-forwarded-for": "10.0.0.7" };
     await send(api().on, "PUT", "/v1/identity/roles/r", { headers, body: { grants: [] } });
     expect(await newest()).toMatchObject({ action: "rolePut", address: "10.0.0.7, 127.0.0.1" });
   });
 
-  test("the list comes in pages, and is narrowed", async () => {
+  test("the audit log can be paginated and filtered", async () => {
     const all = await records();
     const first = await admin("GET", "/v1/audit?limit=2");
     const second = await records(`?limit=2&cursor=${String(first.body["cursor"])}`);
@@ -78,7 +74,7 @@ export function describeAudit(): void {
     expect((await admin("GET", "/v1/audit?cursor=x")).status).toBe(400);
   });
 
-  test("the trail is watched from any record on, oldest first, for as long as the watcher may read it", async () => {
+  test("the audit log streams from any record, oldest first, while the caller has permission", async () => {
     const token = await api().principal([{ kind: "audit", verbs: ["read"], prefix: "" }], "collector");
     await Promise.all(Array.from({ length: 50 }, () => api().principal([])));
     const numbersIn = (text: string) => [...text.matchAll(/^id: (\d+)\nevent: audit\n/gm)].map((found) => Number(found[1]));
@@ -98,7 +94,7 @@ export function describeAudit(): void {
     );
   });
 
-  test("refusals are in the log of the node, once for many, and not in the trail", async () => {
+  test("denials go to the node's log, rate limited, and not to the audit log", async () => {
     const token = await api().principal([{ kind: "config", verbs: ["read"], prefix: "" }], "reader");
     const before = await records();
     const tryAll = async () => {

@@ -1,6 +1,3 @@
-/**
- * This file tests the order within a batch on random batches: who must wait does, and nobody else.
- */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { BatchOperation } from "../../api/rest/batches/batch-operations.ts";
@@ -21,7 +18,7 @@ function areOrdered(one: Drawn, other: Drawn): boolean {
   return share("key") || share("name") || (share("leaseId") && (isOnLease(one) || isOnLease(other)));
 }
 
-test("an operation has begun exactly when all earlier ones that it is ordered with have ended", async () => {
+test("an operation starts exactly when all its predecessors have completed", async () => {
   const batch = fc.array(fc.tuple(operation, fc.nat()), { maxLength: 12 });
   const property = fc.asyncProperty(batch, async (drawn) => {
     const operations: readonly Drawn[] = drawn.map(([one]) => one);

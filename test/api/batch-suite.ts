@@ -1,6 +1,3 @@
-/**
- * This file tests /v1/batch: that each operation is answered as a request of its own would be, whatever happens to the others.
- */
 import { afterAll, describe, expect, test } from "vitest";
 import { defaultApiLimits } from "../../api/limits/defaults.ts";
 import { parseLeaseId, toRevision } from "../../src/service/service.ts";
@@ -11,7 +8,7 @@ import { type Answer, type Method, type RequestOptions, send, sendRaw, startApi,
 type Operation = { readonly operation: string } & Record<string, unknown>;
 type Answered = { readonly status: number; readonly body: Record<string, unknown> };
 
-/** The answers to a batch that was taken. */
+/** The results of an accepted batch. */
 async function run(api: TestApi, operations: readonly unknown[], more: object = {}): Promise<readonly Answered[]> {
   const answer = await send(api, "POST", "/v1/batch", { body: { operations, ...more } });
   expect(answer.status, answer.text).toBe(200);
@@ -22,7 +19,7 @@ const put = (key: string, value: unknown, more: object = {}): Operation => ({ op
 const get = (key: string): Operation => ({ operation: "getConfig", key });
 const statusesOf = (answers: readonly Answered[]) => answers.map(({ status }) => status);
 
-/** An operation, and the request that does the same. */
+/** A batch operation and the equivalent single request. */
 type Pair = { readonly operation: Operation; readonly method: Method; readonly path: string; readonly body?: object };
 const pairs = {
   getConfig: { operation: get("k"), method: "GET", path: "/v1/config/k" },
@@ -98,12 +95,11 @@ const sendPair = (api: TestApi, { method, path, body }: Pair): Promise<Answer> =
   return send(api, method, path, options);
 };
 
-/** Tests that need a running API. */
 export function describeBatches(api: () => TestApi): void {
-  describe("an operation of a batch", () => {
+  describe("a batch operation", () => {
     for (const { fault, of } of faults) {
       const name = fault instanceof Error ? "an error that nobody expected" : fault.kind;
-      test(`fails with ${name} as a request of its own does, and alone`, async () => {
+      test(`fails with ${name} like its single request, without affecting the others`, async () => {
         for (const one of of) {
           api().service.failNext(fault);
           const single = await sendPair(api(), pairs[one]);
@@ -116,7 +112,7 @@ export function describeBatches(api: () => TestApi): void {
       });
     }
 
-    test("that succeeds is answered with what its request documents", async () => {
+    test("that succeeds returns the documented body of its single request", async () => {
       const [written, granted, held, missing] = await run(api(), [
         put("batch/all", { size: 20 }),
         { operation: "grantLease", ttlMs: 60_000, owner: "w" },
@@ -149,7 +145,7 @@ export function describeBatches(api: () => TestApi): void {
       expect(entry?.body).toMatchObject({ key: "batch/all", value: { size: 20 } });
     });
 
-    test("that joins the queue of a lock is answered with its place at once, and the same request waits for the grant", async () => {
+    test("that queues for a lock returns its position at once, and a retry as a single request waits for the grant", async () => {
       const acquire = { name: "batch/queue", ttlMs: 60_000 };
       const [held] = await run(api(), [{ operation: "acquireLock", ...acquire }]);
       const idempotencyKey = "batch-waiter";
@@ -162,7 +158,7 @@ export function describeBatches(api: () => TestApi): void {
       expect(granted).toMatchObject({ status: 200, body: { ticket: place?.body["ticket"] } });
     });
 
-    test("that is malformed is refused in its place, and the others are carried out", async () => {
+    test("that is malformed fails at its index, and the others run", async () => {
       const malformed: readonly unknown[] = [
         7,
         null,
@@ -206,7 +202,7 @@ export function describeBatches(api: () => TestApi): void {
       expect(form?.body["code"]).toBe("unsupported_media_type");
     });
 
-    test("is carried out once under its idempotencyKey, in whatever batch or request", async () => {
+    test("runs once per idempotencyKey, across batches and single requests", async () => {
       const { headers } = await send(api(), "GET", "/livez");
       const name = { idempotencyKey: "batch-once", requestSince: String(headers["keyhold-position"]) };
       const [first, same] = await run(api(), [put("batch/once", 1, name), put("batch/once", 1, name)]);
@@ -225,7 +221,7 @@ export function describeBatches(api: () => TestApi): void {
       expect({ status: alone.status, body: alone.body }).toEqual(first);
     });
 
-    test("has a content type as a header has it, so that its name fits alone and the value can be asked for raw", async () => {
+    test("has its content type trimmed like a header, so a single retry matches and a raw read works", async () => {
       const type = { contentType: " text/plain\r\n" };
       const [first] = await run(api(), [put("batch/type", "v", { ...type, idempotencyKey: "batch-type" })]);
       const headers = { "content-type": " text/plain ", "idempotency-key": "batch-type" };
@@ -237,7 +233,7 @@ export function describeBatches(api: () => TestApi): void {
   });
 
   describe("values in a batch", () => {
-    test("come back as they were sent: JSON, text and bytes", async () => {
+    test("round-trip as JSON, text and bytes", async () => {
       const trap = JSON.parse('{"__proto__":{"a":[1.5,null,"\\u2028"]},"2":1,"1":2}') as unknown;
       const bytes = { contentType: "application/octet-stream", encoding: "base64" };
       await run(api(), [
@@ -254,7 +250,7 @@ export function describeBatches(api: () => TestApi): void {
       expect(binary?.body).toMatchObject({ value: "AP8K", encoding: "base64" });
     });
 
-    test("nest as deep as in a request of their own, and keep every digit of their numbers", async () => {
+    test("have the depth limit of a single request, and keep every digit of their numbers", async () => {
       const nested = (depth: number) => `${"[".repeat(depth)}${"]".repeat(depth)}`;
       const body = (value: string) => ({
         headers: { "content-type": "application/json" },
@@ -286,7 +282,7 @@ export function describeBatches(api: () => TestApi): void {
       expect(answers[2]?.body["value"]).toBe(1);
     });
 
-    test("keeps what names a lease in its place among the operations on that lease", async () => {
+    test("orders operations that name a lease with the operations on that lease", async () => {
       const [granted] = await run(api(), [{ operation: "grantLease", ttlMs: 60_000 }]);
       const leaseId = granted?.body["leaseId"];
       const answers = await run(api(), [
@@ -299,7 +295,7 @@ export function describeBatches(api: () => TestApi): void {
       expect(statusesOf(answers)).toEqual([404, 201, 200, 200, 404]);
     });
 
-    test("begins no operation after its time", async () => {
+    test("starts no operation after its deadline", async () => {
       const key = "batch/late";
       const waits = { ...get(key), consistency: "stale", minRevision: 999_999 };
       const operations = [waits, put(key, 1), put("batch/late/other", 1)];
@@ -312,7 +308,7 @@ export function describeBatches(api: () => TestApi): void {
       expect(statusesOf(await run(api(), [get(key)]))).toEqual([404]);
     });
 
-    test("of 512 operations is answered in its order, also when none waits for another", async () => {
+    test("of 512 independent operations returns its results in order", async () => {
       const operations = Array.from({ length: 512 }, (_, i) => put(`batch/many/${i % 300}`, i));
       const answers = await run(api(), operations, { inOrder: false });
       expect(answers.map(({ body }) => body["key"])).toEqual(operations.map((operation) => operation["key"]));
@@ -320,7 +316,7 @@ export function describeBatches(api: () => TestApi): void {
       expect(Number(/^keyhold_batch_operations (\d+)$/m.exec(text)?.[1])).toBeGreaterThanOrEqual(512);
     });
 
-    test("that is none is refused as a whole", async () => {
+    test("that is malformed is rejected as a whole", async () => {
       const shapes: readonly unknown[] = [
         [],
         {},
@@ -342,7 +338,7 @@ export function describeBatches(api: () => TestApi): void {
       expect(large.body).toMatchObject({ code: "too_large", bytesMax: 1_048_576 });
     });
 
-    test("reads about a MiB, and says which reads are to be sent again", async () => {
+    test("reads about a MiB, and marks the remaining reads for a retry", async () => {
       const large = "x".repeat(700_000);
       for (const name of ["a", "b", "c"]) await send(api(), "PUT", `/v1/config/batch/large/${name}`, { body: { large } });
       const answers = await run(api(), [get("batch/large/a"), get("batch/large/b"), get("batch/large/c"), put("batch/small", 1)]);
@@ -351,11 +347,11 @@ export function describeBatches(api: () => TestApi): void {
     });
   });
 
-  describe("a node with little room", () => {
+  describe("a node with low limits", () => {
     const started: TestApi[] = [];
     afterAll(() => Promise.all(started.map((one) => one.stop())));
 
-    test("refuses the operations of a batch that find none, and carries out the others", async () => {
+    test("rejects the batch operations that exceed them, and runs the others", async () => {
       const small = await startApi({ pending: { pendingProposalsMax: 3 } });
       started.push(small);
       const keys = ["a", "b", "c", "d", "e"];
@@ -368,7 +364,7 @@ export function describeBatches(api: () => TestApi): void {
       expect(statusesOf(await run(small, keys.map(get)))).toEqual([200, 200, 200, 404, 404]);
     });
 
-    test("refuses a batch whose body finds none", async () => {
+    test("rejects a batch whose body exceeds the body budget", async () => {
       const small = await startApi({ limits: { bodies: { ...defaultApiLimits.bodies, unfinishedBytesMax: 1024 } } });
       started.push(small);
       const answer = await send(small, "POST", "/v1/batch", { body: { operations: [put("a", "x".repeat(300_000))] } });

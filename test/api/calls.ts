@@ -1,9 +1,7 @@
-/**
- * This file has short ways to ask a running API, for tests that tell longer stories.
- */
+// Shorthands for REST calls in longer scenarios.
 import { type Answer, send, type TestApi } from "./harness.ts";
 
-/** Calls under `/v1`, as the owner of `token` if there is one. */
+/** Calls under `/v1`, authenticated with `token` if it is given. */
 export function callsOf(api: () => TestApi, token?: string) {
   const own = token === undefined ? {} : { authorization: `Bearer ${token}` };
   const post = (path: string, body: object = {}, headers = {}) =>
@@ -23,13 +21,13 @@ export function callsOf(api: () => TestApi, token?: string) {
   };
 }
 
-/** The code of a problem; the status of any other answer. */
+/** The problem code, or the status of any other response. */
 export async function outcomeOf(asked: Promise<Answer>): Promise<unknown> {
   const { status, body } = await asked;
   return status < 400 ? status : body["code"];
 }
 
-/** What names the hold that an answer granted. */
+/** The fields of a grant that identify the hold. */
 export function holdIn({ body: { leaseId, fence } }: Answer): { readonly leaseId: unknown; readonly fence: unknown } {
   return { leaseId, fence };
 }

@@ -1,6 +1,3 @@
-/**
- * This file tests /v1/watch: changes as server-sent events.
- */
 import { get, type IncomingMessage } from "node:http";
 import { expect, test } from "vitest";
 import { toRevision } from "../../src/service/service.ts";
@@ -9,11 +6,11 @@ import { send, startApi, type TestApi } from "./harness.ts";
 const put = async (api: TestApi, key: string, value: unknown) =>
   Number((await send(api, "PUT", `/v1/config/${key}`, { body: { value } })).body["modRevision"]);
 
-/** Everything that is there already from a revision on. */
+/** Reads the existing events from a revision on. */
 const past = async (api: TestApi, query: string, headers = {}) =>
   (await send(api, "GET", `/v1/watch?waitMs=0&${query}`, { headers })).text;
 
-/** An answer that goes on. */
+/** A stream that stays open. */
 async function listen(
   api: TestApi,
   query: string,
@@ -29,9 +26,8 @@ async function listen(
   return { response, heard: () => text };
 }
 
-/** Tests that need a running API. */
 export function describeChanges(api: () => TestApi): void {
-  test("an event for each revision that changes something under the prefix, and none for others", async () => {
+  test("each revision that changes a key under the prefix has one event, and other revisions have none", async () => {
     const first = await put(api(), "events/a", 1);
     await put(api(), "elsewhere", 1);
     const second = await put(api(), "events/b", 2);
@@ -69,7 +65,7 @@ export function describeChanges(api: () => TestApi): void {
     expect(JSON.parse(text.split("\n")[2]?.slice("data: ".length) ?? "")).toMatchObject({ events: [{ value: { a: "b\n" } }] });
   });
 
-  test("changes are sent as they come, until the client leaves", async () => {
+  test("changes are streamed as they happen, until the client disconnects", async () => {
     const watches = () => api().service.status().watches;
     const before = watches();
     const { response, heard } = await listen(api(), "prefix=live/");
@@ -82,7 +78,7 @@ export function describeChanges(api: () => TestApi): void {
     await expect.poll(watches).toBe(before);
   });
 
-  test("locks can be watched, and a stream ends when nothing comes for as long as was asked for", async () => {
+  test("locks can be watched, and a stream ends after waitMs without a change", async () => {
     const granted = '"kind":"lockGranted","name":"live"';
     const { response, heard } = await listen(api(), "kind=lock&prefix=live&waitMs=60000");
     const { body } = await send(api(), "POST", "/v1/locks/live/acquire", { body: { ttlMs: 60_000 } });
@@ -91,7 +87,7 @@ export function describeChanges(api: () => TestApi): void {
     expect((await send(api(), "GET", `/v1/watch?kind=lock&prefix=live&from=${body["fence"]}&waitMs=50`)).text).toContain(granted);
   });
 
-  test("what is not kept, and what is not there yet, is refused before anything is sent", async () => {
+  test("a compacted or future revision is rejected before the stream starts", async () => {
     using _ = api().service.giveTime();
     const answer = await send(api(), "GET", "/v1/watch?from=999999", { headers: { "keyhold-timeout-ms": "200" } });
     expect(answer.body["code"]).toBe("future_revision");
@@ -102,24 +98,24 @@ export function describeChanges(api: () => TestApi): void {
     expect(compacted.body).toMatchObject({ code: "compacted", compactRevision: 7 });
   });
 
-  test("a stream is one of the watches of its node, until its client leaves", async () => {
+  test("a stream counts toward the node's watch limit until its client disconnects", async () => {
     const small = await startApi({ watch: { watchesMax: 1 } });
     const { response } = await listen(small, "prefix=a/");
     const refused = await send(small, "GET", "/v1/watch?waitMs=0");
     expect([refused.status, refused.body]).toMatchObject([429, { code: "limit_reached", limit: "watchesPerNode", max: 1 }]);
     response.destroy();
     await expect.poll(async () => (await send(small, "GET", "/v1/watch?waitMs=0")).status).toBe(200);
-    // One that was refused, or has ended by itself, leaves nothing behind.
+    // A stream that was rejected or has ended frees its slot.
     expect((await send(small, "GET", "/v1/watch?waitMs=0&kind=nothing")).status).toBe(400);
     expect((await send(small, "GET", "/v1/watch?waitMs=0")).status).toBe(200);
     await small.stop();
   });
 
-  test("a node that stops ends its streams, and one that hears nothing says how far it has come", async () => {
+  test("an idle stream reports progress, and a shutdown ends it", async () => {
     const other = await startApi({ watch: { progressIntervalMs: 50 } });
     const { response, heard } = await listen(other, "prefix=none/");
     await put(other, "a", 1);
-    // Before the write there may have been time to say that there is nothing new.
+    // A progress event may precede the write.
     await expect
       .poll(heard)
       .toMatch(/^id: \d+\nevent: progress\n.*\n\n(?::\n\n)*id: \d+\nevent: progress\ndata: \{"revision":\d+\}\n\n/);

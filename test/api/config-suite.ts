@@ -1,13 +1,10 @@
-/**
- * This file tests /v1/config.
- */
 import { describe, expect, test } from "vitest";
 import { send, sendRaw, type TestApi } from "./harness.ts";
 
-/** Tests that need a running API; each uses keys of its own. */
+/** Each test uses its own keys. */
 export function describeConfig(api: () => TestApi): void {
   describe("a value", () => {
-    test("comes back byte for byte, inside the entry and alone", async () => {
+    test("round-trips byte for byte, in the entry and raw", async () => {
       const written = '{ "b": 12345678901234567890, "a": [1.10, 1e400] }\n';
       const headers = { "content-type": "application/json" };
       await sendRaw(api(), "PUT", "/v1/config/bytes/json", { headers, body: written });
@@ -36,21 +33,21 @@ export function describeConfig(api: () => TestApi): void {
       expect(entry.body).toMatchObject({ value: "AP8K", encoding: "base64", contentType: "application/octet-stream" });
     });
 
-    test("that is a page is served without the rights of one", async () => {
+    test("that is HTML is served with a policy that allows nothing", async () => {
       await send(api(), "PUT", "/v1/config/bytes/page", { headers: { "content-type": "text/html" }, body: "<script>1</script>" });
       const raw = await send(api(), "GET", "/v1/config/bytes/page?raw=true");
       expect(raw.headers["content-security-policy"]).toBe("default-src 'none';frame-ancestors 'none';sandbox");
       expect(raw.headers["x-content-type-options"]).toBe("nosniff");
     });
 
-    test("may hold keys that are traps elsewhere", async () => {
+    test("may have property names that are special in JavaScript", async () => {
       const trap = '{"__proto__":{"polluted":true},"constructor":{"prototype":{"polluted":true}}}';
       await sendRaw(api(), "PUT", "/v1/config/bytes/trap", { headers: { "content-type": "application/json" }, body: trap });
       expect((await send(api(), "GET", "/v1/config/bytes/trap?raw=true")).text).toBe(trap);
       expect(({} as { polluted?: boolean }).polluted).toBeUndefined();
     });
 
-    test("may be a mebibyte and not a byte more", async () => {
+    test("may have exactly one MiB and no more", async () => {
       const headers = { "content-type": "application/octet-stream" };
       const largest = await send(api(), "PUT", "/v1/config/bytes/large", { headers, body: Buffer.alloc(1024 * 1024, 7) });
       expect(largest.status).toBe(201);
@@ -62,7 +59,7 @@ export function describeConfig(api: () => TestApi): void {
       expect(twice.status).toBe(413);
     });
 
-    test("far beyond the limit is refused from its length alone, and the connection ends", async () => {
+    test("far over the limit is rejected by its Content-Length, and the connection is closed", async () => {
       const answer = await sendRaw(api(), "PUT", "/v1/config/bytes/huge", { headers: { "content-length": "9000000000" } });
       expect(answer.status).toBe(413);
       expect(answer.headers["connection"]).toBe("close");
@@ -70,7 +67,7 @@ export function describeConfig(api: () => TestApi): void {
   });
 
   describe("a write", () => {
-    test("answers 201 for a new key and 200 for an old one, with the ETag of what it wrote", async () => {
+    test("returns 201 for a new key and 200 for an existing one, with the new ETag", async () => {
       const created = await send(api(), "PUT", "/v1/config/write/a", { body: { n: 1 } });
       expect(created.status).toBe(201);
       expect(created.body).toMatchObject({ key: "write/a", created: true, version: 1 });
@@ -81,7 +78,7 @@ export function describeConfig(api: () => TestApi): void {
       expect(updated.headers["keyhold-revision"]).toBe(String(updated.body["modRevision"]));
     });
 
-    test("with If-Match happens only at that revision, and says which there is", async () => {
+    test("with If-Match succeeds only at that revision, and otherwise reports the current one", async () => {
       const created = await putJson(api(), "/v1/config/write/cas", "1");
       const tag = created.headers["etag"] ?? "";
       expect((await putJson(api(), "/v1/config/write/cas", "2", { "if-match": tag })).status).toBe(200);
@@ -93,27 +90,27 @@ export function describeConfig(api: () => TestApi): void {
       expect(now.body["value"]).toBe(2);
     });
 
-    test("takes an If-Match without quotes", async () => {
+    test("accepts an If-Match without quotes", async () => {
       const created = await putJson(api(), "/v1/config/write/bare", "1");
       const bare = (created.headers["etag"] ?? "").replaceAll('"', "");
       expect((await putJson(api(), "/v1/config/write/bare", "2", { "if-match": bare })).status).toBe(200);
     });
 
-    test("with If-Match of a key that is not there answers 412 with actual null and no ETag", async () => {
+    test("with If-Match on a missing key returns 412 with actual null and no ETag", async () => {
       const answer = await putJson(api(), "/v1/config/write/none", "1", { "if-match": '"1"' });
       expect(answer.status).toBe(412);
       expect(answer.body["actual"]).toBeNull();
       expect(answer.headers["etag"]).toBeUndefined();
     });
 
-    test("with If-Match * needs the key, with If-None-Match * its absence", async () => {
+    test("with If-Match * requires the key to exist, and with If-None-Match * to be absent", async () => {
       expect((await putJson(api(), "/v1/config/write/star", "1", { "if-match": "*" })).status).toBe(412);
       expect((await putJson(api(), "/v1/config/write/star", "1", { "if-none-match": "*" })).status).toBe(201);
       expect((await putJson(api(), "/v1/config/write/star", "2", { "if-none-match": "*" })).status).toBe(412);
       expect((await putJson(api(), "/v1/config/write/star", "2", { "if-match": "*" })).status).toBe(200);
     });
 
-    test("with both conditions, or one that is none, is refused", async () => {
+    test("with both conditional headers, or a malformed one, is rejected", async () => {
       const both = await putJson(api(), "/v1/config/write/bad", "1", { "if-match": '"1"', "if-none-match": "*" });
       expect(both.body["code"]).toBe("invalid_request");
       for (const tag of ['w/"1"', "x", '"1" "2"', "-1", '"1', "99999999999999999"]) {
@@ -121,7 +118,7 @@ export function describeConfig(api: () => TestApi): void {
       }
     });
 
-    test("under the same Idempotency-Key happens once, and another write under it is refused", async () => {
+    test("runs once per Idempotency-Key, and a different write with the same key is rejected", async () => {
       const headers = { "idempotency-key": "write-once" };
       const first = await putJson(api(), "/v1/config/write/once", "1", headers);
       await putJson(api(), "/v1/config/write/once", "2");
@@ -134,7 +131,7 @@ export function describeConfig(api: () => TestApi): void {
       expect(other.body["code"]).toBe("request_mismatch");
     });
 
-    test("under an Idempotency-Key that may be forgotten since its sender began is not carried out", async () => {
+    test("does not run if its Idempotency-Key may have been forgotten since the first attempt", async () => {
       const { headers: seen } = await send(api(), "GET", "/livez");
       const since = String(seen["keyhold-position"]);
       expect(since).toMatch(/^store-test\.[0-9]+$/);
@@ -156,7 +153,7 @@ export function describeConfig(api: () => TestApi): void {
       await putJson(api(), "/v1/config/write/comment", "1", { "keyhold-comment": "50%25 mehr f%C3%BCr alle" });
       expect((await send(api(), "GET", "/v1/config/write/comment")).body["comment"]).toBe("50% mehr für alle");
       const utf8 = Buffer.from("für alle").toString("latin1");
-      // Of a text body node would write the head as UTF-8, and so encode it twice.
+      // With a string body, Node.js would write the headers as UTF-8 and so encode them twice.
       await sendRaw(api(), "PUT", "/v1/config/write/comment", {
         headers: { ...json, "keyhold-comment": utf8 },
         body: Buffer.from("1"),
@@ -178,7 +175,7 @@ export function describeConfig(api: () => TestApi): void {
       expect(gone.body).toMatchObject({ code: "lease_not_found", leaseId: id });
     });
 
-    test("of what is not what it says is refused", async () => {
+    test("whose body does not match its content type is rejected", async () => {
       const cases = [
         { type: "application/json", body: "{", status: 400 },
         { type: "application/json", body: "", status: 400 },
@@ -201,14 +198,14 @@ export function describeConfig(api: () => TestApi): void {
   });
 
   describe("a read", () => {
-    test("of a key that is not there is 404", async () => {
+    test("of a missing key returns 404", async () => {
       const answer = await send(api(), "GET", "/v1/config/read/none");
       expect(answer.status).toBe(404);
       expect(answer.headers["content-type"]).toBe("application/problem+json");
       expect(answer.body).toMatchObject({ type: "urn:keyhold:problem:key_not_found", code: "key_not_found", status: 404 });
     });
 
-    test("with the ETag it has already is 304", async () => {
+    test("with the current ETag returns 304", async () => {
       const created = await putJson(api(), "/v1/config/read/tag", "1");
       const tag = created.headers["etag"] ?? "";
       expect((await send(api(), "GET", "/v1/config/read/tag", { headers: { "if-match": `W/${tag}` } })).status).toBe(412);
@@ -219,7 +216,7 @@ export function describeConfig(api: () => TestApi): void {
       expect((await send(api(), "GET", "/v1/config/read/tag", { headers: { "if-none-match": '"999"' } })).status).toBe(200);
     });
 
-    test("can go back to an old revision, and not ahead", async () => {
+    test("can name a past revision, but not a future one", async () => {
       const first = await putJson(api(), "/v1/config/read/old", "1");
       await putJson(api(), "/v1/config/read/old", "2");
       const old = await send(api(), "GET", `/v1/config/read/old?revision=${String(first.body["modRevision"])}`);
@@ -230,12 +227,12 @@ export function describeConfig(api: () => TestApi): void {
       expect(ahead.body["revision"]).toBe(Number(ahead.headers["keyhold-revision"]));
     });
 
-    test("says how it was done", async () => {
+    test("reports its consistency", async () => {
       await putJson(api(), "/v1/config/read/how", "1");
       expect((await send(api(), "GET", "/v1/config/read/how")).headers["keyhold-consistency"]).toBe("linearizable");
       const stale = await send(api(), "GET", "/v1/config/read/how?consistency=stale&minRevision=1");
       expect(stale.headers["keyhold-consistency"]).toBe("stale");
-      // The only node is the leader: nothing can be ahead of it.
+      // The only node is the leader, so it cannot be stale.
       expect(stale.headers["keyhold-staleness-ms"]).toBe("0");
     });
 
@@ -258,7 +255,7 @@ export function describeConfig(api: () => TestApi): void {
       expect((await send(api(), "DELETE", "/v1/config/delete/a")).status).toBe(404);
     });
 
-    test("with If-Match happens only at that revision", async () => {
+    test("with If-Match succeeds only at that revision", async () => {
       const created = await putJson(api(), "/v1/config/delete/cas", "1");
       await putJson(api(), "/v1/config/delete/cas", "2");
       const headers = { "if-match": created.headers["etag"] ?? "" };
@@ -272,7 +269,7 @@ export function describeConfig(api: () => TestApi): void {
       send(api(), "PUT", `/v1/config/${key}`, { body: { value }, headers: { "keyhold-comment": `to ${value}` } });
     type Shown = { readonly value: unknown; readonly modRevision: number; readonly endRevision: number | null };
 
-    test("is its versions, the newest first, with what ended each, also of a key that was deleted and made again", async () => {
+    test("lists its versions newest first, with their end revisions, across a delete and re-creation", async () => {
       for (const value of [1, 2]) await put("past/a", value);
       const deleted = await send(api(), "DELETE", "/v1/config/past/a");
       await put("past/a", 3);
@@ -283,7 +280,7 @@ export function describeConfig(api: () => TestApi): void {
       expect(items[0]).toMatchObject({ key: "past/a", comment: "to 3", version: 1 });
     });
 
-    test("is read in pages, and of a key that never was it is empty", async () => {
+    test("is paginated, and is empty for a key that never existed", async () => {
       for (const value of [1, 2, 3]) await put("past/b", value);
       const values: unknown[] = [];
       let cursor: unknown = "";
@@ -301,7 +298,7 @@ export function describeConfig(api: () => TestApi): void {
   });
 
   describe("a list", () => {
-    test("is paged at the revision of its first page", async () => {
+    test("is paginated at the revision of its first page", async () => {
       for (const key of ["a", "b", "c"]) await putJson(api(), `/v1/config/list/${key}`, "1");
       const first = await send(api(), "GET", "/v1/config?prefix=list/&limit=2");
       expect(keysOf(first.body)).toEqual(["list/a", "list/b"]);
@@ -313,13 +310,13 @@ export function describeConfig(api: () => TestApi): void {
       expect(second.body["revision"]).toBe(first.body["revision"]);
     });
 
-    test("of keys only has no values", async () => {
+    test("with keysOnly has no values", async () => {
       await putJson(api(), "/v1/config/bare/a", "1");
       const page = await send(api(), "GET", "/v1/config?prefix=bare/&keysOnly=true");
       expect((page.body["items"] as Record<string, unknown>[])[0]).not.toHaveProperty("value");
     });
 
-    test("does not take a cursor that it did not give", async () => {
+    test("rejects a cursor that it did not issue", async () => {
       const leases = Buffer.from('["leases","l1",null]').toString("base64url");
       const bad = Buffer.from('["config","a",-1]').toString("base64url");
       for (const cursor of ["x", "bnVsbA", leases, bad]) {

@@ -1,7 +1,4 @@
-/**
- * This file compares the bounds that the document repeats to the constant that decides: who reads the contract, or generates a client
- * from it, is told the bounds that the service keeps.
- */
+// Compares each limit in the OpenAPI spec with the constant that enforces it.
 
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
@@ -20,7 +17,7 @@ import { testLimits } from "./limits.ts";
 
 const text = readFileSync(new URL("../../openapi/keyhold.yaml", import.meta.url), "utf8");
 
-/** What stands at a path of the document; references are followed. */
+/** The value at a path of the spec, following references. */
 function at(...path: readonly (string | number)[]): unknown {
   let here: unknown = document;
   for (const part of path) {
@@ -32,7 +29,7 @@ function at(...path: readonly (string | number)[]): unknown {
 }
 const schema = (name: string, ...path: readonly (string | number)[]) => at("components", "schemas", name, ...path);
 const parameter = (name: string, field: string) => at("components", "parameters", name, "schema", field);
-/** `schema` of a parameter of an operation, of the kind `get /v1/config/{key}`. */
+/** The schema of a parameter. The operation is written as `get /v1/config/{key}`. */
 function ofOperation(operation: string, name: string): Record<string, unknown> {
   const [verb = "", path = ""] = operation.split(" ");
   const parameters = at("paths", path, verb, "parameters") as readonly { readonly name?: string; readonly schema?: object }[];
@@ -95,24 +92,24 @@ const cases: readonly (readonly [what: string, inDocument: unknown, decides: unk
   ["an address", schema("NodeUrl", "maxLength"), addressLengthMax],
   ["a revision", schema("Revision", "maximum"), largestRevision],
 ];
-test.each(cases)("%s is bounded in the document as in the code", (_, inDocument, decides) => {
+test.each(cases)("%s has the same limit in the spec and in the code", (_, inDocument, decides) => {
   expect(inDocument).toEqual(decides);
 });
 
 test.each([
   ["openapi/client/batches.ts", `const operationsMax = ${batchOperationsMax};`],
   ["src/cli/commands/lock.ts", `integer(1, ${machine.holdersMax})`],
-])("%s, which may not import the service, repeats its bound rightly", (path, line) => {
+])("%s, which cannot import the service, has a correct copy of its limit", (path, line) => {
   expect(readFileSync(new URL(`../../${path}`, import.meta.url), "utf8")).toContain(line);
 });
 
-test("a page holds no more items than rows that may be looked at for it, in every list", () => {
+test("no list allows more items in a page than the rows that a read may scan", () => {
   const limit = Number(parameter("Limit", "maximum"));
   expect(limit).toBeLessThanOrEqual(rowsPerPageMax);
   for (const list of ["ConfigPage", "LeasePage", "LockPage"]) expect(schema(list, "properties", "items", "maxItems")).toBe(limit);
 });
 
-test("bounds in the texts of the document are those of the code", () => {
+test("limits in the spec's descriptions match the code", () => {
   const prose = text.replaceAll(/\s+/g, " ");
   expect(prose).toContain(`1 to ${machine.nameBytesMax} bytes of UTF-8`);
   expect(prose).toContain(`The limit is ${machine.valueBytesMax / 1024 / 1024} MiB`);
@@ -124,7 +121,7 @@ test("bounds in the texts of the document are those of the code", () => {
   expect(prose).toContain(`about ${testLimits.pageBytesMax / 1024 / 1024} MiB of keys and values`);
 });
 
-test("the checks of every operation can be compiled", () => {
+test("the validators of every operation compile", () => {
   const { operations } = createContract(document);
   expect(operations.length).toBeGreaterThan(20);
   for (const operation of operations) {
@@ -133,7 +130,7 @@ test("the checks of every operation can be compiled", () => {
   }
 });
 
-test("the check of a request fills in the defaults of the document", () => {
+test("request validation fills in the spec's defaults", () => {
   const contract = createContract(document);
   for (const [id, url, filled] of [
     ["listLocks", "/v1/locks", { limit: 100, consistency: "linearizable", prefix: "" }],
@@ -146,7 +143,7 @@ test("the check of a request fills in the defaults of the document", () => {
   }
 });
 
-test("every operation that answers with JSON shows an example of that", () => {
+test("every operation with a JSON response has an example", () => {
   const without = createContract(document).operations.filter(({ template, method }) => {
     const answers = ["paths", template, method.toLowerCase(), "responses"];
     const content = [...answers, Object.keys(at(...answers) as object)[0] ?? "", "content"];

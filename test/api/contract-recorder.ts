@@ -1,18 +1,16 @@
-/**
- * This file holds every answer against the document: it must be one that the operation documents, with the headers and
- * the body that it documents. What was seen is remembered; the contract test asks at the end what never was.
- */
+// Validates the status, headers and body of every response against the OpenAPI spec, and records it. rest.test.ts then checks
+// that every documented response has occurred.
 import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
 import addFormatsModule from "ajv-formats";
 import { document } from "../../openapi/generated/document.ts";
 
-/** One answer of the API, with the request that it belongs to. */
+/** A response and its request. */
 export type Observed = {
   readonly method: string;
   readonly path: string;
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** Undefined when the answer is not JSON. */
+  /** Undefined if the response is not JSON. */
   readonly body: unknown;
   readonly text: string;
 };
@@ -29,24 +27,24 @@ ajv.addSchema({ $id: "contract:", ...document }, "contract:");
 
 const methods = ["get", "put", "post", "delete", "patch"];
 const seen = new Set<string>();
-/** By schema: hundreds of answers share some dozens of them. */
+/** Cached by schema, because hundreds of responses share a few dozen. */
 const validators = new Map<Json, ValidateFunction>();
 
-/** Names one documented answer: operation, status, and the code if it is a problem. */
+/** Identifies a documented response by operation, status and problem code. */
 export type AnswerName = string;
 
-/** Begins anew. A file that asks for `answersSeen` calls it first: others may have been run in its process. */
+/** Clears the record. Call it before relying on it, because other test files may have run in this process. */
 export function forgetAnswers(): void {
   seen.clear();
 }
 
-/** Every answer that was seen. */
-export function answersSeen(): ReadonlySet<AnswerName> {
+/** Every recorded response. */
+export function responsesSeen(): ReadonlySet<AnswerName> {
   return seen;
 }
 
-/** Every answer that the document promises. */
-export function answersDocumented(): ReadonlySet<AnswerName> {
+/** Every response in the spec. */
+export function responsesDocumented(): ReadonlySet<AnswerName> {
   const names = new Set<AnswerName>();
   for (const { id, responses } of operations) {
     for (const [status, response] of Object.entries(responses)) {
@@ -62,7 +60,7 @@ export function answersDocumented(): ReadonlySet<AnswerName> {
   return names;
 }
 
-/** Holds an answer that was given before a path was looked at against the document; throws when it is not as documented. */
+/** Validates a response that was sent before routing. Throws if it does not match the spec. */
 export function recordRefusal(observed: Observed): void {
   const response = (document["x-refused"] as Json)[String(observed.status)];
   const where = `refused with ${observed.status}`;
@@ -76,7 +74,7 @@ export function recordRefusal(observed: Observed): void {
   seen.add(`refused ${observed.status} ${isProblem(observed.body) ? observed.body.code : "-"}`);
 }
 
-/** Throws when `observed` is not as documented. */
+/** Throws if `observed` does not match the spec. */
 export function record(observed: Observed): void {
   const { id, responses } = operationOf(observed);
   const where = `${observed.method} ${observed.path.slice(0, 80)} (${id}) answered ${observed.status}`;
@@ -86,7 +84,7 @@ export function record(observed: Observed): void {
   checkHeaders(where, observed, resolved);
   const mediaType = (observed.headers["content-type"] ?? "").split(";")[0] ?? "";
   const content = resolved.content?.[mediaType] ?? resolved.content?.["*/*"];
-  // HEAD has the headers of GET and no body, as 304 has.
+  // Like a 304, a response to HEAD has the headers of GET and no body.
   if (observed.method === "HEAD" || observed.status === 304) {
     if (observed.text !== "") throw new Error(`${where} with a body`);
   } else if (content === undefined) throw new Error(`${where} as ${mediaType}, which is not documented`);
@@ -97,7 +95,7 @@ export function record(observed: Observed): void {
   if (observed.method !== "HEAD") seen.add(`${id} ${observed.status} ${code}`);
 }
 
-/** Throws unless `value` is as the named schema of the document says. */
+/** Throws unless `value` matches the named schema. */
 export function checkSchema(name: string, value: unknown): void {
   check(resolve({ $ref: `#/components/schemas/${name}` }) as Json, { where: name, value });
 }
@@ -128,7 +126,9 @@ function check(schema: Json, what: { readonly where: string; readonly value: unk
 
 type OperationEntry = { readonly id: string; readonly method: string; readonly pattern: RegExp; readonly responses: Json };
 
-/** Keys and names hold slashes; of several templates that fit a path, the one with the most fixed text is meant, which comes first. */
+/**
+ * Keys and names contain slashes, so several templates can match a path. The one with the most literal text comes first and wins.
+ */
 const operations: readonly OperationEntry[] = Object.entries(
   document["paths"] as Record<string, Record<string, { operationId: string; responses: Json }>>,
 )
@@ -161,7 +161,7 @@ function fixedLength(template: string): number {
   return template.replaceAll(/\{\w+\}/g, "").length;
 }
 
-/** The codes of a problem response; "-" for one that is no problem. */
+/** The codes of a problem response, or "-" for any other response. */
 function codesOf(response: ResponseObject): readonly string[] {
   const problem = response.content?.["application/problem+json"];
   return problem === undefined ? ["-"] : codesIn(problem.schema);

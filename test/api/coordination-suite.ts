@@ -1,17 +1,13 @@
-/**
- * This file tests what is made of locks and leases: several at once, reentry, lock-delays, guards, elections, groups and barriers.
- */
 import { expect, test } from "vitest";
 import { callsOf, holdIn, outcomeOf } from "./calls.ts";
 import { type TestApi, until } from "./harness.ts";
 
-/** Tests that need a running API. */
 export function describeCoordination(api: () => TestApi): void {
   const { get, post, put, remove, written } = callsOf(api);
 
   const ttlMs = 60_000;
 
-  test("of several locks all are granted or none, and they end together", async () => {
+  test("several locks are granted atomically, and end together", async () => {
     const other = await post("locks/all/c/acquire", { ttlMs });
     const asked = { names: ["all/a", "all/b", "all/c"], ttlMs };
     expect((await post("acquire", asked)).body).toMatchObject({ code: "lock_held", name: "all/c" });
@@ -24,7 +20,7 @@ export function describeCoordination(api: () => TestApi): void {
     expect(await outcomeOf(post("acquire", { names: ["a", "a"], ttlMs }))).toBe("invalid_request");
   });
 
-  test("a lock-delay that a reentry asked for follows the break of another lock on its lease", async () => {
+  test("a lock delay set by a reentrant acquire applies when another lock on its lease is broken", async () => {
     const { leaseId } = holdIn(await post("locks/lost/a/acquire", { ttlMs, reentryKey: "me" }));
     await post("locks/lost/a/acquire", { ttlMs, reentryKey: "me", lockDelayMs: 60_000 });
     await post("acquire", { names: ["lost/b"], leaseId });
@@ -32,7 +28,7 @@ export function describeCoordination(api: () => TestApi): void {
     expect((await get("locks/lost/a")).body).toMatchObject({ holders: [], delayMs: expect.any(Number) });
   });
 
-  test("a hold that was entered twice ends with the second release", async () => {
+  test("a lock that was acquired twice is freed by the second release", async () => {
     const enter = (reentryKey: string) => post("locks/again/acquire", { ttlMs, reentryKey });
     const hold = holdIn(await enter("mine"));
     expect((await enter("mine")).body).toMatchObject({ ...hold, count: 2 });
@@ -42,14 +38,14 @@ export function describeCoordination(api: () => TestApi): void {
     expect(await outcomeOf(enter("yours"))).toBe(200);
   });
 
-  test("a lock-delay is shown, and keeps everybody out", async () => {
+  test("a lock delay is reported, and blocks every acquire", async () => {
     await post("locks/delayed/acquire", { ttlMs, lockDelayMs: 60_000 });
     await remove("locks/delayed/holder");
     expect((await get("locks/delayed")).body).toMatchObject({ holders: [], delayMs: expect.any(Number) });
     expect((await post("locks/delayed/acquire", { ttlMs })).body).toMatchObject({ code: "lock_held", delayed: true });
   });
 
-  test("a put or a delete under a guard counts only while the hold has its lock", async () => {
+  test("a guarded put or delete succeeds only while the lock is held with that fence", async () => {
     const hold = holdIn(await post("locks/guard/acquire", { ttlMs }));
     const guarded = `guarded?lock=guard&fence=${hold.fence}`;
     expect([await outcomeOf(put(guarded, 1)), await outcomeOf(remove(`config/${guarded}`))]).toEqual([201, 200]);
@@ -73,7 +69,7 @@ export function describeCoordination(api: () => TestApi): void {
     expect((await get("leases?owner=only%20me")).body["items"]).toMatchObject([{ leaseId }]);
   });
 
-  test("a leader proclaims and resigns, the next one leads, and observers hear of leaders only", async () => {
+  test("a leader proclaims and resigns, the next candidate takes over, and observers see only leaders", async () => {
     const campaign = (more: object, query = "") => post(`elections/a/b/campaign${query}`, { ttlMs, ...more });
     const hold = holdIn(await campaign({ value: "one" }));
     expect(await outcomeOf(campaign({ waitMs: 0 }))).toBe("lock_held");
@@ -103,7 +99,7 @@ export function describeCoordination(api: () => TestApi): void {
     expect(text.match(/crews?\/\w/g)).toEqual(["crew/b", "crew/a", "crew/b"]);
   });
 
-  test("a ticket waits at a barrier without a write, so nothing need be remembered of it", async () => {
+  test("polling a barrier with a ticket writes nothing", async () => {
     const arrive = (more = {}) => post("barriers/ticketed?holdMs=0", { parties: 2, ...more });
     const { ticket } = (await arrive()).body;
     expect([await outcomeOf(arrive({ ticket })), (await get("config/ticketed")).body["value"]]).toEqual([202, 1]);
@@ -114,7 +110,7 @@ export function describeCoordination(api: () => TestApi): void {
     expect(await outcomes()).toEqual([200, 200, "key_not_found", "key_not_found"]);
   });
 
-  test("nobody passes a barrier before the last has arrived, and a repeat is no arrival", async () => {
+  test("no party passes a barrier before the last arrives, and a retry does not count as an arrival", async () => {
     const arrive = (name: string, query = "") =>
       post(`barriers/gate${query}`, { parties: 3 }, { "idempotency-key": `gate-${name}` });
     for (const name of ["a", "a", "b", "a"]) expect(await outcomeOf(arrive(name, "?holdMs=0"))).toBe(202);

@@ -1,20 +1,18 @@
-/**
- * This file calls `/v3` as etcd's clients do. In requests, text between angle brackets stands for its base64.
- */
+// Calls `/v3` as an etcd client does. In requests, text in angle brackets stands for its base64.
 import { commandSinceVersion } from "../../src/machine/commands/table.ts";
 import { type StartOptions, startApi, type TestApi, until } from "./harness.ts";
 
-/** An API that serves etcd's clients, on a node that takes transactions. */
+/** Starts a node with the etcd-compatible API, at a cluster version that supports transactions. */
 export async function startEtcdApi(options: StartOptions = {}): Promise<TestApi> {
   const api = await startApi({ ...options, etcdFace: true });
   await until(() => api.service.status().clusterVersion >= commandSinceVersion.transaction);
   return api;
 }
 
-/** What came back: the status, and the message without the ids in its header. */
+/** The status, and the message without the ids in its header. */
 export type EtcdAnswer = { readonly status: number; readonly body: unknown };
 
-/** Sends one request; `token` as clients send it, alone. */
+/** Sends one request. The token has no `Bearer` prefix, as with etcd clients. */
 export async function callEtcd(api: TestApi, path: string, request: object | string = {}, token?: string): Promise<EtcdAnswer> {
   const text = typeof request === "string" ? request : JSON.stringify(request);
   const headers = token === undefined ? {} : { authorization: token };
@@ -22,7 +20,7 @@ export async function callEtcd(api: TestApi, path: string, request: object | str
   return { status: response.status, body: withoutIds(await response.json()) };
 }
 
-/** The messages of a stream, as they come: one a line. */
+/** Yields the messages of a stream, one per line. */
 export async function* listenEtcd(
   api: TestApi,
   path: string,
@@ -40,12 +38,12 @@ export async function* listenEtcd(
   }
 }
 
-/** `<a>` in `text` as the base64 of `a`. */
+/** Replaces each `<a>` in `text` with the base64 of `a`. */
 export function encoded(text: string): string {
   return text.replaceAll(/<([^<>]*)>/g, (_, plain: string) => Buffer.from(plain).toString("base64"));
 }
 
-/** A message with nothing but the revision in its header: the rest differs from node to node. */
+/** Keeps only the revision in a message's header, because the other fields differ between nodes. */
 export function withoutIds(message: unknown): unknown {
   return JSON.parse(JSON.stringify(message), (name, value: unknown) => {
     if (name !== "header" || typeof value !== "object" || value === null || !("revision" in value)) return value;

@@ -1,11 +1,8 @@
-/**
- * This file tests `/v3` where callers must say who they are.
- */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { callEtcd } from "./etcd-calls.ts";
 import { type GuardedApi, startGuardedApi } from "./guarded-api.ts";
 
-describe("with identity", () => {
+describe("with authentication", () => {
   let guarded: GuardedApi;
   let token: string;
   beforeAll(async () => {
@@ -15,7 +12,7 @@ describe("with identity", () => {
   afterAll(() => guarded.on.stop());
   const ask = (path: string, request: object, by: string | undefined = token) => callEtcd(guarded.on, path, request, by);
 
-  test("a client signs in with its principal and a token, which it sends from then on", async () => {
+  test("a client logs in with its principal and a token, and sends that token afterwards", async () => {
     expect(await ask("/auth/authenticate", { name: "worker", password: token }, "")).toMatchObject({
       status: 200,
       body: { token },
@@ -29,7 +26,7 @@ describe("with identity", () => {
     }
   });
 
-  test("whoever has no token is refused, whatever the call", async () => {
+  test("every call without a token is rejected", async () => {
     const calls = {
       kv: ["range", "put", "deleterange", "txn", "compaction", "lease/revoke", "lease/timetolive", "lease/leases"],
       lease: ["grant", "keepalive", "revoke", "timetolive", "leases"],
@@ -45,7 +42,7 @@ describe("with identity", () => {
     for (const path of paths) expect(await ask(path, { key: "<mine/a>" }, ""), path).toMatchObject(refused);
   });
 
-  test("only what was granted can be read, compared, written or deleted", async () => {
+  test("reads, comparisons, writes and deletes each need their permission", async () => {
     const [mine, other] = ["<mine/a>", "<other/a>"];
     const put = (key: string) => ({ request_put: { key } });
     const denied: readonly (readonly [string, object])[] = [

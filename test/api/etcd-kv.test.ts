@@ -1,6 +1,4 @@
-/**
- * This file tests keys and transactions under `/v3`. The answers are those that etcd 3.4 gives to the same requests, but for the revisions.
- */
+// The expected responses are those of etcd 3.4 to the same requests, except for the revisions.
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { gatewayCalls } from "../../api/etcd/gateway.ts";
 import { callEtcd, encoded, startEtcdApi } from "./etcd-calls.ts";
@@ -15,7 +13,7 @@ afterAll(() => api.stop());
 /** A message as text, with `<a>` for the base64 of `a`. */
 const message = (text: string): unknown => JSON.parse(encoded(text));
 
-describe("each request has the answer that etcd gives, one after the other", () => {
+describe("a sequence of requests gets etcd's responses", () => {
   const range = '"key":"<a/>","range_end":"<a0>"';
   const a = '"key":"<a/1>","create_revision":"1"';
   const [b, c] = [
@@ -52,7 +50,7 @@ describe("each request has the answer that etcd gives, one after the other", () 
       `{${range},"sort_target":"VALUE","keys_only":true}`,
       `{"header":{"revision":"5"},"kvs":[{${a},"mod_revision":"3","version":"3"},{${c}},{${b}}],"count":"3"}`,
     ],
-    // As clients read the page after "a/1".
+    // This is how clients read the page after "a/1".
     [
       "/kv/range",
       `{"key":"${Buffer.from("a/1\0").toString("base64")}","range_end":"<a0>","limit":1,"keys_only":true}`,
@@ -111,7 +109,7 @@ describe("each request has the answer that etcd gives, one after the other", () 
   });
 });
 
-describe("what cannot be is refused with the code and the text that clients know", () => {
+describe("an invalid request gets etcd's error code and message", () => {
   const write = '{"request_put":{"key":"<x>"}}';
   const keys = (from: number) => Array.from({ length: 33 }, (_, i) => `{"key":"<k${from + i}>"}`);
   const calls: readonly (readonly [path: string, request: string, status: number, code: number, error: string])[] = [
@@ -176,7 +174,7 @@ describe("what cannot be is refused with the code and the text that clients know
   });
 });
 
-test("a value keeps its bytes, and has the type that they show", async () => {
+test("a value keeps its bytes, and its content type is inferred from them", async () => {
   const values = { object: '{"a": 1}', list: "[1]", number: "1", text: "h\u00e9", broken: "{a", bytes: Buffer.of(0xff, 0) };
   const types: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(values)) {
@@ -190,7 +188,7 @@ test("a value keeps its bytes, and has the type that they show", async () => {
   expect(types).toEqual({ object: json, list: json, number: text, text, broken: text, bytes: "application/octet-stream" });
 });
 
-test("transactions that count up the same key at the same time lose nothing", async () => {
+test("concurrent transactions that increment one key lose no update", async () => {
   await callEtcd(api, "/kv/put", { key: "<count>", value: "<0>" });
   const countUp = async (): Promise<void> => {
     for (;;) {
@@ -211,7 +209,7 @@ test("transactions that count up the same key at the same time lose nothing", as
   });
 });
 
-test("an answer of more than 4 MiB is refused, and can be had in parts", async () => {
+test("a response over 4 MiB is rejected, and the range can be read in pages", async () => {
   const value = Buffer.alloc(1024 * 1024).toString("base64");
   for (let i = 0; i < 4; i++) expect((await callEtcd(api, "/kv/put", { key: `<large/${i}>`, value })).status).toBe(200);
   const range = { key: "<large/>", range_end: "<large0>" };
@@ -229,7 +227,7 @@ describe("a range among 3,000 keys", () => {
     }
   });
 
-  /** What is answered, and how many pages were read for it. The node's own reads have time, whatever the request has. */
+  /** Returns the response and the number of pages read. The node's own reads ignore the request's timeout. */
   async function walked(request: object, headers = {}) {
     const { read } = api.service;
     const reads = vi
@@ -242,7 +240,7 @@ describe("a range among 3,000 keys", () => {
     return { status: response.status, body: await response.json(), pages };
   }
 
-  test("is read from about its first key to its last", async () => {
+  test("scans little more than its own keys", async () => {
     expect(await walked({ key: "<walk/2998>", range_end: "<walk/3002>" })).toMatchObject({ body: { count: "4" }, pages: 1 });
   });
 
@@ -250,13 +248,13 @@ describe("a range among 3,000 keys", () => {
     expect(await walked({ key: "<walk/1500>", range_end: "<walk/3900>" })).toMatchObject({ body: { count: "2400" } });
   });
 
-  test("is read no further when the time of the request is over", async () => {
+  test("stops at the request's deadline", async () => {
     const hurried = { "keyhold-timeout-ms": "1" };
     expect(await walked({ key: "<walk/>", range_end: "<walk0>" }, hurried)).toMatchObject({ status: 504, pages: 1 });
   });
 });
 
-test("a policy that asks for a condition is met by the comparisons of a client, and not by those of its node", async () => {
+test("preconditionRequired is satisfied by the client's comparisons, not by conditions that the node adds", async () => {
   await callEtcd(api, "/kv/put", { key: "<strict/k>" });
   const policy = await send(api, "PUT", "/v1/config/_policies/strict/", { body: { preconditionRequired: true } });
   expect(policy.status, policy.text).toBe(201);
@@ -275,7 +273,7 @@ test("a policy that asks for a condition is met by the comparisons of a client, 
   expect(compared.body).toMatchObject({ succeeded: true });
 });
 
-test("values of more than 1 MiB together are refused, whether they are sent or kept", async () => {
+test("values over 1 MiB in total are rejected, whether they are sent or kept", async () => {
   const tooLarge = { status: 400, body: { code: 3, error: "etcdserver: request is too large" } };
   const put = (key: string, bytes: number) => callEtcd(api, "/kv/put", { key, value: Buffer.alloc(bytes).toString("base64") });
   expect(await put("<kept/a>", 1024 * 1024 + 1)).toMatchObject(tooLarge);
@@ -285,7 +283,7 @@ test("values of more than 1 MiB together are refused, whether they are sent or k
   expect((await callEtcd(api, "/kv/txn", { success: success.slice(1) })).status).toBe(200);
 });
 
-test("the ends of a range are no longer than a key and one byte", async () => {
+test("a range bound may be at most one byte longer than a key", async () => {
   const from = (bytes: number) => ({ key: `<${"z".repeat(bytes)}>`, range_end: `<${"z".repeat(bytes - 1)}~>` });
   expect((await callEtcd(api, "/kv/range", from(481))).status).toBe(200);
   const long = from(5_000);
@@ -299,7 +297,7 @@ test("the ends of a range are no longer than a key and one byte", async () => {
     expect(await callEtcd(api, path, request), path).toMatchObject({ status: 400, body: { code: 3 } });
 });
 
-test("only puts and transactions may be large: other requests stay in memory while they wait", async () => {
+test("only puts and transactions may be large, because other requests stay in memory while they wait", async () => {
   const padded = { key: "<padded>", name: "<padded>", unknown: "x".repeat(20_000) };
   const taken: string[] = [];
   for (const path of [...Object.keys(gatewayCalls), "/auth/authenticate"]) {
@@ -309,7 +307,7 @@ test("only puts and transactions may be large: other requests stay in memory whi
   expect(taken).toEqual(["/kv/put", "/kv/txn"]);
 });
 
-test("the node tells its version, its cluster and its address", async () => {
+test("the node reports its version, cluster and address", async () => {
   expect(await (await fetch(`${api.url}/version`)).json()).toEqual({ etcdserver: "3.5.0", etcdcluster: "3.5.0" });
   const status = await callEtcd(api, "/maintenance/status");
   const members = await callEtcd(api, "/cluster/member/list");
@@ -321,7 +319,7 @@ test("the node tells its version, its cluster and its address", async () => {
   });
 });
 
-test("a node that was not told to serve etcd's clients does not", async () => {
+test("the etcd-compatible API is off by default", async () => {
   const plain = await startApi();
   const { status } = await callEtcd(plain, "/kv/range", { key: "<a>" });
   await plain.stop();

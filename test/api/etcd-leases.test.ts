@@ -1,6 +1,4 @@
-/**
- * This file tests leases under `/v3`. The answers are those of etcd 3.4, but that here the cluster gives the ids: they are revisions.
- */
+// The expected responses are those of etcd 3.4, except that the cluster assigns lease ids, which are revisions.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { callEtcd, encoded, startEtcdApi } from "./etcd-calls.ts";
 import { startGuardedApi } from "./guarded-api.ts";
@@ -14,7 +12,7 @@ afterAll(() => api.stop());
 
 const header = { revision: expect.any(String) };
 
-test("a lease is granted, renewed, looked at with its keys, and revoked with them", async () => {
+test("a lease is granted, renewed, listed with its keys, and revoked with them", async () => {
   const granted = await callEtcd(api, "/lease/grant", { TTL: 10, ID: 0 });
   expect(granted).toEqual({ status: 200, body: { header: { revision: "1" }, ID: "1", TTL: "10" } });
   expect((await callEtcd(api, "/kv/put", { key: "<k>", lease: "1" })).status).toBe(200);
@@ -32,7 +30,7 @@ test("a lease is granted, renewed, looked at with its keys, and revoked with the
   expect((await callEtcd(api, "/kv/lease/leases")).body).toEqual({ header });
 });
 
-test("a lease that is not there has ended, and cannot be revoked", async () => {
+test("an unknown lease is reported as expired, and cannot be revoked", async () => {
   for (const ID of ["77", "9007199254740993"]) {
     expect((await callEtcd(api, "/lease/keepalive", { ID })).body).toMatchObject({ result: { header } });
     expect((await callEtcd(api, "/lease/keepalive", { ID })).body).not.toHaveProperty("result.TTL");
@@ -42,7 +40,7 @@ test("a lease that is not there has ended, and cannot be revoked", async () => {
   }
 });
 
-test("a lease lasts a second at least, and a day at most; its id is the cluster's to give", async () => {
+test("a lease TTL is between a second and a day, and the cluster assigns the id", async () => {
   expect((await callEtcd(api, "/lease/grant", { TTL: "-5" })).body).toMatchObject({ TTL: "1" });
   expect((await callEtcd(api, "/lease/grant", { TTL: 86_400 })).body).toMatchObject({ TTL: "86400" });
   const tooLong = { status: 400, body: { code: 11, error: "etcdserver: too large lease TTL" } };
@@ -54,7 +52,7 @@ test("a lease lasts a second at least, and a day at most; its id is the cluster'
   expect(await callEtcd(api, "/lease/grant", { TTL: 10, ID: "78" })).toMatchObject(named);
 });
 
-test("with identity, the lease of another principal does not exist", async () => {
+test("with authentication, another principal's lease does not exist", async () => {
   const guarded = await startGuardedApi({ etcdFace: true });
   const [mine, other] = [
     await guarded.principal([{ kind: "lease", verbs: ["write"], prefix: "" }]),

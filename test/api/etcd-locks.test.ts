@@ -1,6 +1,4 @@
-/**
- * This file tests the lock and election services under `/v3`: they take the same locks as `/v1`.
- */
+// The lock and election services of `/v3` use the same locks as `/v1`.
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { callEtcd, encoded, listenEtcd, startEtcdApi } from "./etcd-calls.ts";
 import { send, type TestApi, until } from "./harness.ts";
@@ -20,7 +18,7 @@ const lockOf = async (name: string) =>
     queueLength: number;
   };
 
-test("a lock is held until it is given back, and then by who waited", async () => {
+test("a lock is held until it is released, and then passes to the waiter", async () => {
   const [first, second] = [await grant(), await grant()];
   const held = await callEtcd(api, "/lock/lock", { name: "<l>", lease: first });
   const [{ fence } = { fence: 0 }] = (await lockOf("l")).holders;
@@ -35,7 +33,7 @@ test("a lock is held until it is given back, and then by who waited", async () =
   expect((await lockOf("l")).holders).toHaveLength(1);
 });
 
-test("a client that goes away leaves the queue", async () => {
+test("a client that disconnects leaves the queue", async () => {
   await callEtcd(api, "/lock/lock", { name: "<gone>" });
   const leaving = new AbortController();
   const body = encoded('{"name":"<gone>"}');
@@ -46,11 +44,11 @@ test("a client that goes away leaves the queue", async () => {
   while ((await lockOf("gone")).queueLength > 0);
 });
 
-test("a lock that is granted while its client goes away is given back, when nobody else knows its lease", async () => {
+test("a lock granted while its client disconnects is released if no client knows its lease", async () => {
   const { key } = (await callEtcd(api, "/lock/lock", { name: "<late>" })).body as { key: string };
   const { execute } = api.service;
   const late = vi.spyOn(api.service, "execute").mockImplementation(async (command, options) => {
-    // The lock is handed over just before the node takes the waiter out.
+    // The lock is granted just before the node cancels the wait.
     if (command.kind !== "lockRelease") await callEtcd(api, "/lock/unlock", { key });
     return execute(command, options);
   });
@@ -64,7 +62,7 @@ test("a lock that is granted while its client goes away is given back, when nobo
   while ((await lockOf("late")).holders.length > 0);
 });
 
-test("a client that asks again waits on, though its node has left its first wait in the queue", async () => {
+test("a retry keeps waiting although the first wait is still in the queue", async () => {
   const { key } = (await callEtcd(api, "/lock/lock", { name: "<again>" })).body as { key: string };
   const lease = await grant();
   const left = await send(api, "POST", "/v1/locks/again/acquire?holdMs=0", { body: { leaseId: `l${lease}`, waitMs: 60_000 } });
@@ -75,7 +73,7 @@ test("a client that asks again waits on, though its node has left its first wait
   expect(await lockOf("again")).toMatchObject({ holders: [{ leaseId: `l${lease}` }], queueLength: 0 });
 });
 
-test("a leader that campaigns with another value has that value", async () => {
+test("a leader that campaigns again with a new value gets that value", async () => {
   const lease = await grant();
   for (const value of ["<first>", "<second>"]) await callEtcd(api, "/election/campaign", { name: "<twice>", lease, value });
   expect((await callEtcd(api, "/election/leader", { name: "<twice>" })).body).toMatchObject({
@@ -83,7 +81,7 @@ test("a leader that campaigns with another value has that value", async () => {
   });
 });
 
-test("an observer is told why it hears no more", async () => {
+test("an observer receives the error that ends its stream", async () => {
   const failing = vi.spyOn(api.service, "read").mockResolvedValueOnce({ ok: false, error: { kind: "noLeader" } });
   onTestFinished(() => failing.mockRestore());
   const told: unknown[] = [];
@@ -91,7 +89,7 @@ test("an observer is told why it hears no more", async () => {
   expect(told).toEqual([{ error: { grpc_code: 14, http_code: 503, message: "etcdserver: no leader" } }]);
 });
 
-test("an observer is told that its node stops", async () => {
+test("an observer is notified when its node shuts down", async () => {
   const own = await startEtcdApi();
   const told = listenEtcd(own, "/election/observe", { name: "<e>" }).next();
   await until(() => own.service.status().watches === 1);
@@ -99,7 +97,7 @@ test("an observer is told that its node stops", async () => {
   expect((await told).value).toMatchObject({ error: { grpc_code: 14 } });
 });
 
-test("a leader is elected, told to others, and followed by the next one", async () => {
+test("a leader is elected, observed, and succeeded by the next candidate", async () => {
   expect(await callEtcd(api, "/election/leader", { name: "<e>" })).toMatchObject({
     status: 500,
     body: { code: 2, error: "election: no leader" },
@@ -127,7 +125,7 @@ test("a leader is elected, told to others, and followed by the next one", async 
   await until(() => api.service.status().watches === 0);
 });
 
-test("what names no lock, no lease or no hold is refused", async () => {
+test("a request with an invalid lock name, lease or key is rejected", async () => {
   const refused: readonly (readonly [path: string, request: object, status: number, error: string])[] = [
     ["/lock/lock", {}, 400, "etcdserver: key is not provided"],
     ["/lock/lock", { name: "<l>", lease: "77" }, 404, "etcdserver: requested lease not found"],

@@ -1,6 +1,5 @@
-/**
- * This file tests watches under `/v3`. The messages are those of etcd 3.4, but that a watch that is too late is told with which revision it can go on.
- */
+// The expected messages are those of etcd 3.4, except that a watch from a compacted revision is given the revision at which to
+// resume.
 import { request } from "node:http";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { toRevision } from "../../src/service/service.ts";
@@ -17,7 +16,7 @@ afterAll(() => api.stop());
 const result = (text: string): unknown => ({ result: JSON.parse(encoded(text)) });
 const watchPrefix = { key: "<w/>", range_end: "<w0>" };
 
-test("a watch tells of every change under a prefix from its opening on, with what was there before", async () => {
+test("a watch reports every later change under a prefix, with previous values", async () => {
   const messages = listenEtcd(api, "/watch", { create_request: { ...watchPrefix, prev_kv: true } });
   expect((await messages.next()).value).toEqual(result('{"header":{"revision":"2"},"created":true}'));
   const changes: readonly (readonly [path: string, change: object, events: string])[] = [
@@ -47,7 +46,7 @@ test("a watch tells of every change under a prefix from its opening on, with wha
   await until(() => api.service.status().watches === 0);
 });
 
-test("a watch begins at a revision, tells what is not filtered out, and says how far nothing came", async () => {
+test("a watch starts at a revision, applies filters, and sends progress notifications", async () => {
   const filtered = { ...watchPrefix, start_revision: "3", filters: ["NOPUT"], progress_notify: true, watch_id: 7 };
   const messages = listenEtcd(api, "/watch", { create_request: filtered });
   expect((await messages.next()).value).toEqual(result('{"header":{"revision":"5"},"watch_id":"7","created":true}'));
@@ -65,7 +64,7 @@ test("a watch from a future revision is created at once, and skips the changes b
   await messages.return();
 });
 
-test("a watch can start at the revision of a compaction, and one from before it is sent there", async () => {
+test("a watch can start at the compaction revision, and an earlier one is directed there", async () => {
   const own = await startEtcdApi();
   onTestFinished(() => own.stop());
   await callEtcd(own, "/kv/put", { key: "<w/a>" });
@@ -88,7 +87,7 @@ test("a watch can start at the revision of a compaction, and one from before it 
   ]);
 });
 
-test("a watch from a revision that is compacted is told where it can go on", async () => {
+test("a watch from a compacted revision gets the revision at which to resume", async () => {
   api.service.refuseNextWatch({ kind: "compacted", compactRevision: toRevision(5) });
   const messages = listenEtcd(api, "/watch", { create_request: { key: "<w/a>", start_revision: 2 } });
   expect((await messages.next()).value).toMatchObject({ result: { created: true } });
@@ -96,7 +95,7 @@ test("a watch from a revision that is compacted is told where it can go on", asy
   expect((await messages.next()).done).toBe(true);
 });
 
-test("each message is a part of its own, since some clients parse part by part", async () => {
+test("each message is its own HTTP chunk, because some clients parse chunk by chunk", async () => {
   api.service.refuseNextWatch({ kind: "compacted", compactRevision: toRevision(5) });
   const parts: unknown[] = [];
   await new Promise((resolve, reject) => {
@@ -108,7 +107,7 @@ test("each message is a part of its own, since some clients parse part by part",
   expect(parts).toMatchObject([{ result: { created: true } }, { result: { canceled: true } }]);
 });
 
-test("a watch that cannot be read ends, and the log says why", async () => {
+test("a watch that throws is closed, and the error is logged", async () => {
   api.service.failNextWatch(new Error("a broken disk"));
   const messages = listenEtcd(api, "/watch", { create_request: { key: "<w/a>" } });
   expect((await messages.next()).value).toMatchObject({ result: { created: true } });
@@ -116,7 +115,7 @@ test("a watch that cannot be read ends, and the log says why", async () => {
   expect(api.logged).toContainEqual(expect.objectContaining({ level: "error", message: "etcd API stream failed" }));
 });
 
-test("what is no watch is refused", async () => {
+test("an invalid watch request is rejected", async () => {
   expect(await callEtcd(api, "/watch", {})).toMatchObject({ status: 400, body: { code: 3 } });
   expect(await callEtcd(api, "/watch", { create_request: {} })).toMatchObject({
     status: 400,
@@ -124,7 +123,7 @@ test("what is no watch is refused", async () => {
   });
 });
 
-test("with identity a watch shows what its caller may read", async () => {
+test("with authentication, a watch shows only what its caller may read", async () => {
   const guarded = await startGuardedApi({ etcdFace: true });
   const token = await guarded.principal([{ kind: "config", verbs: ["read"], prefix: "w/mine" }]);
   const refused = await callEtcd(guarded.on, "/watch", { create_request: { key: "<x>" } }, token);
@@ -138,7 +137,7 @@ test("with identity a watch shows what its caller may read", async () => {
   expect(seen).toMatchObject({ result: { events: [{ kv: { key: encoded("<w/mine>") } }] } });
 });
 
-test("a watch that reads through history without finding anything lets the event loop turn in between", async () => {
+test("a watch that scans history without a match yields to the event loop", async () => {
   const own = await startEtcdApi({ watch: { batchesPerPacketMax: 1 } });
   onTestFinished(() => own.stop());
   for (let i = 0; i < 5; i += 1) await callEtcd(own, "/kv/put", { key: "<w/a>" });

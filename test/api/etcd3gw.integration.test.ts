@@ -1,16 +1,14 @@
-/**
- * This file lets a program that was written for etcd judge `/v3`: OpenStack's client, by the tests that come with it.
- */
+// Runs the test suite of etcd3gw, OpenStack's etcd client, against `/v3`.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { startEtcdApi } from "./etcd-calls.ts";
 
-/** Debian's own, for which its package installs the client. */
+/** The system Python, for which Debian's package installs the client. */
 const python = "/usr/bin/python3";
 const run = promisify(execFile);
 
-/** Missing only outside of CI, where `.ci/packages` installs it. */
+/** It can be missing only outside CI, where `.ci/packages` installs it. */
 const hasClient =
   process.env["CI"] === "true" ||
   (await run(python, ["-c", "import etcd3gw"]).then(
@@ -19,8 +17,8 @@ const hasClient =
   ));
 
 /**
- * Runs the tests on another port and path than those of an etcd of their time. Those of watches are left out: they sleep for seconds. What else they
- * import is only there to be inherited from.
+ * Runs the tests against our port and path. The watch tests are skipped, because they sleep for seconds. Their other imports
+ * serve only as base classes.
  */
 const program = `
 import functools, sys, types, unittest, urllib3
@@ -41,7 +39,7 @@ result = unittest.TextTestRunner(verbosity=2).run(unittest.TestSuite(map(test_et
 sys.exit(0 if result.wasSuccessful() and not result.skipped else 1)
 `;
 
-test.skipIf(!hasClient)("the tests of OpenStack's client for etcd pass", async () => {
+test.skipIf(!hasClient)("the etcd3gw test suite passes", async () => {
   const api = await startEtcdApi();
   const ended = await run(python, ["-c", program, String(api.api.port)]).then(
     ({ stderr }) => stderr,

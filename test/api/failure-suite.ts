@@ -1,6 +1,4 @@
-/**
- * This file tests what every operation answers when the cluster, or the node itself, fails under it.
- */
+// The response of every operation when the cluster or the node fails.
 import { describe, expect, test } from "vitest";
 import type { OperationId } from "../../api/contract/contract.ts";
 import { parseLeaseId, toRevision, toTicket } from "../../src/service/service.ts";
@@ -25,7 +23,7 @@ const reads = of(
   "listLocks",
   "getLock",
 );
-/** Reads without a revision to wait for. */
+/** Reads that cannot wait for a revision. */
 const plainReads = of(
   "streamChanges",
   "getSnapshot",
@@ -38,11 +36,11 @@ const plainReads = of(
   "listTokens",
   "listAudit",
 );
-/** Writes that make something, which takes room. */
+/** Writes that use storage. */
 const acquires = of("acquireLock", "acquireLocks", "campaign", "joinGroup");
 const creations = [...acquires, ...of("putConfig", "addConfig", "runTransaction", "grantLease", "startRollout")];
 const rollbacks = of("rollbackConfig", "rollbackPrefix");
-/** Writes of values that are made of a put, an addition or a transaction. */
+/** Writes of values through a put, an addition or a transaction. */
 const derived = [...rollbacks, ...of("approveChange", "arriveAtBarrier")];
 const rolloutEnds = of("promoteRollout", "abortRollout");
 const named = [
@@ -152,10 +150,9 @@ const faults: readonly {
   },
 ];
 
-/** Tests that need a running API. */
 export function describeFailures(api: () => TestApi): void {
   for (const { fault, code, status, samples } of faults) {
-    test(`${code} is ${status} wherever it can happen`, async () => {
+    test(`${code} is ${status} for every operation that can return it`, async () => {
       for (const { method, path, body } of samples) {
         api().service.failNext(fault);
         const answer = await send(api(), method, path, body === undefined ? {} : { body });
@@ -167,7 +164,7 @@ export function describeFailures(api: () => TestApi): void {
     });
   }
 
-  test("a full store is logged once, with what is used and the limit", async () => {
+  test("an exceeded quota is logged once, with the usage and the limit", async () => {
     for (let i = 0; i < 2; i++) {
       api().service.failNext({ kind: "quotaExceeded", used: 99, limit: 100 });
       expect((await send(api(), "PUT", "/v1/config/k", { body: {} })).status).toBe(507);
@@ -182,8 +179,8 @@ export function describeFailures(api: () => TestApi): void {
     ]);
   });
 
-  describe("an error that nobody expected", () => {
-    test("is a 500 that tells nothing, and a log line that tells all", async () => {
+  describe("an unexpected error", () => {
+    test("is a 500 without details, and the log has the cause", async () => {
       for (const { id, method, path, body } of [...reads, ...plainReads, ...writes, ...statuses]) {
         api().service.failNext(new Error("secret detail"));
         const answer = await send(api(), method, path, body === undefined ? {} : { body });
@@ -198,7 +195,7 @@ export function describeFailures(api: () => TestApi): void {
     });
   });
 
-  test("a parameter or a body that is not as documented is 400 wherever it can happen", async () => {
+  test("an invalid parameter or body is 400 for every operation", async () => {
     for (const { id, method, path, body } of [...reads, ...plainReads, ...writes, ...statuses]) {
       const answer = await send(
         api(),
@@ -211,7 +208,7 @@ export function describeFailures(api: () => TestApi): void {
     }
   });
 
-  test("a JSON body that is too large, of another type or packed is refused wherever there is one", async () => {
+  test("a JSON body that is too large, has the wrong type or is compressed is rejected by every operation", async () => {
     for (const { id, method, path } of [...plainReads, ...writes].filter(({ body }) => body !== undefined)) {
       const large = { headers: { "content-type": "application/json" }, body: Buffer.alloc(2 * 1024 * 1024, 32) };
       expect((await send(api(), method, path, large)).body["code"], id).toBe("too_large");

@@ -1,7 +1,4 @@
-/**
- * This file wraps a service so that it can be told to fail: for the failures of a cluster that one healthy
- * node does not have. Without an order to fail it is the service.
- */
+// Wraps a service to inject the failures that a single healthy node cannot produce.
 import { err, ok, type Result } from "../../src/base/result.ts";
 import type {
   KeyholdService,
@@ -16,10 +13,10 @@ import type {
 } from "../../src/service/service.ts";
 import { testLimits } from "./limits.ts";
 
-/** A failure to be had: an expected one, or the kind that nobody expects. */
+/** A service error to return, or an exception to throw. */
 export type Fault = ServiceError | Error;
 
-/** Passes every call to `service`, unless a test has ordered a fault for it. */
+/** Delegates every call to `service`, unless a fault is queued for it. */
 export class FaultyService implements KeyholdService {
   readonly #service: KeyholdService;
   #faults: Fault[] = [];
@@ -34,37 +31,40 @@ export class FaultyService implements KeyholdService {
     this.#service = service;
   }
 
-  /** The next call ends with `fault`, one of `openWatch` apart; what changes members, and `status`, only when nobody expects it. */
+  /** The next call other than `openWatch` fails with `fault`. Membership calls and `status` fail only with exceptions. */
   failNext(fault: Fault): void {
     this.#faults.push(fault);
   }
 
-  /** The next `openWatch` is refused. */
+  /** The next `openWatch` fails. */
   refuseNextWatch(refusal: WatchRefusal): void {
     this.#watchFaults.push(refusal);
   }
 
-  /** The next `openWatch` succeeds, and what it opens throws when it is read. */
+  /** The next `openWatch` succeeds, and its watch throws when it is read. */
   failNextWatch(error: Error): void {
     this.#readFaults.push(error);
   }
 
-  /** The next change of the membership is not made, but ends so. */
+  /** The next membership change returns this result without running. */
   endNextChange(end: MembershipResult): void {
     this.#changeEnds.push(end);
   }
 
-  /** The next transfer of leadership is not made, but ends so. */
+  /** The next leadership transfer returns this result without running. */
   endNextTransfer(end: LeadershipTransferResult): void {
     this.#transferEnds.push(end);
   }
 
-  /** From here on `status` says this in place of the truth, and who does not lead by it changes no members; `{}` ends it. */
+  /** Overrides fields of `status` until it is called with `{}`. A node that is then not the leader rejects membership changes. */
   show(status: Partial<NodeStatus>): void {
     this.#shown = status;
   }
 
-  /** From here on writes, and reads that wait for no revision, have this time, by default the usual one, however little their requests have; until the result is disposed of. */
+  /**
+   * Until the result is disposed, writes and reads without `minRevision` get this timeout instead of the request's. Default: the
+   * usual one.
+   */
   giveTime(timeoutMs = testLimits.requestTimeoutMs): Disposable {
     this.#given = { timeoutMs };
     return {
@@ -74,7 +74,7 @@ export class FaultyService implements KeyholdService {
     };
   }
 
-  /** Faults that were ordered and not had; a test that leaves some behind tested nothing. */
+  /** Faults that are still queued. A test that leaves one did not exercise it. */
   get pendingFaults(): number {
     return (
       this.#faults.length +

@@ -1,7 +1,3 @@
-/**
- * This file starts an API that asks its callers who they are, and makes principals with tokens there.
- */
-
 import { digestOf, type Grant, thisNode, tokenText } from "../../src/service/service.ts";
 import { newVerifier } from "../security/jwt/provider.ts";
 import { type Answer, type StartOptions, send, startApi, type TestApi } from "./harness.ts";
@@ -10,16 +6,16 @@ import type { Sample } from "./samples.ts";
 const timeoutMs = 10_000;
 const secret = "s".repeat(43);
 
-/** An API with `auth: required`, and an admin. */
+/** An API that requires authentication, and its admin. */
 export type GuardedApi = {
   readonly on: TestApi;
   /** The token of the first admin. */
   readonly admin: string;
-  /** A new principal that is granted just this, under a name of its own; the answer is its token. */
+  /** Creates a principal with a unique name and exactly these grants, and returns its token. */
   principal(grants: readonly Grant[], name?: string): Promise<string>;
 };
 
-/** Starts it. It is stopped by `on.stop()`. */
+/** Stop it with `on.stop()`. */
 export async function startGuardedApi(options: StartOptions = {}): Promise<GuardedApi> {
   const verifier = newVerifier();
   const on = await startApi({ verifyJwt: (token, source) => verifier.verify(token, source), ...options, auth: "required" });
@@ -42,7 +38,7 @@ export async function startGuardedApi(options: StartOptions = {}): Promise<Guard
   };
 }
 
-/** Sends a request as the owner of `token`; null sends none. */
+/** Sends a request with `token`, or without authentication if it is null. */
 export function sendAs(api: TestApi, token: string | null, { method, path, body }: Sample): Promise<Answer> {
   const headers = token === null ? {} : { authorization: `Bearer ${token}` };
   return send(api, method, path, body === undefined ? { headers } : { headers, body });

@@ -1,7 +1,4 @@
-/**
- * This file starts the API on a node, for tests, and sends requests to it. Every answer that passes through here is
- * held against the document at once, and remembered for the contract test at the end.
- */
+// Starts the API on a real node and sends requests to it. Every response is validated against the OpenAPI spec and recorded.
 
 import { request as httpRequest, type IncomingHttpHeaders } from "node:http";
 import supertest from "supertest";
@@ -19,7 +16,7 @@ import { FaultyService } from "./faulty-service.ts";
 import { testLimits } from "./limits.ts";
 import { type PendingLimits, type RealNode, startRealNode } from "./real-node.ts";
 
-/** A node with its API on a free port, and what a test can do with it. */
+/** A node with its API on a free port. */
 export type TestApi = {
   readonly api: ApiServer;
   readonly service: FaultyService;
@@ -29,12 +26,11 @@ export type TestApi = {
   stop(): Promise<void>;
 };
 
-/** How a test's node differs from the default one. */
 export type StartOptions = {
   readonly limits?: Partial<ApiLimits>;
   readonly watch?: Partial<ApiLimits["watch"]>;
   readonly voters?: readonly string[];
-  /** What may wait in the node, where that is less than usual. */
+  /** Lower limits for the node's pending requests. */
   readonly pending?: Partial<PendingLimits>;
   readonly hostNames?: readonly string[];
   readonly noLeaderAdvice?: () => string;
@@ -43,15 +39,15 @@ export type StartOptions = {
   readonly etcdFace?: boolean;
   readonly tls?: ApiTls;
   readonly verifyJwt?: ApiPorts["verifyJwt"];
-  /** In place of the turns of the event loop. */
+  /** Replaces the scheduling on the event loop. */
   readonly turns?: ApiPorts["turns"];
-  /** The monotonic clock of the API. Its timers, and the node, keep real time. */
+  /** Replaces the API's monotonic clock. Timers and the node keep real time. */
   readonly monotonicMs?: () => number;
 };
 
 const contract = createContract(document);
 
-/** An API on a node of its own. Settles when the node leads (or at once, when it cannot: it has other voters). */
+/** Starts an API on a new node. Resolves once the node is the leader, or at once if it has other voters. */
 export async function startApi(options: StartOptions = {}): Promise<TestApi> {
   const real: RealNode = await startRealNode(options.voters, options.pending);
   const service = new FaultyService(real.node);
@@ -90,21 +86,19 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
   };
 }
 
-/** Settles once `condition` holds; looks again after every turn of the event loop. */
+/** Resolves once `condition` holds. It checks after every event-loop iteration. */
 export async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** The HTTP methods that tests send. */
 export type Method = "GET" | "HEAD" | "PUT" | "POST" | "DELETE" | "PATCH" | "OPTIONS";
-/** Headers and body of a request. */
 export type RequestOptions = {
   readonly headers?: Readonly<Record<string, string>>;
-  /** An object is sent as JSON with its content type; text and bytes as they are. */
+  /** An object is sent as JSON with that content type. Text and bytes are sent unchanged. */
   readonly body?: object | string | Buffer;
 };
 
-/** What came back. `body` is the parsed JSON of JSON answers. */
+/** A response. `body` is the parsed body if it is JSON. */
 export type Answer = {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -112,7 +106,7 @@ export type Answer = {
   readonly text: string;
 };
 
-/** Sends through supertest, which asks for what an ordinary client asks for. */
+/** Sends through supertest, with the headers of an ordinary client. */
 export async function send(api: TestApi, method: Method, path: string, options: RequestOptions = {}): Promise<Answer> {
   const { headers = {}, body } = options;
   const test = supertest(api.url)
@@ -122,13 +116,13 @@ export async function send(api: TestApi, method: Method, path: string, options: 
   for (const [name, value] of Object.entries(headers)) test.set(name, value);
   if (typeof body === "object" && !Buffer.isBuffer(body)) test.set("content-type", "application/json").send(JSON.stringify(body));
   else if (typeof body === "string" && headers["content-type"] === undefined) test.set("content-type", "text/plain").send(body);
-  // It would write bytes as an object in JSON, whatever their type says.
+  // supertest would serialize bytes as a JSON object, whatever their content type.
   else if (body !== undefined) test.serialize(((bytes: Buffer) => bytes) as never).send(body);
   const response = await test;
   return observe({ method, path, status: response.status, headers: response.headers, bytes: bytesOf(response.body) });
 }
 
-/** Sends with node:http, which changes nothing: paths, headers and bodies that no decent client would send. */
+/** Sends with node:http, which leaves malformed paths, headers and bodies unchanged. */
 export function sendRaw(api: TestApi, method: Method, path: string, options: RawOptions = {}): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const request = httpRequest(

@@ -1,8 +1,6 @@
-/**
- * This file walks the document, and gives every operation, parameter, header, body and Socket.IO message what no decent client
- * sends: texts that are not Unicode or have a meaning in some system, numbers at the edge of their range, shapes that fit
- * nothing. The node lives, says what was wrong, and serves the next one. HOSTILE_CASES sends more, SEED others.
- */
+// Fuzzes every operation, parameter, header, body and Socket.IO message with invalid Unicode, special strings, extreme numbers
+// and wrong shapes. The node must report the error and keep serving. Set HOSTILE_CASES for more cases, and SEED for different
+// ones.
 
 import { Agent, request as httpRequest, type IncomingMessage } from "node:http";
 import fc from "fast-check";
@@ -31,7 +29,7 @@ const agent = new Agent({ keepAlive: true, maxSockets: 16 });
 
 let api: TestApi;
 beforeAll(async () => {
-  // Those that would wait for something end soon.
+  // Keeps long polls short.
   api = await startApi({ limits: { requestTimeoutMs: 500, acquireHoldMsMax: 5 }, watch: { futureWaitMs: 5 }, etcdFace: true });
   api.service.giveTime();
 });
@@ -47,7 +45,7 @@ test(`every operation survives ${cases} hostile requests`, { timeout: 600_000 },
   const request = fc.constantFrom(...operations).chain((operation) =>
     fc.record({
       operation: fc.constant(operation),
-      // Mostly one part is hostile and the others are fit, so that it gets far.
+      // Usually only one part is hostile, so that the request gets past early validation.
       hostile: fc.array(fc.nat({ max: Math.max(0, operation.parameters.length) }), { minLength: 1, maxLength: 2 }),
       texts: fc.array(text, { minLength: operation.parameters.length, maxLength: operation.parameters.length }),
       escaped: fc.boolean(),
@@ -82,7 +80,7 @@ test("every Socket.IO message survives hostile payloads", { timeout: 600_000 }, 
   let socket = await connected();
   for (const { event, body, acknowledged } of fc.sample(message, { numRuns: Math.ceil(cases / 3), seed })) {
     if (!socket.connected) socket = await connected();
-    // Written by hand: no serialiser writes -0, 1e309 or a name twice.
+    // Written as text, because no serializer produces -0, 1e309 or a duplicate property.
     const packet = `2/watch,${acknowledged ? "7" : ""}[${JSON.stringify(event)},${body}]`;
     (socket.io.engine as unknown as { write(packet: string): void }).write(packet);
   }
@@ -90,7 +88,7 @@ test("every Socket.IO message survives hostile payloads", { timeout: 600_000 }, 
   await servesOn();
 });
 
-test("every call of /v3 survives hostile fields, however deep", { timeout: 600_000 }, async () => {
+test("every /v3 call survives hostile fields at any depth", { timeout: 600_000 }, async () => {
   const [range, put] = [
     { key: "<k>", range_end: "<l>", limit: 1, revision: 0, sort_order: "NONE" },
     { key: "<k>", value: "<1>", lease: 0 },
@@ -106,7 +104,7 @@ test("every call of /v3 survives hostile fields, however deep", { timeout: 600_0
     },
     watch: { create_request: { key: "<k>", range_end: "<l>", start_revision: 1, filters: ["NOPUT"] } },
   };
-  // With a lease that there is not, so that nobody waits for a lock. A call ignores the fields of the others.
+  // The lease does not exist, so no call waits for a lock. Each call ignores the fields of the others.
   const hold = { name: "<k>", key: "<k/1>", lease: 999_999, rev: 1 };
   const any = { ...hold, leader: hold, value: "<1>", ID: 0, TTL: 1, revision: 1 };
   const call = fc.constantFrom(...Object.keys(gatewayCalls)).chain((path) => {
@@ -117,7 +115,7 @@ test("every call of /v3 survives hostile fields, however deep", { timeout: 600_0
   await inParallel(16, fc.sample(call, { numRuns: Math.ceil(cases / 3), seed }), async ({ path, body }) => {
     const response = await fetch(`${api.url}/v3${path}`, { method: "POST", body });
     statuses.add(response.status);
-    // Streams have no end. As etcd does, an election without a leader answers 500 with the gRPC code 2; an error of ours has 13.
+    // Streams are endless. As in etcd, an election without a leader is a 500 with gRPC code 2. An internal error has code 13.
     if (response.status !== 500) await response.body?.cancel();
     else expect(await response.json(), `${path} ${body.slice(0, 2_000)}`).toMatchObject({ code: 2 });
   });
@@ -125,13 +123,13 @@ test("every call of /v3 survives hostile fields, however deep", { timeout: 600_0
   await servesOn();
 });
 
-test("a cursor that holds half a surrogate pair is refused, and ends no node", async () => {
+test("a cursor with an unpaired surrogate is rejected, and does not crash the node", async () => {
   const cursor = Buffer.from('["locks","\\ud800",null]').toString("base64url");
   expect((await send(api, "GET", `/v1/locks?cursor=${cursor}`)).status).toBe(400);
   await servesOn();
 });
 
-test("every text of every example survives having as many characters as it may have bytes, and more bytes", async () => {
+test("every string of every example survives being within its character limit but over its byte limit", async () => {
   for (const operation of operations) {
     const bodies = operation.examples.flatMap((example) =>
       [128, 256, 480, 1024].flatMap((n) => withEachText(example, "ü".repeat(n))),
@@ -143,7 +141,7 @@ test("every text of every example survives having as many characters as it may h
   }
 });
 
-test("every list survives a cursor with a right checksum and any place in it", async () => {
+test("every list survives a cursor with a valid checksum and arbitrary content", async () => {
   const lists: Readonly<Record<string, string>> = {
     ...{ listConfig: "config", getConfigHistory: "history", listLocks: "locks", listGroup: "locks", listLeases: "leases" },
     ...{ listRoles: "roleList", listPrincipals: "principalList", listTokens: "tokenList", listAudit: "audit" },
@@ -209,7 +207,7 @@ function ask({ operation, hostile, texts: chosen, escaped, body }: Sent): Promis
       (response) => {
         const type = response.headers["content-type"] ?? "";
         if (type !== "text/event-stream") return resolve(read(response));
-        // It has no end.
+        // This stream is endless.
         response.destroy();
         resolve({ status: response.statusCode ?? 0, type, text: "" });
       },
@@ -229,7 +227,10 @@ async function read(response: IncomingMessage): Promise<Answer> {
   };
 }
 
-/** As a careful client writes it, or as it is as far as a request line can hold it. Halves of pairs as UTF-8 would have them. */
+/**
+ * Percent-encodes the text, or leaves it raw as far as a request line allows. Unpaired surrogates are encoded as if they were
+ * valid.
+ */
 function written(value: string, escaped: boolean): string {
   const bytes = [...value].flatMap((character) => {
     const unit = character.codePointAt(0) ?? 0;
@@ -247,7 +248,7 @@ function usual({ name, schema }: Parameter): string {
   return schema["type"] === "integer" ? "1" : "k";
 }
 
-/** The text of a body that is nearly as `schema` says: one of its fields is not, is missing, is twice, or all of it is something else. */
+/** A body that almost matches `schema`: one field is invalid, missing or duplicated, or the whole has the wrong type. */
 function bodyOf(schema: Json | null): fc.Arbitrary<string> {
   if (schema === null) return fc.constant("");
   const resolved = resolve(schema);

@@ -1,15 +1,11 @@
-/**
- * This file tests what no decent client sends.
- */
 import { connect } from "node:net";
 import { crc32 } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { type Method, send, sendRaw, type TestApi } from "./harness.ts";
 
-/** Tests that need a running API. */
 export function describeHostile(api: () => TestApi): void {
   describe("a path", () => {
-    test("that no operation has is 404, and a verb that a path has not is 405 with those it has", async () => {
+    test("that is unknown is 404, and an unsupported method is 405 with the allowed ones", async () => {
       for (const path of [
         "/",
         "/v1",
@@ -43,14 +39,14 @@ export function describeHostile(api: () => TestApi): void {
       }
     });
 
-    test("means the same key with its slashes raw or encoded", async () => {
+    test("names the same key with raw or encoded slashes", async () => {
       await send(api(), "PUT", "/v1/config/slash/a%2Fb/c", { body: {} });
       for (const path of ["/v1/config/slash/a/b/c", "/v1/config/slash%2fa%2Fb/c", "/v1/config/%73lash/a/b/c"]) {
         expect((await send(api(), "GET", path)).body["key"], path).toBe("slash/a/b/c");
       }
     });
 
-    test("may hold any text that is a key", async () => {
+    test("may contain any valid key", async () => {
       for (const key of ["ключ/🔑", "a b", "100%", "a?b#c", "...", ".hidden", "a\\b", "//x//", "constructor", "__proto__"]) {
         const path = `/v1/config/text/${encodeURIComponent(key)}`;
         expect((await send(api(), "PUT", path, { body: {} })).status, key).toBe(201);
@@ -58,7 +54,7 @@ export function describeHostile(api: () => TestApi): void {
       }
     });
 
-    test("that is not a key is refused before anybody acts on it", async () => {
+    test("with an invalid key is rejected before it reaches the service", async () => {
       const paths = [
         "/v1/config/",
         "/v1/config/..",
@@ -88,7 +84,7 @@ export function describeHostile(api: () => TestApi): void {
       expect((await sendRaw(api(), "POST", "/v1/locks//acquire")).body["code"]).toBe("invalid_request");
     });
 
-    test("that is a whole URL is refused", async () => {
+    test("in absolute form is rejected", async () => {
       const answer = await exchange(
         api(),
         `GET http://elsewhere.test/v1/config/a HTTP/1.1\r\nHost: ${hostOf(api())}\r\nConnection: close\r\n\r\n`,
@@ -99,7 +95,7 @@ export function describeHostile(api: () => TestApi): void {
   });
 
   describe("a query", () => {
-    test("with an unknown, repeated, empty or unreadable parameter is refused", async () => {
+    test("with an unknown, repeated, empty or malformed parameter is rejected", async () => {
       const queries = [
         "?x=1",
         "?raw=true&raw=true",
@@ -135,7 +131,7 @@ export function describeHostile(api: () => TestApi): void {
   });
 
   describe("a header", () => {
-    test("that comes twice is refused where it decides something", async () => {
+    test("that is duplicated is rejected if it affects the result", async () => {
       const json = { "content-type": "application/json" };
       for (const name of ["if-match", "idempotency-key", "keyhold-request-since", "if-none-match"]) {
         const headers = { ...json, [name]: ["1", "2"] };
@@ -153,7 +149,7 @@ export function describeHostile(api: () => TestApi): void {
       expect((await sendRaw(api(), "PUT", "/v1/config/idem", { headers, body: "1" })).status).toBe(201);
     });
 
-    test("block beyond its limit is refused with a problem", async () => {
+    test("section over the size limit is rejected with a problem", async () => {
       const answer = await exchange(
         api(),
         `GET /livez HTTP/1.1\r\nHost: ${hostOf(api())}\r\nX-Large: ${"a".repeat(20_000)}\r\n\r\n`,
@@ -163,7 +159,7 @@ export function describeHostile(api: () => TestApi): void {
       expect(answer).toMatch(/keyhold-served-by: n1/i);
     });
 
-    test("Keyhold-Request-Id is repeated when it is fit to be, and made up otherwise", async () => {
+    test("Keyhold-Request-Id is echoed if it is valid, and generated otherwise", async () => {
       const mine = await send(api(), "GET", "/livez", { headers: { "keyhold-request-id": "trace-1" } });
       expect(mine.headers["keyhold-request-id"]).toBe("trace-1");
       const unfit = await send(api(), "GET", "/livez", { headers: { "keyhold-request-id": "a b<c>" } });
@@ -172,7 +168,7 @@ export function describeHostile(api: () => TestApi): void {
   });
 
   describe("a body", () => {
-    test("that is not the JSON of its operation is refused", async () => {
+    test("that does not match its operation's schema is rejected", async () => {
       const headers = { "content-type": "application/json" };
       const bodies = [
         "",
@@ -204,8 +200,8 @@ export function describeHostile(api: () => TestApi): void {
     });
   });
 
-  describe("a text", () => {
-    test("that the state machine would not take does not reach the log", async () => {
+  describe("a string", () => {
+    test("that the state machine would reject does not reach the log", async () => {
       const owners = ["ü".repeat(129), "\ud800", "x\udc00"];
       for (const owner of owners) {
         const body = { ttlMs: 1000, owner };
@@ -214,7 +210,7 @@ export function describeHostile(api: () => TestApi): void {
       }
       const long = { headers: { "content-type": `text/plain; x=${"a".repeat(245)}` }, body: "1" };
       expect((await sendRaw(api(), "PUT", "/v1/config/text", long)).status).toBe(415);
-      // The pattern of the document lets it through; no revision is that large.
+      // It matches the spec's pattern, but exceeds every revision.
       const leaseId = "l9999999999999999";
       const release = { leaseId, fence: 1 };
       expect((await send(api(), "GET", `/v1/leases/${leaseId}`)).status).toBe(400);
@@ -225,13 +221,13 @@ export function describeHostile(api: () => TestApi): void {
       expect((await send(api(), "POST", "/v1/locks/text/release", { body: release })).status).toBe(400);
     });
 
-    test("that is longer than any key finds nothing, and hurts nobody", async () => {
+    test("longer than any key matches nothing, and causes no failure", async () => {
       const long = encodeURIComponent("\u{1f511}".repeat(480));
       expect((await send(api(), "GET", `/v1/config?prefix=${long}`)).body["items"]).toEqual([]);
       expect((await send(api(), "GET", `/v1/locks?prefix=${long}`)).body["items"]).toEqual([]);
     });
 
-    test("that a cursor cannot hold is refused, checksum or not", async () => {
+    test("that is invalid in a cursor is rejected, even with a valid checksum", async () => {
       const names = [
         "\ud800",
         "a\udc00",
@@ -270,7 +266,7 @@ export function describeHostile(api: () => TestApi): void {
       }
     });
 
-    test("at its longest is taken", async () => {
+    test("at its maximum length is accepted", async () => {
       const owner = "ü".repeat(128);
       expect((await send(api(), "POST", "/v1/leases", { body: { ttlMs: 1000, owner } })).status).toBe(201);
       const headers = { "content-type": `text/plain; x=${"a".repeat(242)}`, "keyhold-comment": "x".repeat(1024) };
@@ -282,7 +278,7 @@ export function describeHostile(api: () => TestApi): void {
   });
 
   describe("bytes", () => {
-    test("that are not HTTP get a problem and the end of the connection", async () => {
+    test("that are not HTTP get a problem, and the connection is closed", async () => {
       for (const bytes of [
         "nonsense\r\n\r\n",
         "GET / HTTP/1.1\r\n\r\n",
@@ -306,7 +302,7 @@ function hostOf(api: TestApi): string {
   return `127.0.0.1:${api.api.port}`;
 }
 
-/** What the server sends back for `bytes` until it closes. */
+/** Sends `bytes`, and returns everything that the server writes until it closes the connection. */
 function exchange(api: TestApi, bytes: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect(api.api.port, "127.0.0.1", () => socket.write(bytes));

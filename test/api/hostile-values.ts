@@ -1,7 +1,4 @@
-/**
- * This file holds what no decent client sends: texts that are not Unicode, or that have a meaning in some system,
- * numbers at the edge of their range, and shapes that fit nothing.
- */
+// Generators of invalid Unicode, special strings, extreme numbers and wrong shapes.
 import { crc32 } from "node:zlib";
 import fc from "fast-check";
 
@@ -92,7 +89,7 @@ const texts: readonly string[] = [
     cursorOf(["config", "k", 99_999]),
   ],
 ];
-/** JSON as it is written: some of it no serialiser would write. */
+/** JSON text, some of which no serializer would produce. */
 const numbers: readonly string[] = [
   "0",
   "-0",
@@ -133,7 +130,7 @@ const shapes: readonly string[] = [
   ],
 ];
 
-/** A text, often a bad one. */
+/** A string that is often invalid. */
 export const text = fc.oneof(
   { weight: 3, arbitrary: fc.constantFrom(...texts) },
   fc.string({ unit: "binary", maxLength: 20 }),
@@ -151,7 +148,7 @@ function nested(depth: number): string {
   return "[".repeat(depth) + "]".repeat(depth);
 }
 
-/** A cursor whose checksum is right. */
+/** A cursor with a valid checksum. */
 export function cursorOf(content: unknown): string {
   const bytes = Buffer.from(JSON.stringify(content));
   const checksum = Buffer.alloc(4);
@@ -159,7 +156,7 @@ export function cursorOf(content: unknown): string {
   return Buffer.concat([checksum, bytes]).toString("base64url");
 }
 
-/** The JSON of `fit`, with something hostile in one place of it, at any depth. */
+/** Serializes `fit` with one hostile value at any depth. */
 export function spoiled(fit: unknown): fc.Arbitrary<string> {
   if (typeof fit !== "object" || fit === null || Object.keys(fit).length === 0) return jsonText;
   const places = Object.entries(fit).map(([name, inner]) => {
@@ -169,7 +166,7 @@ export function spoiled(fit: unknown): fc.Arbitrary<string> {
   return fc.oneof(jsonText, ...places);
 }
 
-/** The JSON of `fit` once for each string in it, at any depth, with `other` in its place. */
+/** Serializes `fit` once for each string in it, with `other` in place of that string. */
 export function withEachText(fit: unknown, other: string): readonly string[] {
   const replacing = (place: number) => {
     let seen = 0;

@@ -1,11 +1,7 @@
-/**
- * This file tests /v1/identity, and what principals see and may do over REST: on an API that asks its callers who they are.
- */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
 import { type Answer, type Method, send, type TestApi } from "./harness.ts";
 
-/** Tests that start an API of their own. */
 export function describeIdentity(unguarded: () => TestApi): void {
   let guarded: GuardedApi | undefined;
   const api = (): GuardedApi => guarded ?? expect.unreachable("not started");
@@ -18,14 +14,14 @@ export function describeIdentity(unguarded: () => TestApi): void {
   });
   afterAll(() => guarded?.on.stop());
 
-  test("without identity the caller is nobody in particular, and may do everything", async () => {
+  test("without authentication, the caller is anonymous and has every permission", async () => {
     const self = await send(unguarded(), "GET", "/v1/identity/self");
     expect(self.body).toEqual({ principal: null, roles: [], grants: [], token: null });
     const asked = await send(unguarded(), "GET", "/v1/identity/permission?verb=manage&kind=cluster");
     expect(asked.body).toEqual({ allowed: true });
   });
 
-  test("a role, a principal and a token are made, shown, used, and deleted", async () => {
+  test("a role, a principal and a token are created, listed, used and deleted", async () => {
     const grants = [{ kind: "config", verbs: ["read", "write"], prefix: "billing/" }];
     expect(outcome(await admin("PUT", "/v1/identity/roles/billing", { grants }))).toEqual([200, { created: true }]);
     expect(outcome(await admin("PUT", "/v1/identity/roles/billing", { grants }))).toEqual([200, { created: false }]);
@@ -48,7 +44,7 @@ export function describeIdentity(unguarded: () => TestApi): void {
     expect((await admin("DELETE", "/v1/identity/roles/billing")).body).toEqual({ deleted: true });
   });
 
-  test("a principal has as many leases as it may, and lists say how many it has", async () => {
+  test("a principal cannot exceed its lease limit, and the list reports its lease count", async () => {
     const token = await api().principal([{ kind: "lease", verbs: ["write"], prefix: "" }], "lessee");
     const limits = "/v1/identity/principals/lessee/limits";
     expect(outcome(await admin("PUT", limits, { leasesMax: 1 }))).toEqual([200, { created: false }]);
@@ -62,7 +58,7 @@ export function describeIdentity(unguarded: () => TestApi): void {
     expect(outcome(await admin("PUT", limits.replace("lessee", "none"), { leasesMax: 1 }))).toEqual([404, "principal_not_found"]);
   });
 
-  test("what is not there is named, and what cannot be changed says why", async () => {
+  test("errors name the missing resource, or the reason why it cannot be changed", async () => {
     expect(outcome(await admin("DELETE", "/v1/identity/roles/none"))).toEqual([404, "role_not_found"]);
     expect(outcome(await admin("PUT", "/v1/identity/principals/p", { roles: ["none"] }))).toEqual([404, "role_not_found"]);
     expect(outcome(await admin("DELETE", "/v1/identity/principals/none"))).toEqual([404, "principal_not_found"]);
@@ -72,7 +68,7 @@ export function describeIdentity(unguarded: () => TestApi): void {
     expect(outcome(await admin("DELETE", "/v1/identity/roles/admin"))).toEqual([409, "role_fixed"]);
   });
 
-  test("the last way in stays open, until there is another one", async () => {
+  test("the last admin credential cannot be removed until there is another", async () => {
     expect(outcome(await admin("DELETE", "/v1/identity/tokens/first"))).toEqual([409, "last_admin"]);
     expect(outcome(await admin("DELETE", "/v1/identity/principals/admin"))).toEqual([409, "last_admin"]);
     expect(outcome(await admin("PUT", "/v1/identity/principals/admin", { roles: [] }))).toEqual([409, "last_admin"]);
@@ -82,13 +78,13 @@ export function describeIdentity(unguarded: () => TestApi): void {
     guarded = { ...api(), admin: String(other.body["token"]) };
   });
 
-  test("a grant has one scope, and a name only where there are names", async () => {
+  test("a grant has one scope, and only keys and locks can be named", async () => {
     const put = (grant: object) => admin("PUT", "/v1/identity/roles/odd", { grants: [grant] });
     expect(outcome(await put({ kind: "config", verbs: ["read"], exact: "a", prefix: "b" }))).toEqual([400, "invalid_request"]);
     expect(outcome(await put({ kind: "cluster", verbs: ["read"], prefix: "b" }))).toEqual([400, "invalid_request"]);
   });
 
-  test("a name that is forbidden is answered alike whether or not it exists", async () => {
+  test("a forbidden name gets the same response whether or not it exists", async () => {
     const token = await api().principal([{ kind: "config", verbs: ["read"], prefix: "mine/" }]);
     await admin("PUT", "/v1/config/theirs/there", {});
     const there = await as(token, "GET", "/v1/config/theirs/there");
@@ -98,7 +94,7 @@ export function describeIdentity(unguarded: () => TestApi): void {
     expect((await as(token, "GET", "/v1/config/mine/missing")).status).toBe(404);
   });
 
-  test("a list holds what may be read, and the same batch is refused one by one", async () => {
+  test("a list contains only readable items, and batch operations are authorized one by one", async () => {
     const token = await api().principal([
       { kind: "config", verbs: ["read"], prefix: "seen/" },
       { kind: "config", verbs: ["read"], exact: "single" },
@@ -117,7 +113,7 @@ export function describeIdentity(unguarded: () => TestApi): void {
     expect((batch.body["answers"] as { status: number }[]).map(({ status }) => status)).toEqual([200, 403, 403]);
   });
 
-  test("leases and holds belong to who began them; others need to manage leases, or to break locks", async () => {
+  test("only the owner may end a lease or hold, unless the caller may manage leases or break locks", async () => {
     const grants = [
       { kind: "lock", verbs: ["read", "acquire"], prefix: "" },
       { kind: "lease", verbs: ["write"], prefix: "" },
@@ -136,7 +132,7 @@ export function describeIdentity(unguarded: () => TestApi): void {
     expect((await as(one, "POST", "/v1/locks/owned/release", { leaseId, fence })).status).toBe(200);
   });
 
-  test("who may write a key may change it on the lease of another, and it stays there; only its owner ties more to a lease", async () => {
+  test("a writer may update a key on another principal's lease, but only the owner may attach more keys", async () => {
     const config = { kind: "config", verbs: ["read", "write"], prefix: "tied/" } as const;
     const [one, other] = [
       await api().principal([config, { kind: "lease", verbs: ["write"], prefix: "" }]),
@@ -162,7 +158,7 @@ export function describeIdentity(unguarded: () => TestApi): void {
     expect((await as(other, "GET", "/v1/config/tied/a")).status).toBe(404);
   });
 
-  test("the same Idempotency-Key of another principal names another request", async () => {
+  test("an Idempotency-Key is scoped to its principal", async () => {
     const grants = [{ kind: "config", verbs: ["write"], prefix: "" }] as const;
     const [one, other] = [await api().principal(grants), await api().principal(grants)];
     const put = (token: string) =>
@@ -181,7 +177,7 @@ export function describeIdentity(unguarded: () => TestApi): void {
     expect((await as(token, "GET", "/v1/config/authored")).body).toMatchObject({ author: "writer" });
   });
 
-  test("what was logged meanwhile says who changed what, and holds no token", () => {
+  test("the log names who changed what, and contains no token", () => {
     const logged = JSON.stringify(api().on.logged);
     expect(logged).toContain('"change":"tokenCreate"');
     expect(logged.match(/khk_[0-9a-z]+_[\w-]{43}/g)).toBe(null);

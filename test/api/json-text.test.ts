@@ -1,6 +1,3 @@
-/**
- * This file tests what JSON is taken as: well-formed Unicode, and not deeper than anything useful.
- */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { hasLoneSurrogate } from "../../api/contract/contract.ts";
@@ -9,7 +6,7 @@ import { jsonDepthMax, parseJson } from "../../api/contract/json-text.ts";
 const parse = (text: string) => parseJson(Buffer.from(text));
 const nested = (depth: number) => "[".repeat(depth) + "]".repeat(depth);
 
-test("halves of surrogate pairs are refused wherever a string can stand, hidden ones as well", () => {
+test("an unpaired surrogate is rejected in any string, even a shadowed one", () => {
   for (const text of [
     '"\\ud800"',
     '"\\udc00"',
@@ -29,12 +26,12 @@ test("halves of surrogate pairs are refused wherever a string can stand, hidden 
   }
 });
 
-test("whatever passes holds none, and what holds one does not pass", () => {
+test("a body is accepted exactly when it has no unpaired surrogate", () => {
   fc.assert(
     fc.property(
       fc.json({ stringUnit: fc.oneof(fc.constantFrom("\ud800", "\udc00", "\\", '"', "u"), fc.string({ maxLength: 1 })) }),
       (text) => {
-        // JSON.stringify escapes lone surrogates, so that any value has UTF-8.
+        // JSON.stringify escapes unpaired surrogates, so every value can be encoded as UTF-8.
         const value: unknown = JSON.parse(text);
         expect(parse(text).ok).toBe(!hasLoneSurrogate(value));
       },
@@ -43,7 +40,7 @@ test("whatever passes holds none, and what holds one does not pass", () => {
   );
 });
 
-test("nesting has a bound, which brackets in strings do not count for", () => {
+test("nesting is limited, and brackets in strings do not count", () => {
   expect(parse(nested(jsonDepthMax)).ok).toBe(true);
   expect(parse(nested(jsonDepthMax + 1)).ok).toBe(false);
   expect(parse(JSON.stringify("[".repeat(1_000))).ok).toBe(true);
@@ -51,13 +48,13 @@ test("nesting has a bound, which brackets in strings do not count for", () => {
   expect(parse(`[${nested(2)},${nested(2)}${`,${nested(2)}`.repeat(500)}]`).ok).toBe(true);
 });
 
-test("half a million brackets are refused", () => {
+test("half a million brackets are rejected", () => {
   for (const text of [nested(500_000), "[".repeat(1_000_000), '{"a":'.repeat(200_000), `"${"\\".repeat(1_000_000)}`]) {
     expect(parse(text).ok).toBe(false);
   }
 });
 
-test("a body with a number that JavaScript cannot hold has 50,000 items at most, wherever that number stands; others have any", () => {
+test("only a body with a number beyond double precision is limited to 50,000 items", () => {
   const list = (length: number, item: string) => Array(length).fill(item).join();
   expect(parse(`[${list(50_000, "12345678901234567890")}]`).ok).toBe(true);
   expect(parse(`[1e400,"${",".repeat(60_000)}"]`).ok).toBe(true);

@@ -1,13 +1,9 @@
-/**
- * This file tests /v1/leases.
- */
 import { describe, expect, test } from "vitest";
 import { send, type TestApi } from "./harness.ts";
 
-/** Tests that need a running API. */
 export function describeLeases(api: () => TestApi): void {
   describe("a lease", () => {
-    test("is granted, shown, renewed and revoked", async () => {
+    test("is granted, read, renewed and revoked", async () => {
       const granted = await send(api(), "POST", "/v1/leases", { body: { ttlMs: 30_000, owner: "worker-1" } });
       expect(granted.status).toBe(201);
       const id = String(granted.body["leaseId"]);
@@ -28,7 +24,7 @@ export function describeLeases(api: () => TestApi): void {
       }
     });
 
-    test("shows what is attached to it", async () => {
+    test("lists what is attached to it", async () => {
       const granted = await send(api(), "POST", "/v1/leases", { body: { ttlMs: 30_000 } });
       const leaseId = String(granted.body["leaseId"]);
       await send(api(), "PUT", `/v1/config/leases/key?lease=${leaseId}`, { body: {} });
@@ -42,7 +38,7 @@ export function describeLeases(api: () => TestApi): void {
       );
     });
 
-    test("is listed in the order of its grant, in pages", async () => {
+    test("is listed in grant order, in pages", async () => {
       const first = await send(api(), "POST", "/v1/leases", { body: { ttlMs: 30_000 } });
       await send(api(), "POST", "/v1/leases", { body: { ttlMs: 30_000 } });
       const ids: unknown[] = [];
@@ -65,7 +61,7 @@ export function describeLeases(api: () => TestApi): void {
       expect((await send(api(), "POST", "/v1/leases", { headers, body: { ttlMs: 40_000 } })).status).toBe(422);
     });
 
-    test("has a TTL between half a second and a day, and nothing else in its request", async () => {
+    test("needs a TTL between half a second and a day, and rejects unknown fields", async () => {
       const bodies = [
         {},
         { ttlMs: 499 },
@@ -84,7 +80,7 @@ export function describeLeases(api: () => TestApi): void {
       }
     });
 
-    test("that no store could have granted is not looked for", async () => {
+    test("with an impossible id is rejected without a lookup", async () => {
       for (const id of ["x", "l0", "l01", "L1", "l1%20", "l12345678901234567"]) {
         expect((await send(api(), "GET", `/v1/leases/${id}`)).status, id).toBe(400);
       }

@@ -1,11 +1,8 @@
-/**
- * This file tests /v1/locks.
- */
 import { request as httpRequest } from "node:http";
 import { describe, expect, test } from "vitest";
 import { type Answer, send, type TestApi } from "./harness.ts";
 
-/** Tests that need a running API; each uses locks of its own. */
+/** Each test uses its own locks. */
 export function describeLocks(api: () => TestApi): void {
   const acquire = (name: string, body: object, query = "", headers: Readonly<Record<string, string>> = {}) =>
     send(api(), "POST", `/v1/locks/${name}/acquire${query}`, { body, headers });
@@ -41,7 +38,7 @@ export function describeLocks(api: () => TestApi): void {
       expect(stale.body).toMatchObject({ code: "not_holder", holderFence: null });
     });
 
-    test("that is held says by whom and for how long", async () => {
+    test("that is held reports its holder and remaining time", async () => {
       const hold = await acquire("simple/held", { ttlMs: 30_000, owner: "w1" });
       const refused = await acquire("simple/held", { ttlMs: 30_000 });
       expect(refused.status).toBe(409);
@@ -56,7 +53,7 @@ export function describeLocks(api: () => TestApi): void {
       expect(wrong.body).toMatchObject({ code: "not_holder", holderFence: hold.body["fence"] });
     });
 
-    test("goes to who waits, with a higher fence, in one answer", async () => {
+    test("passes to the waiter with a higher fence, in one response", async () => {
       const hold = await acquire("wait/a", { ttlMs: 30_000 });
       const waiting = acquire("wait/a", { ttlMs: 30_000, waitMs: 20_000, owner: "w2" });
       await untilQueued(api(), "wait/a", 1);
@@ -67,7 +64,7 @@ export function describeLocks(api: () => TestApi): void {
       expect(Number(granted.body["fence"])).toBeGreaterThan(Number(hold.body["fence"]));
     });
 
-    test("answers 202 past holdMs, and the place is kept for who repeats the request", async () => {
+    test("returns 202 after holdMs, and a retry keeps the queue position", async () => {
       const hold = await acquire("wait/held", { ttlMs: 30_000 });
       const queued = await acquire("wait/held", { ttlMs: 30_000, waitMs: 60_000 }, "?holdMs=0");
       expect(queued.status).toBe(202);
@@ -82,7 +79,7 @@ export function describeLocks(api: () => TestApi): void {
       expect(granted.body["ticket"]).toBe(queued.body["ticket"]);
     });
 
-    test("answers with the Idempotency-Key that it was given", async () => {
+    test("echoes the Idempotency-Key", async () => {
       await acquire("wait/named", { ttlMs: 30_000 });
       const headers = { "idempotency-key": "my-name" };
       const queued = await acquire("wait/named", { ttlMs: 30_000, waitMs: 60_000 }, "?holdMs=0", headers);
@@ -90,14 +87,14 @@ export function describeLocks(api: () => TestApi): void {
       expect((await acquire("wait/named", { ttlMs: 30_001, waitMs: 60_000 }, "?holdMs=0", headers)).status).toBe(422);
     });
 
-    test("is not waited for beyond waitMs", async () => {
+    test("wait times out after waitMs", async () => {
       await acquire("wait/short", { ttlMs: 30_000 });
       const late = await acquire("wait/short", { ttlMs: 30_000, waitMs: 30 });
       expect(late.status).toBe(409);
       expect(late.body["code"]).toBe("wait_timeout");
     });
 
-    test("can be left by who waits", async () => {
+    test("wait can be cancelled", async () => {
       await acquire("wait/cancel", { ttlMs: 30_000 });
       const queued = await acquire("wait/cancel", { ttlMs: 30_000, waitMs: 60_000 }, "?holdMs=0");
       const ticket = String(queued.body["ticket"]);
@@ -111,7 +108,7 @@ export function describeLocks(api: () => TestApi): void {
       expect(again.body).toMatchObject({ code: "ticket_not_found", ticket: queued.body["ticket"] });
     });
 
-    test("is lost to a waiter whose lease ends", async () => {
+    test("wait fails when the waiter's lease ends", async () => {
       await acquire("wait/lease", { ttlMs: 30_000 });
       const lease = await send(api(), "POST", "/v1/leases", { body: { ttlMs: 30_000 } });
       const leaseId = String(lease.body["leaseId"]);
@@ -127,7 +124,7 @@ export function describeLocks(api: () => TestApi): void {
       expect(unknown.body).toMatchObject({ code: "lease_not_found", leaseId });
     });
 
-    test("keeps the place of a client that went away", async () => {
+    test("keeps the queue position of a client that disconnected", async () => {
       const hold = await acquire("wait/away", { ttlMs: 30_000 });
       const path = "/v1/locks/wait/away/acquire";
       const headers = { "content-type": "application/json" };
@@ -141,14 +138,14 @@ export function describeLocks(api: () => TestApi): void {
       expect(shown.body["holders"]).toHaveLength(1);
     });
 
-    test("is broken by force, and a free one is not", async () => {
+    test("can be broken, unless it is free", async () => {
       const hold = await acquire("admin/a", { ttlMs: 30_000 });
       const broken = await send(api(), "DELETE", "/v1/locks/admin/a/holder");
       expect(broken.body).toMatchObject({ name: "admin/a", fence: hold.body["fence"] });
       expect((await send(api(), "DELETE", "/v1/locks/admin/a/holder")).body["code"]).toBe("not_holder");
     });
 
-    test("is asked for, and its holder is told with the next renewal", async () => {
+    test("holder receives a release request with its next renewal", async () => {
       const ask = (name: string, body: object) => send(api(), "POST", `/v1/locks/${name}/ask`, { body });
       const { leaseId, fence } = (await acquire("asked/a", { ttlMs: 30_000 })).body;
       const renew = async () => (await send(api(), "POST", `/v1/leases/${leaseId}/keepalive`)).body;
@@ -163,7 +160,7 @@ export function describeLocks(api: () => TestApi): void {
       expect((await ask("asked/a", { by: "é".repeat(200) })).status).toBe(400);
     });
 
-    test("that nobody ever held is free", async () => {
+    test("that was never held is free", async () => {
       const shown = await send(api(), "GET", "/v1/locks/never/held");
       expect(shown.body).toEqual({ name: "never/held", holders: [], queueLength: 0, queue: [] });
     });
@@ -178,14 +175,14 @@ export function describeLocks(api: () => TestApi): void {
       expect((await send(api(), "GET", "/v1/locks?cursor=x")).status).toBe(400);
     });
 
-    test("may have a name that ends like a verb", async () => {
+    test("may have a name that ends like an action", async () => {
       await acquire("odd/acquire", { ttlMs: 30_000 });
       expect((await send(api(), "GET", "/v1/locks/odd/acquire")).body["name"]).toBe("odd/acquire");
       expect((await send(api(), "GET", "/v1/locks/odd%2Facquire")).body["holders"]).toHaveLength(1);
       expect((await send(api(), "DELETE", "/v1/locks/odd%2Facquire/holder")).status).toBe(200);
     });
 
-    test("is asked for with a TTL or a lease, not with both, neither or more", async () => {
+    test("acquire needs either a TTL or a lease, and rejects unknown fields", async () => {
       const bodies = [
         {},
         { ttlMs: 1000, leaseId: "l1" },

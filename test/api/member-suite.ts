@@ -1,7 +1,5 @@
-/**
- * This file tests changes of the membership and transfers over REST: on a node that leads alone what really happens, and
- * what a client is told of ends that one healthy node does not have.
- */
+// Membership changes and leadership transfers. A single leader covers real changes, and injected results cover the other
+// outcomes.
 import { afterEach, describe, expect, onTestFinished, test } from "vitest";
 import { at } from "../../src/base/at.ts";
 import { type LeadershipTransferResult, type MembershipResult, toNodeId } from "../../src/service/service.ts";
@@ -20,7 +18,6 @@ const transfer: Sample = { method: "POST", path: "/v1/cluster/transfer", body: {
 const changes = [add, promote, remove, replace];
 const all = [...changes, transfer];
 
-/** Tests that need a running API. */
 export function describeMembers(api: () => TestApi): void {
   const ask = ({ method, path, body }: Sample, on = api()): Promise<Answer> =>
     send(on, method, path, body === undefined ? {} : { body });
@@ -29,7 +26,7 @@ export function describeMembers(api: () => TestApi): void {
   afterEach(() => api().service.show({}));
 
   describe("a learner", () => {
-    test("is added once, shown, refused its promotion while it lags, removed, and its id never taken again", async () => {
+    test("is added once, cannot be promoted while it lags, and its id cannot be reused after removal", async () => {
       const added = await ask({ ...add, body: learner("n4") });
       expect([added.status, added.body["changed"], membersOf(added)]).toEqual([201, true, ["n1 voter", "n4 learner"]]);
       const again = await ask({ ...add, body: learner("n4") });
@@ -55,7 +52,7 @@ export function describeMembers(api: () => TestApi): void {
       expect((await send(api(), "GET", "/v1/cluster")).body["removed"]).toEqual(["n4"]);
     });
 
-    test("is one too many beyond fifteen members, until one of them goes", async () => {
+    test("is rejected at the limit of fifteen members, until one is removed", async () => {
       const crowd = Array.from({ length: 14 }, (_, i) => `crowd-${i}`);
       const crowded = (id: string) => learner(id, 2000 + Number(id.slice(6)) * 100);
       for (const id of crowd) expect((await ask({ ...add, body: crowded(id) })).status).toBe(201);
@@ -69,14 +66,14 @@ export function describeMembers(api: () => TestApi): void {
       await ask({ method: "DELETE", path: "/v1/cluster/members/crowd-14" });
     });
 
-    test("cannot take the id or an address of a member", async () => {
+    test("cannot reuse a member's id or address", async () => {
       expect((await ask({ ...add, body: learner("n1") })).body).toMatchObject({ code: "already_member", status: 409 });
       const stolen = { id: "n5", peerUrl: "http://n1.test:7101", apiUrl: "http://n5.test:7001" };
       const answer = await ask({ ...add, body: stolen });
       expect(answer.body).toMatchObject({ code: "already_member", detail: expect.stringContaining("n1") });
     });
 
-    test("has an id and addresses that can be used", async () => {
+    test("needs a valid id and valid addresses", async () => {
       for (const body of [
         { ...learner("N4") },
         { ...learner("n4"), peerUrl: "n4:7101" },
@@ -96,7 +93,7 @@ export function describeMembers(api: () => TestApi): void {
   });
 
   describe("the only voter", () => {
-    test("cannot leave, is a voter already, and has nobody to hand over to but itself", async () => {
+    test("cannot be removed, is already promoted, and can transfer leadership only to itself", async () => {
       expect((await ask({ method: "DELETE", path: "/v1/cluster/members/n1" })).body).toMatchObject({
         code: "last_voter",
         status: 409,
@@ -107,7 +104,7 @@ export function describeMembers(api: () => TestApi): void {
     });
   });
 
-  test("a node that is no member cannot be promoted, removed, replaced or take a place", async () => {
+  test("a non-member cannot be promoted, removed, replaced or used as a replacement", async () => {
     for (const [method, path] of [
       ["POST", "/v1/cluster/members/n77/promote"],
       ["DELETE", "/v1/cluster/members/n77"],
@@ -119,7 +116,7 @@ export function describeMembers(api: () => TestApi): void {
     expect((await ask({ ...replace, body: { by: "n77" } })).body).toMatchObject({ code: "not_learner", status: 409 });
   });
 
-  describe("an end that a healthy node does not have", () => {
+  describe("an injected outcome", () => {
     const held = { id: toNodeId("held"), address, kind: "learner" as const, matchIndex: null, lagEntries: null, version: null };
     const ends: readonly (readonly [end: MembershipResult, status: number, code: string, samples: readonly Sample[]])[] = [
       [{ kind: "refused", refusal: { kind: "changeInProgress" } }, 409, "change_in_progress", changes],
@@ -152,7 +149,7 @@ export function describeMembers(api: () => TestApi): void {
       });
     }
 
-    test("a change that was made says who belongs to the cluster", async () => {
+    test("a committed change returns the members", async () => {
       const { members } = api().service.status();
       api().service.show({ members: [...members, held] });
       const membership = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
@@ -162,7 +159,7 @@ export function describeMembers(api: () => TestApi): void {
       }
     });
 
-    test("a change that is made already is answered once the leader confirms it, with the members", async () => {
+    test("a change that is already in effect returns the members once the leader confirms it", async () => {
       const { members } = api().service.status();
       api().service.show({ members: [...members, held], removed: [toNodeId("gone")] });
       const again: Sample = { ...add, body: { id: "held", ...address } };
@@ -193,7 +190,7 @@ export function describeMembers(api: () => TestApi): void {
     }
   });
 
-  describe("a node that does not lead", () => {
+  describe("a follower", () => {
     const leaderAt = (apiUrl: string) => ({
       role: "follower" as const,
       leaderId: toNodeId("n2"),
@@ -209,9 +206,9 @@ export function describeMembers(api: () => TestApi): void {
       ],
     });
 
-    test("forwards to the leader and answers what that answered", async () => {
+    test("forwards to the leader and relays its response", async () => {
       const leader = await startApi();
-      // Before something of its own term is agreed on, a leader changes nothing.
+      // A leader makes no change before it has committed an entry of its own term.
       await until(() => leader.service.status().commitIndex > 0);
       try {
         api().service.show(leaderAt(leader.url));
@@ -229,7 +226,7 @@ export function describeMembers(api: () => TestApi): void {
       }
     });
 
-    test("is asked by another node only once: it refuses to send the request on", async () => {
+    test("does not forward a request a second time", async () => {
       const other = await startApi();
       try {
         api().service.show(leaderAt(other.url));
@@ -244,7 +241,7 @@ export function describeMembers(api: () => TestApi): void {
       }
     });
 
-    test("says so when there is no leader, or none that answers, and that nothing was changed", async () => {
+    test("reports that nothing was changed if the leader is unknown or unreachable", async () => {
       api().service.show({ role: "follower", leaderId: null });
       for (const sample of all) {
         const answer = await ask(sample);
@@ -259,7 +256,7 @@ export function describeMembers(api: () => TestApi): void {
       expect([answer.status, answer.body["code"]]).toEqual([503, "no_leader"]);
     });
 
-    test("believes nobody who answers in the leader's place without end, in interim answers or in one", async () => {
+    test("aborts an endless response from the leader's address, whether interim or final", async () => {
       // Longer than the test's timeout, so the request timeout cannot be what ends the call.
       const asking = await startApi({ limits: { requestTimeoutMs: 600_000 } });
       onTestFinished(() => asking.stop());
@@ -277,7 +274,7 @@ export function describeMembers(api: () => TestApi): void {
       }
     });
 
-    test("does not claim to know what a leader did that did not answer in time", async () => {
+    test("reports an unknown outcome if the leader does not respond in time", async () => {
       const leader = await startApi();
       const asking = await startApi({ limits: { requestTimeoutMs: 1000 } });
       try {
@@ -295,7 +292,7 @@ export function describeMembers(api: () => TestApi): void {
     });
   });
 
-  test("an error that nobody expected is a 500, a stray parameter a 400, wherever it can happen", async () => {
+  test("an unexpected error is 500 and an unknown parameter is 400 for every operation", async () => {
     for (const sample of all) {
       api().service.failNext(new Error("secret detail"));
       expect((await ask(sample)).body["code"], sample.path).toBe("internal");

@@ -1,6 +1,4 @@
-/**
- * This file compares the merge of a patch, which works in place, with the algorithm as RFC 7396 gives it.
- */
+// Compares the in-place merge with the algorithm of RFC 7396.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { mergePatch } from "../../api/contract/json-patches.ts";
@@ -17,7 +15,7 @@ function byTheBook(target: unknown, patch: unknown): unknown {
   return Object.fromEntries(merged);
 }
 
-/** JSON text with few names, so that value and patch meet. */
+/** JSON with few property names, so that the value and the patch overlap. */
 function jsonOf(depth: number): fc.Arbitrary<string> {
   const leaf = fc.constantFrom("null", "0", "1", '"a"', "[]", "[null]", "{}");
   if (depth === 0) return leaf;
@@ -26,7 +24,7 @@ function jsonOf(depth: number): fc.Arbitrary<string> {
   return fc.oneof(leaf, { weight: 3, arbitrary: object });
 }
 
-test("a merge has the result of RFC 7396, and says when that is the old value", () => {
+test("a merge matches RFC 7396, and reports when nothing changed", () => {
   fc.assert(
     fc.property(jsonOf(3), jsonOf(3), (value, patch) => {
       const wanted = JSON.stringify(byTheBook(JSON.parse(value), JSON.parse(patch)));
@@ -37,7 +35,7 @@ test("a merge has the result of RFC 7396, and says when that is the old value", 
   );
 });
 
-test("a merge does not look at members that the patch does not name", () => {
+test("a merge does not visit members that the patch does not name", () => {
   const value = Object.defineProperty({ a: 1 }, "large", { enumerable: true, get: () => expect.unreachable() });
   expect(mergePatch(value, { a: 1 })).toBeUndefined();
   expect(mergePatch(value, { a: 2 }) === value).toBe(true);

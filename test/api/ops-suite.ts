@@ -1,6 +1,3 @@
-/**
- * This file tests what those who run a node ask it: where it stands, whether it is well, what it counts, what it speaks.
- */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, test } from "vitest";
@@ -8,7 +5,7 @@ import { document } from "../../openapi/generated/document.ts";
 import { toNodeId } from "../../src/service/service.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
-/** Something that answers every question with `status`. */
+/** A server that responds to every request with `status`. */
 async function startStranger(status: object) {
   const asked: string[] = [];
   const server = createServer((request, response) => {
@@ -21,9 +18,8 @@ async function startStranger(status: object) {
   return { url: `http://127.0.0.1:${port}`, asked, close };
 }
 
-/** Tests that need a running API. */
 export function describeOps(api: () => TestApi): void {
-  test("the cluster is shown as the asked node sees it", async () => {
+  test("the cluster status is the view of the node that responds", async () => {
     const shown = await send(api(), "GET", "/v1/cluster");
     expect(shown.body).toMatchObject({
       clusterId: "c-test",
@@ -35,7 +31,7 @@ export function describeOps(api: () => TestApi): void {
     expect(shown.body["members"]).toMatchObject([{ id: "n1", kind: "voter", apiUrl: "http://n1.test:7001" }]);
   });
 
-  test("every member is shown as it sees itself, and one that does not answer, or is none of the cluster, without a status", async () => {
+  test("each member reports its own status, and an unreachable or foreign one has none", async () => {
     const { nodeId, members } = api().service.status();
     const stranger = await startStranger({ nodeId: "n2", clusterId: "another" });
     const [own] = members;
@@ -59,13 +55,13 @@ export function describeOps(api: () => TestApi): void {
     }
   });
 
-  test("a live process says so, with its checks when asked", async () => {
+  test("the liveness probe succeeds, and lists its checks if verbose", async () => {
     expect((await send(api(), "GET", "/livez")).body).toEqual({ status: "ok" });
     expect((await send(api(), "GET", "/livez?verbose")).body["checks"]).toHaveLength(1);
     expect((await send(api(), "GET", "/livez?verbose=nonsense&kubelet=1")).status).toBe(200);
   });
 
-  test("a node with a leader is ready, with its checks when asked", async () => {
+  test("a node with a leader is ready, and lists its checks if verbose", async () => {
     expect((await send(api(), "GET", "/readyz")).body).toEqual({ status: "ok" });
     const verbose = await send(api(), "GET", "/readyz?verbose");
     expect((verbose.body["checks"] as { name: string }[]).map((check) => check.name)).toEqual([
@@ -76,7 +72,7 @@ export function describeOps(api: () => TestApi): void {
     ]);
   });
 
-  test("a node that lost part of its log is not ready, and says what that means (test/service/readiness.test.ts has the cases)", async () => {
+  test("a node that lost part of its log is not ready, and explains why", async () => {
     const [only] = api().service.status().members;
     api().service.show({ quarantined: true, role: "follower", leaderId: null, members: only === undefined ? [] : [only] });
     try {
@@ -106,13 +102,13 @@ export function describeOps(api: () => TestApi): void {
     expect(metrics.text).not.toContain("some-key");
   });
 
-  test("the document is served as it is kept", async () => {
+  test("the OpenAPI spec is served unchanged", async () => {
     const served = await send(api(), "GET", "/openapi.json");
     expect(served.body).toEqual(document);
   });
 
   describe("a node without a leader", () => {
-    test("lives, is not ready, shows itself, serves stale reads and refuses the rest in time", async () => {
+    test("is live but not ready, serves its status and stale reads, and rejects other requests in time", async () => {
       const noLeaderAdvice = () => "start it with the old addresses";
       const alone = await startApi({ voters: ["n1", "n2", "n3"], limits: { requestTimeoutMs: 100 }, noLeaderAdvice });
       try {

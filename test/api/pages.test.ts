@@ -1,6 +1,3 @@
-/**
- * This file tests how the pages for people are served: with a policy of their own, once, and found without knowing where.
- */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startApi, type TestApi } from "./harness.ts";
 
@@ -14,7 +11,7 @@ afterAll(() => api.stop());
 
 const get = (path: string, headers: Record<string, string> = {}) => fetch(api.url + path, { headers, redirect: "manual" });
 
-test("a page may load and ask what its node serves, and nothing else; a value may do nothing", async () => {
+test("a UI page may load only from its node, and a stored value may load nothing", async () => {
   const page = await get("/ui");
   expect(await page.text()).toBe(bytes.toString());
   expect(page.headers.get("content-security-policy")).toBe(
@@ -25,13 +22,13 @@ test("a page may load and ask what its node serves, and nothing else; a value ma
   );
 });
 
-test("a browser that has a page is not sent it again", async () => {
+test("a cached UI page gets 304", async () => {
   const known = await get("/ui", { "if-none-match": '"1"' });
   expect([known.status, await known.text()]).toEqual([304, ""]);
   expect((await get("/ui", { "if-none-match": '"2"' })).status).toBe(200);
 });
 
-test("who asks for nothing in particular is led to the page", async () => {
+test("the root path redirects to the web UI", async () => {
   for (const path of ["/", "/ui/"]) {
     const led = await get(path);
     expect([led.status, new URL(led.headers.get("location") ?? "", api.url + path).pathname]).toEqual([302, "/ui"]);

@@ -1,15 +1,11 @@
-/**
- * This file tests what is done with revisions: diffs, rollbacks, dumps, long polls, reads in a transaction, and compaction.
- */
 import { expect, onTestFinished, test, vi } from "vitest";
 import { callsOf, outcomeOf } from "./calls.ts";
 import { sendRaw, startApi, type TestApi, until } from "./harness.ts";
 
-/** Tests that need a running API. */
 export function describePast(api: () => TestApi): void {
   const { get, post, put, remove, written } = callsOf(api);
 
-  test("a diff is a JSON Patch with what was there before", async () => {
+  test("a diff is a JSON Patch with the previous values", async () => {
     const from = await written("diffed", { a: { "x/y": 1, same: [1] }, gone: null });
     const to = await written("diffed", { a: { "x/y": 2, same: [1] }, constructor: 3 });
     expect((await get(`diff/diffed?from=${from}`)).body).toEqual({
@@ -33,7 +29,7 @@ export function describePast(api: () => TestApi): void {
     expect((await get(`diff/diffed?from=${to}`)).body["changes"]).toMatchObject([{ op: "replace", path: "" }]);
   });
 
-  test("a rollback of a key is a new version, under the rules of any put", async () => {
+  test("a rollback of a key writes a new version, under the rules of a put", async () => {
     const toRevision = await written("back", "old");
     await put("back", "new");
     expect(await outcomeOf(post("rollback/back", { toRevision, expect: toRevision }))).toBe("revision_mismatch");
@@ -50,7 +46,7 @@ export function describePast(api: () => TestApi): void {
     expect(await outcomeOf(post("rollback/back", { toRevision }))).toBe("precondition_required");
   });
 
-  test("a rollback of a prefix is one revision, or nothing", async () => {
+  test("a rollback of a prefix is atomic", async () => {
     for (const key of ["changed", "deleted"]) await put(`undo/${key}`, 1);
     const asked = { prefix: "undo/", toRevision: await written("undo/same", 1) };
     const { leaseId } = (await post("leases", { ttlMs: 60_000 })).body;
@@ -76,7 +72,7 @@ export function describePast(api: () => TestApi): void {
     expect(await outcomeOf(post("rollback", asked))).toBe("too_large");
   });
 
-  test("a dump has one entry on each line, and ends with their count", async () => {
+  test("a dump has one entry per line, and ends with the count", async () => {
     await sendRaw(api(), "PUT", "/v1/config/dumped/a", { body: "[\n1\r\n]", headers: { "content-type": "application/json" } });
     await put("dumped/b", "x".repeat(300_000));
     await put("dumped/c", "a\nb");
@@ -88,7 +84,7 @@ export function describePast(api: () => TestApi): void {
     expect(lines).toMatchObject([{ value: [1] }, { key: "dumped/b" }, { value: "a\nb" }, { count: 3 }]);
   });
 
-  test("a long poll is answered by a change of its own key, and else with 304", async () => {
+  test("a long poll returns when its own key changes, and otherwise with 304", async () => {
     const polled = async (headers: object, change: () => Promise<unknown>) => {
       const answer = get("config/polled?waitMs=60000", headers);
       await until(() => api().service.status().watches === 1);
@@ -105,7 +101,7 @@ export function describePast(api: () => TestApi): void {
     expect(api().service.status().watches).toBe(0);
   });
 
-  test("a long poll that has heard of no change reads again at its end, and says so when it cannot", async () => {
+  test("a long poll that times out reads again, and reports if that read fails", async () => {
     const known = { "if-none-match": `"${await callsOf(api).written("polled/quiet", 1)}"` };
     const { service } = api();
     const open = service.openWatch.bind(service);
@@ -134,7 +130,7 @@ export function describePast(api: () => TestApi): void {
     expect(await outcomeOf(post("txn", { conditions: [{ key: "compared", version: 1, value: 1 }] }))).toBe("invalid_request");
   });
 
-  test("no watch begins at what is compacted, though the node still has it in memory", async () => {
+  test("a watch cannot start at a compacted revision that is still in memory", async () => {
     const own = await startApi();
     onTestFinished(() => own.stop());
     const calls = callsOf(() => own);
@@ -145,7 +141,7 @@ export function describePast(api: () => TestApi): void {
     expect(await outcomeOf(calls.get("watch?from=3&waitMs=0"))).toBe(200);
   });
 
-  test("compaction goes on by itself up to its revision, and only what is below that is gone", async () => {
+  test("compaction continues in the background up to its revision, and removes only older versions", async () => {
     const own = await startApi({ watch: { watchesMax: 0 } });
     onTestFinished(() => own.stop());
     const calls = callsOf(() => own);

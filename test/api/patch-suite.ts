@@ -1,10 +1,6 @@
-/**
- * This file tests PATCH /v1/config/{key}: merge patches.
- */
 import { describe, expect, test } from "vitest";
 import { send, type TestApi } from "./harness.ts";
 
-/** Tests that need a running API. */
 export function describePatches(api: () => TestApi): void {
   describe("a merge patch", () => {
     const patch = (key: string, body: object, headers = {}) =>
@@ -14,7 +10,7 @@ export function describePatches(api: () => TestApi): void {
       });
     const read = async (key: string) => (await send(api(), "GET", `/v1/config/${key}`)).body;
 
-    test("changes what it names, takes away what it nulls, and leaves the rest", async () => {
+    test("sets the members that it names, removes null ones, and keeps the rest", async () => {
       await send(api(), "PUT", "/v1/config/patch/a", { body: { size: 20, idle: 1, inner: { a: 1, b: [1, 2] } } });
       const patched = await patch("patch/a", { size: 24, idle: null, inner: { b: [3] } }, { "keyhold-comment": "more load" });
       expect(patched.status).toBe(200);
@@ -22,12 +18,12 @@ export function describePatches(api: () => TestApi): void {
       expect([value, comment, version]).toEqual([{ size: 24, inner: { a: 1, b: [3] } }, "more load", 2]);
     });
 
-    test("that says nothing new writes nothing", async () => {
+    test("that changes nothing writes nothing", async () => {
       const { body } = await send(api(), "PUT", "/v1/config/patch/same", { body: { a: 1 } });
       expect((await patch("patch/same", { a: 1, b: null })).body).toMatchObject({ version: 1, modRevision: body["modRevision"] });
     });
 
-    test("meets the newest version, however many write at once", async () => {
+    test("applies to the latest version under concurrent writes", async () => {
       await send(api(), "PUT", "/v1/config/patch/many", { body: {} });
       const all = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`n${at}`, at]));
       // Patches of one key queue up, and a slow machine rejects the last ones with 503. Those must not be written.
@@ -38,7 +34,7 @@ export function describePatches(api: () => TestApi): void {
       expect((await read("patch/many"))["value"]).toEqual(Object.fromEntries(written));
     });
 
-    test("keeps every digit of the numbers around it, and never makes a value too large", async () => {
+    test("keeps every digit of other numbers, and cannot exceed the value size limit", async () => {
       const headers = { "content-type": "application/json" };
       await send(api(), "PUT", "/v1/config/patch/exact", {
         headers,
@@ -51,7 +47,7 @@ export function describePatches(api: () => TestApi): void {
       expect(text).toBe('{"id":12345678901234567890,"a":1e400,"inner":{"id":9007199254740993}}');
     });
 
-    test("is refused where there is no such revision, no key, or no JSON", async () => {
+    test("is rejected for a wrong revision, a missing key or a value that is not JSON", async () => {
       await send(api(), "PUT", "/v1/config/patch/text", { headers: { "content-type": "text/plain" }, body: "x" });
       await send(api(), "PUT", "/v1/config/patch/old", { body: {} });
       const refused = await Promise.all([

@@ -1,16 +1,12 @@
-/**
- * This file tests what clients are told when a policy refuses a write.
- */
 import { expect, test } from "vitest";
 import { schemasSinceVersion } from "../../src/machine/versions.ts";
 import { sendAs, startGuardedApi } from "./guarded-api.ts";
 import { send, type TestApi, until } from "./harness.ts";
 
-/** Tests that need a running API. */
 export function describePolicies(api: () => TestApi): void {
   const put = (key: string, body: object, headers = {}) => send(api(), "PUT", `/v1/config/${key}`, { body, headers });
 
-  test("writes are refused that lack what the policy of their prefix asks for", async () => {
+  test("a write is rejected if it lacks what its prefix's policy requires", async () => {
     await until(() => api().service.status().clusterVersion >= schemasSinceVersion);
     const policy = { preconditionRequired: true, commentRequired: true, keysMax: 1 };
     expect((await put("_policies/flags/", policy)).status).toBe(201);
@@ -29,7 +25,7 @@ export function describePolicies(api: () => TestApi): void {
     expect((await send(api(), "DELETE", "/v1/config/flags/a", { headers: { "if-match": "*" } })).status).toBe(200);
   });
 
-  test("the condition that a node makes for a patch or a rollback is not one of its client", async () => {
+  test("the condition that a node adds to a patch or rollback does not satisfy a policy", async () => {
     const toRevision = (await put("strict/a", { a: 1 })).body["modRevision"];
     const etag = String((await put("strict/a", { a: 2 })).headers["etag"]);
     await put("_policies/strict/", { preconditionRequired: true });
@@ -41,7 +37,7 @@ export function describePolicies(api: () => TestApi): void {
     expect((await rollBack({ fromRevision })).body["restored"]).toEqual(["strict/a"]);
   });
 
-  test("policies are shown with what there is, to who may read all of that", async () => {
+  test("policies are listed with their usage, for callers that may read the whole prefix", async () => {
     await put("shown/a", { a: 1 });
     await put("_policies/shown/", { keysMax: 7, keptVersionsMax: 5, keptMsMax: 1_000 });
     await put("shown/b", {});
@@ -61,7 +57,7 @@ export function describePolicies(api: () => TestApi): void {
     await on.stop();
   });
 
-  test("a patch may make a value too large for its prefix", async () => {
+  test("a patch can exceed the quota of its prefix", async () => {
     await put("notes/a", { text: "" });
     await put("_policies/notes/", { bytesMax: 20 });
     const headers = { "content-type": "application/merge-patch+json" };
@@ -69,7 +65,7 @@ export function describePolicies(api: () => TestApi): void {
     expect(patched.body).toMatchObject({ status: 507, code: "prefix_full", unit: "bytes", limit: 20 });
   });
 
-  test("what is no policy is refused", async () => {
+  test("an invalid policy is rejected", async () => {
     const refused = await put("_policies/typos/", { keyMax: 7 });
     const violation = { key: "_policies/typos/", prefix: "_policies/", path: "/keyMax", message: "is not a known property" };
     expect(refused.body).toMatchObject({ status: 422, violations: [violation] });

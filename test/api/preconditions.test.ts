@@ -12,7 +12,7 @@ const revision = () => api.service.position().revision;
 const call = (method: Method, path: string, body?: object, headers = {}) =>
   send(api, method, path, { headers, ...(body && { body }) });
 
-/** Gives `k` a number with a rollout under way, and returns its revision. */
+/** Gives `k` a number with an active rollout, and returns its revision. */
 async function prepare(): Promise<number> {
   await send(api, "PUT", "/v1/config/k", { headers: { "content-type": "application/json" }, body: "1" });
   return Number((await call("POST", "/v1/rollouts/k/start", samples.startRollout.body)).body["modRevision"]);

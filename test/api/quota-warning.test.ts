@@ -1,10 +1,7 @@
-/**
- * This file checks that a full store is logged, and does not fill the log.
- */
 import { expect, test } from "vitest";
 import { createQuotaWarning } from "../../api/http/quota-warning.ts";
 
-test("the first refused write is logged with what is used and the limit, and the next after half a minute with a count", () => {
+test("the first rejected write is logged with usage and limit, and the next one 30 seconds later with a count", () => {
   const lines: object[] = [];
   let ms = 5;
   const service = { status: () => ({ stateBytes: 99, stateBytesMax: 100 }) };

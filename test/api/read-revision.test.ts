@@ -1,6 +1,4 @@
-/**
- * This file tests that the answer to a GET names the revision that it shows, however far the node has come since.
- */
+// The response to a GET names the revision that it was read at, even if the node has advanced since.
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { callsOf } from "./calls.ts";
 import { startApi, type TestApi } from "./harness.ts";
@@ -13,7 +11,7 @@ beforeAll(async () => {
   await written("k", 0);
   const read = api.service.read.bind(api.service);
   let value = 0;
-  // Each revision is a version of the one key, and there is another one before and after each read.
+  // Every revision is a version of the same key, and one is written before and after each read.
   vi.spyOn(api.service, "read").mockImplementation(async (query, options) => {
     await written("k", ++value);
     const answer = await read(query, options);

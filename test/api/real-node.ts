@@ -1,7 +1,4 @@
-/**
- * This file starts a node for the API tests: the production driver, raft, machine and storage, in a folder of its own.
- * The one place where the tests' service comes from.
- */
+// Starts a node for the API tests, with the production driver, Raft core, state machine and storage.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,15 +9,15 @@ import { realTime } from "../../src/server/real-time.ts";
 import { KeyholdNode } from "../../src/service/node.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 
-/** A production node on a folder of its own; `stop` also removes the folder. */
+/** A production node in its own data directory, which `stop` removes. */
 export type RealNode = {
   readonly node: KeyholdNode;
-  /** What `onRequestFailed` was told. */
+  /** The arguments of `onRequestFailed`. */
   readonly failures: readonly unknown[];
   stop(): Promise<void>;
 };
 
-/** What may wait; see the options of a node. */
+/** The node's limits on pending requests. */
 export type PendingLimits = {
   readonly pendingProposalsMax: number;
   readonly pendingBytesMax: number;
@@ -29,7 +26,7 @@ export type PendingLimits = {
 
 const MIB = 1024 * 1024;
 
-/** A node among `voters`, itself the first; alone it becomes leader within some ticks, unless its log is `lost`. */
+/** Starts the first node of `voters`. A sole voter becomes the leader within a few ticks, unless its log is `lost`. */
 export async function startRealNode(
   voters: readonly string[] = ["n1"],
   limits: Partial<PendingLimits> = {},
@@ -110,7 +107,7 @@ function driverOptions(id: NodeId) {
       runId: `${id}-1`,
       seed: 1,
       tickMs: 5,
-      // An election timeout that no busy disk reaches: a leader that steps down for it is another test.
+      // Long enough that a busy disk cannot make the leader step down.
       electionTicks: 200,
       heartbeatTicks: 1,
       messageBytesMax: MIB,

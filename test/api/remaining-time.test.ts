@@ -1,6 +1,3 @@
-/**
- * This file tests that a grant says how long it really lasts.
- */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { send, startApi, type TestApi, until } from "./harness.ts";
@@ -20,7 +17,7 @@ test.each([
   ["/v1/acquire", { names: ["two", "three"] }, "three"],
   ["/v1/elections/four/campaign", {}, "four"],
   ["/v1/groups/five/join", { member: "m" }, "five/m"],
-])("%s shows what is left of an old lease, and nothing to a repeat after the hold has ended", async (path, body, lock) => {
+])("%s reports the remaining time of an existing lease, and 0 to a retry after the hold has ended", async (path, body, lock) => {
   const grant = () => post("/v1/leases", { ttlMs: 600_000 }, `lease-${lock}`);
   const { leaseId } = await grant();
   await expect.poll(async () => (await grant())["remainingMs"]).toBeLessThan(599_900);

@@ -1,19 +1,15 @@
-/**
- * This file tests references between values: they are resolved when asked for, all at one revision.
- */
 import { expect, test } from "vitest";
 import { sendAs, startGuardedApi } from "./guarded-api.ts";
 import { send, type TestApi } from "./harness.ts";
 
 const to = (key: string) => ({ $ref: `keyhold:${key}` });
 
-/** Tests that need a running API. */
 export function describeReferences(api: () => TestApi): void {
   const put = async (key: string, body: object | string) =>
     Number((await send(api(), "PUT", `/v1/config/refs/${key}`, { body })).body["modRevision"]);
   const resolve = (key: string, query = "") => send(api(), "GET", `/v1/resolve/refs/${key}${query}`);
 
-  test("a value has those of other keys in the places that refer to them, at one revision", async () => {
+  test("references are replaced by their values, at one revision", async () => {
     const host = await put("host", "db-1");
     const pool = await put("pool", { size: 20, host: to("refs/host") });
     const before = await put("app", { db: to("refs/pool"), hosts: [to("refs/host"), { $ref: "#/x" }], plain: 1 });
@@ -33,14 +29,14 @@ export function describeReferences(api: () => TestApi): void {
     expect((await send(api(), "GET", "/v1/config/refs/app")).body["value"]).toMatchObject({ db: to("refs/pool") });
   });
 
-  test("a value may be nothing but a reference, and numbers keep their digits", async () => {
+  test("a whole value may be a reference, and numbers keep their digits", async () => {
     const headers = { "content-type": "application/json" };
     await send(api(), "PUT", "/v1/config/refs/id", { headers, body: "12345678901234567890" });
     await put("alias", to("refs/id"));
     expect((await resolve("alias")).text).toContain('"value":12345678901234567890,');
   });
 
-  test("what leads nowhere, in a circle, or too far is refused, and named", async () => {
+  test("a dangling, cyclic or too deep reference is rejected and named", async () => {
     const reasonOf = async (key: string) => {
       const { status, body } = await resolve(key);
       expect([status, body["code"]]).toEqual([409, "reference_broken"]);
@@ -69,7 +65,7 @@ export function describeReferences(api: () => TestApi): void {
     expect(await reasonOf("picture")).toContain("neither JSON nor text");
   });
 
-  test("a reference shows nothing that its reader may not read", async () => {
+  test("a reference reveals nothing that the caller may not read", async () => {
     const { on, principal } = await startGuardedApi();
     const admin = await principal([{ kind: "config", verbs: ["read", "write"], prefix: "" }]);
     await sendAs(on, admin, { method: "PUT", path: "/v1/config/hidden", body: { secret: 7 } });

@@ -1,7 +1,4 @@
-/**
- * This file runs all tests of REST in one process, on one node, and then asks whether the document and the answers are
- * the same set. Every answer was held against the document when it came (contract-recorder.ts).
- */
+// Runs all REST suites against one node, and then checks that the recorded responses are exactly those in the OpenAPI spec.
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { membershipErrors, type ProblemCode, serviceErrors } from "../../api/contract/problem.ts";
@@ -12,7 +9,7 @@ import { describeAudit } from "./audit-suite.ts";
 import { describeBatches } from "./batch-suite.ts";
 import { describeChanges } from "./changes-suite.ts";
 import { describeConfig } from "./config-suite.ts";
-import { answersDocumented, answersSeen, forgetAnswers } from "./contract-recorder.ts";
+import { forgetAnswers, responsesDocumented, responsesSeen } from "./contract-recorder.ts";
 import { describeCoordination } from "./coordination-suite.ts";
 import { describeFailures } from "./failure-suite.ts";
 import { startApi, type TestApi } from "./harness.ts";
@@ -31,7 +28,7 @@ import { describeSchemas } from "./schema-suite.ts";
 import { describeSnapshots } from "./snapshot-suite.ts";
 import { describeTransactions } from "./transaction-suite.ts";
 
-/** The codes that the API gives itself, before the service is asked or instead of it. */
+/** The codes that the API returns without calling the service. */
 const edgeCodes = [
   "invalid_request",
   "not_found",
@@ -51,7 +48,7 @@ const edgeCodes = [
   "forward_loop",
 ] as const satisfies readonly ProblemCode[];
 
-/** The codes of transfers that are not those of a refused change. */
+/** The codes that only a leadership transfer returns. */
 const transferCodes = ["no_transfer_target", "transfer_timed_out"] as const satisfies readonly ProblemCode[];
 
 let api: TestApi | undefined;
@@ -88,26 +85,26 @@ describe("policies", () => describePolicies(running));
 describe("references", () => describeReferences(running));
 describe("transactions", () => describeTransactions(running));
 describe("coordination", () => describeCoordination(running));
-describe("past", () => describePast(running));
+describe("history", () => describePast(running));
 describe("rollout", () => describeRollouts(running));
 describe("access", describeAccess);
 describe("audit", describeAudit);
 describe("identity", () => describeIdentity(running));
 
 describe("the contract", () => {
-  test("every documented answer was given at least once", () => {
-    // What is refused below the routes is in refusals.test.ts.
-    const missing = [...answersDocumented()].filter((name) => !answersSeen().has(name) && !name.startsWith("refused "));
+  test("every documented response occurred at least once", () => {
+    // Errors that are sent before routing are covered by connection-errors.test.ts.
+    const missing = [...responsesDocumented()].filter((name) => !responsesSeen().has(name) && !name.startsWith("refused "));
     expect(missing).toEqual([]);
   });
 
-  test("no answer was given that is not documented", () => {
-    const documented = answersDocumented();
-    const extra = [...answersSeen()].filter((name) => !documented.has(name));
+  test("no undocumented response occurred", () => {
+    const documented = responsesDocumented();
+    const extra = [...responsesSeen()].filter((name) => !documented.has(name));
     expect(extra).toEqual([]);
   });
 
-  test("every code of the document is one that the API can answer, and the other way round", () => {
+  test("the spec and the API have the same error codes", () => {
     const given = [
       ...[...Object.values(serviceErrors), ...Object.values(membershipErrors)].map(({ code }) => code),
       ...transferCodes,

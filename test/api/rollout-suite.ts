@@ -1,18 +1,14 @@
-/**
- * This file tests changes that do not happen at once: rollouts, and those that wait for an approval.
- */
 import { expect, onTestFinished, test } from "vitest";
 import { callsOf, outcomeOf } from "./calls.ts";
 import { startGuardedApi } from "./guarded-api.ts";
 import { send, type TestApi } from "./harness.ts";
 
-/** Tests that need a running API. */
 export function describeRollouts(api: () => TestApi): void {
   const { get, post, put, remove, written } = callsOf(api);
 
   const start = (key: string, more = {}) => post(`rollouts/${key}/start`, { value: 2, steps: [{ percent: 10 }], ...more });
 
-  test("a rollout stands beside the value until it is promoted or aborted", async () => {
+  test("a rollout is stored beside the value until it is promoted or aborted", async () => {
     expect(await outcomeOf(start("rolled/a"))).toBe("key_not_found");
     await put("rolled/a", 1);
     for (const [end, value] of [
@@ -31,7 +27,7 @@ export function describeRollouts(api: () => TestApi): void {
     }
   });
 
-  test("a rollout is held to its health key, to schemas and to policies, and a new schema to rollouts", async () => {
+  test("a rollout is checked against its health key, schemas and policies, and a new schema against rollouts", async () => {
     await put("rolled/b", 1);
     expect(await outcomeOf(start("rolled/b", { healthKey: "rolled/none" }))).toBe("rollout_unhealthy");
     expect(await outcomeOf(start("rolled/b", { steps: [{ percent: 1 }, { percent: 2 }] }))).toBe("invalid_request");
@@ -47,14 +43,14 @@ export function describeRollouts(api: () => TestApi): void {
     expect(await outcomeOf(post("rollouts/rolled/b/promote"))).toBe("precondition_required");
   });
 
-  test("a patch that says what is there ends a rollout", async () => {
+  test("a no-op patch ends a rollout", async () => {
     await put("rolled/c", { size: 1 });
     await start("rolled/c");
     await send(api(), "PATCH", "/v1/config/rolled/c", { body: { size: 1 } });
     expect((await get("config/rolled/c")).body).not.toHaveProperty("rollout");
   });
 
-  test("what is meant for all keys spares those of the store itself", async () => {
+  test("a rule for all keys does not apply to reserved keys", async () => {
     const toRevision = await written("spared", 1);
     await put("_schemas/_", { type: "object" });
     expect(await outcomeOf(put("_staged/spared", 2))).toBe(201);
@@ -62,7 +58,7 @@ export function describeRollouts(api: () => TestApi): void {
     expect([await deleted("_"), await deleted("_schemas/")]).toEqual([[], ["_schemas/_"]]);
   });
 
-  test("no way changes a protected key without an approval", async () => {
+  test("no operation changes a protected key without an approval", async () => {
     const toRevision = await written("two/k", 1);
     await start("two/k");
     await put("_policies/two/", { approvalRequired: true });
@@ -75,7 +71,7 @@ export function describeRollouts(api: () => TestApi): void {
         start("two/k"),
         post("rollouts/two/k/promote"),
       ],
-      // Without tokens nobody is a second principal.
+      // Without authentication there is no second principal.
       post("approve/two/k", { revision: await written("_staged/two/k", 5) }),
     ];
     expect(new Set(await Promise.all(ways.map(outcomeOf)))).toEqual(new Set(["approval_required"]));

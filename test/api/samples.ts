@@ -1,16 +1,14 @@
-/**
- * This file has one valid request for each operation of the document. An operation without one does not compile.
- */
+// One valid request for each operation in the OpenAPI spec.
 import type { OperationId } from "../../api/contract/contract.ts";
 import type { Method } from "./harness.ts";
 
-/** A request that is as documented; what it is about need not exist. */
+/** A valid request. The resource that it names need not exist. */
 export type Sample = { readonly method: Method; readonly path: string; readonly body?: object };
 
 const grants = [{ kind: "config", verbs: ["read"], prefix: "samples/" }];
 const learner = { id: "n9", peerUrl: "http://127.0.0.1:9", apiUrl: "http://127.0.0.1:19" };
 
-/** By the id of the operation. */
+/** By operation id. */
 export const samples: Readonly<Record<OperationId, Sample>> = {
   listConfig: { method: "GET", path: "/v1/config" },
   getConfig: { method: "GET", path: "/v1/config/k" },

@@ -1,6 +1,3 @@
-/**
- * This file tests schemas: values that break them are refused by whatever way they come, and so are schemas that values break.
- */
 import { beforeAll, describe, expect, test } from "vitest";
 import { schemasSinceVersion } from "../../src/machine/versions.ts";
 import { sendAs, startGuardedApi } from "./guarded-api.ts";
@@ -9,7 +6,6 @@ import { type Answer, send, type TestApi, until } from "./harness.ts";
 const schema = { type: "object", required: ["size"], properties: { size: { type: "integer" } } };
 const violation = { key: "pools/a", prefix: "pools/", path: "/size", message: "must be integer" };
 
-/** Tests that need a running API. */
 export function describeSchemas(api: () => TestApi): void {
   const put = (key: string, body: object, query = ""): Promise<Answer> =>
     send(api(), "PUT", `/v1/config/${key}${query}`, { body });
@@ -22,7 +18,7 @@ export function describeSchemas(api: () => TestApi): void {
       expect((await put("_schemas/pools/", schema)).status).toBe(201);
     });
 
-    test("a value that breaks it is refused, with the place and what is wrong there", async () => {
+    test("an invalid value is rejected, with the path and the violation", async () => {
       const refused = await put("pools/a", { size: "many" });
       expect(refused.status).toBe(422);
       expect(refused.body).toMatchObject({
@@ -34,13 +30,13 @@ export function describeSchemas(api: () => TestApi): void {
       expect((await put("poolside", { size: "many" })).status).toBe(201);
     });
 
-    test("what is no JSON is refused as well", async () => {
+    test("a value that is not JSON is rejected", async () => {
       const headers = { "content-type": "text/plain" };
       const refused = await send(api(), "PUT", "/v1/config/pools/text", { headers, body: "size 20" });
       expect(refused.body["violations"]).toMatchObject([{ key: "pools/text", path: "", message: "is no JSON" }]);
     });
 
-    test("patches, batches and transactions are held against it", async () => {
+    test("patches, batches and transactions are validated", async () => {
       const headers = { "content-type": "application/merge-patch+json" };
       const patched = await send(api(), "PATCH", "/v1/config/pools/a", { headers, body: { size: null } });
       const operations = [{ operation: "putConfig", key: "pools/a", value: { size: "many" } }];
@@ -55,7 +51,7 @@ export function describeSchemas(api: () => TestApi): void {
       expect((await send(api(), "GET", "/v1/config/other")).status).toBe(404);
     });
 
-    test("a request that was refused is refused again, and one that was written is answered as before", async () => {
+    test("a retry of a rejected or committed request gets the same outcome", async () => {
       const named = (id: string, body: object) =>
         send(api(), "PUT", "/v1/config/pools/named", { headers: { "idempotency-key": id }, body });
       const written = await named("schemas-1", { size: 1 });
@@ -66,13 +62,13 @@ export function describeSchemas(api: () => TestApi): void {
       expect((await named("schemas-2", {})).status).toBe(422);
     });
 
-    test("a value that takes too long to check is refused, and others under its schema are only put off", async () => {
+    test("a value that takes too long to validate is rejected, and others under its schema are only delayed", async () => {
       const write = (key: string, body: string) =>
         send(api(), "PUT", `/v1/config/patterns/${key}`, {
           headers: { "idempotency-key": `patterns-${key}` },
           body: { name: body },
         });
-      // The check is ended after a second of a processor, which may take many on a busy machine.
+      // Validation is aborted after a second of CPU time, which can take much longer on a busy machine.
       using _ = api().service.giveTime(50_000);
       await put("_schemas/patterns/", { properties: { name: { pattern: "^(a+)+$" } } });
       expect((await write("slow", `${"a".repeat(60)}!`)).status).toBe(422);
@@ -80,12 +76,12 @@ export function describeSchemas(api: () => TestApi): void {
       expect(late.body).toMatchObject({ status: 503, code: "overloaded", limit: "schemaRestMs" });
       expect(Number(late.headers["retry-after"])).toBe(Math.ceil(Number(late.body["retryAfterMs"]) / 1_000));
       await send(api(), "DELETE", "/v1/config/_schemas/patterns/");
-      // The request was not remembered with that answer, and the slow one was.
+      // That error was not remembered for the request, but the slow value's was.
       expect((await write("other", "a")).status).toBe(201);
       expect((await write("slow", `${"a".repeat(60)}!`)).status).toBe(422);
     });
 
-    test("whether a value could be written can be asked", async () => {
+    test("a value can be validated without writing it", async () => {
       expect((await check("pools/b", { size: 2 })).body).toEqual({ key: "pools/b", valid: true });
       expect((await check("pools/a", { size: "many" })).body).toMatchObject({ status: 422, violations: [violation] });
       expect((await send(api(), "GET", "/v1/config/pools/b")).status).toBe(404);
@@ -95,14 +91,14 @@ export function describeSchemas(api: () => TestApi): void {
       ["broken JSON", "application/json", "{", 400],
       ["a form", "multipart/form-data", "a=1", 415],
       ["more than a value may have", "text/plain", "x".repeat(1024 * 1024 + 1), 413],
-    ])("%s is refused when it is asked about as when it is written", async (_, type, body, status) => {
+    ])("%s is rejected by a check as by a write", async (_, type, body, status) => {
       const asked = { headers: { "content-type": type }, body };
       expect((await send(api(), "POST", "/v1/check/pools/b", asked)).status).toBe(status);
       expect((await send(api(), "PUT", "/v1/config/pools/b", asked)).status).toBe(status);
     });
   });
 
-  test("a schema that values break is refused, can be asked about, and is set all the same with force", async () => {
+  test("a schema that existing values violate is rejected by a write and a check, unless it is forced", async () => {
     await put("modes/a", { mode: "fast" });
     await put("modes/b", { mode: 7 });
     const strict = { properties: { mode: { type: "string" } } };
@@ -113,7 +109,7 @@ export function describeSchemas(api: () => TestApi): void {
     expect((await put("modes/b", { mode: 7 })).status).toBe(422);
   });
 
-  test("what is no schema is refused", async () => {
+  test("an invalid schema is rejected", async () => {
     const refused = await put("_schemas/typos/", { tpye: "object" });
     expect(refused.body["violations"]).toEqual([
       {
@@ -125,14 +121,14 @@ export function describeSchemas(api: () => TestApi): void {
     ]);
   });
 
-  test("the bound on a schema is one of bytes", async () => {
+  test("the size limit of a schema counts bytes", async () => {
     expect((await put("_schemas/long/", { description: "€".repeat(21_000) })).status).toBe(201);
     expect((await put("_schemas/long/", { description: "€".repeat(22_000) })).body["violations"]).toMatchObject([
       { message: "is not a valid schema: it is larger than 65536 bytes" },
     ]);
   });
 
-  test("a schema and the values that it asks for can be written together", async () => {
+  test("a schema and values that satisfy it can be written together", async () => {
     await put("moving/a", { size: "1" });
     const writes = [
       { key: "_schemas/moving/", value: schema },
@@ -144,7 +140,7 @@ export function describeSchemas(api: () => TestApi): void {
     expect(together.body["succeeded"]).toBe(true);
   });
 
-  test("setting one takes the right to read all that it is for", async () => {
+  test("setting a schema requires permission to read its whole prefix", async () => {
     const { on, principal } = await startGuardedApi();
     await until(() => on.service.status().clusterVersion >= schemasSinceVersion);
     const write = { kind: "config", verbs: ["write"], prefix: "" } as const;

@@ -1,7 +1,3 @@
-/**
- * This file tests the server below its routes: its classes, the headers of every answer, its end.
- */
-
 import { Agent, request as httpRequest } from "node:http";
 import { connect } from "node:net";
 import express from "express";
@@ -13,7 +9,7 @@ import { realTime } from "../../src/server/real-time.ts";
 import { type Answer, send, sendRaw, startApi, type TestApi, until } from "./harness.ts";
 import { testLimits } from "./limits.ts";
 
-test("Express finds the prototypes that it would set", async () => {
+test("requests and responses already have Express's prototypes", async () => {
   const api = await startApi();
   try {
     let unchanged = 0;
@@ -33,7 +29,7 @@ test("Express finds the prototypes that it would set", async () => {
   }
 });
 
-test("the classes carry what Express gives requests and responses", () => {
+test("the request and response classes have Express's methods", () => {
   const app = express();
   const { IncomingMessage, ServerResponse } = createNativeClasses(app, realTime.clock);
   expect(IncomingMessage.prototype).toBe(app.request);
@@ -42,7 +38,7 @@ test("the classes carry what Express gives requests and responses", () => {
   expect(typeof app.response.json).toBe("function");
 });
 
-test("every answer says who gave it, where that node stands, and nothing about what it is made of", async () => {
+test("every response names its node and position, and not its software", async () => {
   const api = await startApi();
   try {
     const answers: Answer[] = [];
@@ -67,7 +63,7 @@ test("every answer says who gave it, where that node stands, and nothing about w
   }
 });
 
-test("a node that closes answers what is under way, and nothing new", async () => {
+test("a closing node completes requests in flight, and accepts no new ones", async () => {
   const api = await startApi();
   await send(api, "POST", "/v1/locks/l/acquire", { body: { ttlMs: 60_000 } });
   const path = "/v1/locks/l/acquire?holdMs=200";
@@ -81,7 +77,7 @@ test("a node that closes answers what is under way, and nothing new", async () =
   await expect(sendRaw(api, "GET", "/livez")).rejects.toThrow("ECONNREFUSED");
 });
 
-test("a node that closes does not wait for connections that only idle", async () => {
+test("a closing node does not wait for idle connections", async () => {
   const api = await startApi();
   const agent = new Agent({ keepAlive: true });
   await new Promise<void>((resolve, reject) => {
@@ -95,7 +91,7 @@ test("a node that closes does not wait for connections that only idle", async ()
   await api.stop();
 });
 
-test("a node that closes cuts what outlasts its deadline", async () => {
+test("a closing node aborts requests that outlast the deadline", async () => {
   const api = await startApi();
   await send(api, "POST", "/v1/locks/l/acquire", { body: { ttlMs: 60_000 } });
   const waiting = send(api, "POST", "/v1/locks/l/acquire", { body: { ttlMs: 60_000, waitMs: 60_000 } });
@@ -106,7 +102,7 @@ test("a node that closes cuts what outlasts its deadline", async () => {
   await api.stop();
 });
 
-test("a head that does not arrive in time ends its connection", async () => {
+test("a connection is closed if its headers do not arrive in time", async () => {
   const api = await startApi({ limits: { headersTimeoutMs: 50 } });
   try {
     const socket = connect(api.api.port, "127.0.0.1", () => socket.write("GET /livez HTTP/1.1\r\nHost:"));
@@ -123,7 +119,7 @@ test("a head that does not arrive in time ends its connection", async () => {
   }
 });
 
-test("a port that is taken is an error that says so", async () => {
+test("a port that is in use gives an error that says so", async () => {
   const api = await startApi();
   try {
     const { createApiServer } = await import("../../api/server.ts");

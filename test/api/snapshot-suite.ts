@@ -1,6 +1,3 @@
-/**
- * This file tests the snapshot of a whole store: that it is of one moment, complete, and says so.
- */
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { toRevision } from "../../src/service/service.ts";
@@ -9,9 +6,8 @@ import { send, sendRaw, startApi, type TestApi } from "./harness.ts";
 
 type Line = Readonly<Record<string, unknown>>;
 
-/** Tests that need a running API. */
 export function describeSnapshots(api: () => TestApi): void {
-  test("every line is as documented, and the last one has the checksum of the others", async () => {
+  test("every line matches the spec, and the last has the checksum of the others", async () => {
     await send(api(), "PUT", "/v1/config/snap/text", {
       headers: { "content-type": "application/json" },
       body: '{ "a":\n 1.50 }',
@@ -36,7 +32,7 @@ export function describeSnapshots(api: () => TestApi): void {
     expect((await send(api(), "HEAD", "/v1/snapshot")).status).toBe(200);
   });
 
-  test("a snapshot that takes many parts has none of what is written meanwhile", async () => {
+  test("a snapshot of many chunks excludes concurrent writes", async () => {
     const large = "x".repeat(200_000);
     for (let i = 0; i < 8; i++) await send(api(), "PUT", `/v1/config/many/${i}`, { body: { large, round: 1 } });
     const asked = sendRaw(api(), "GET", "/v1/snapshot");
@@ -59,7 +55,7 @@ export function describeSnapshots(api: () => TestApi): void {
     expect(lines.at(-1)?.["kind"]).toBe("end");
   });
 
-  test("a snapshot that cannot go on is broken off, and has no end", async () => {
+  test("a snapshot that fails is aborted without an end line", async () => {
     const other = await startApi();
     try {
       const { openSnapshot } = other.service;

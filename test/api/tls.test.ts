@@ -1,6 +1,3 @@
-/**
- * This file tests the API over TLS: who is served, and what the others are told.
- */
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest, type RequestOptions } from "node:https";
 import { connect as connectPlain } from "node:net";
@@ -14,7 +11,7 @@ import { startApi, type TestApi } from "./harness.ts";
 
 type Told = { readonly status: number; readonly text: string };
 
-/** Asks whether the node lives, on a connection of its own. */
+/** Sends a liveness probe on a new connection. */
 function ask(api: TestApi, options: RequestOptions = {}, scheme = "https"): Promise<Told> {
   return new Promise((resolve, reject) => {
     const [send, url] = [scheme === "https" ? httpsRequest : httpRequest, `${scheme}://127.0.0.1:${api.api.port}/livez`];
@@ -41,7 +38,7 @@ describe("an API with a certificate", async () => {
   });
   afterAll(() => api.stop());
 
-  test("serves requests and watches of a client that knows its CA", async () => {
+  test("serves requests and watches to a client that trusts its CA", async () => {
     expect(api.url).toMatch(/^https:/);
     const sdk = createClient({ endpoints: [api.url], ca: lab.cert });
     try {
@@ -53,11 +50,11 @@ describe("an API with a certificate", async () => {
     }
   });
 
-  test("is not trusted by a client that does not know its CA, which sends nothing", async () => {
+  test("receives nothing from a client that does not trust its CA", async () => {
     const sdk = createClient({ endpoints: [api.url], retry: { attemptsMax: 1 } });
     const written = await sdk.config.put("a", 1);
     sdk.close();
-    // Not outcome_unknown: nothing left the client.
+    // Not outcome_unknown, because the client sent nothing.
     expect(written).toMatchObject({
       ok: false,
       error: { code: "unreachable", detail: expect.stringContaining("UNABLE_TO_VERIFY") },
@@ -69,14 +66,14 @@ describe("an API with a certificate", async () => {
     ["TLSv1.2", true],
     ["TLSv1.1", false],
   ] as const satisfies readonly (readonly [SecureVersion, boolean])[]) {
-    test(`${served ? "speaks" : "does not speak"} ${version}`, async () => {
+    test(`${served ? "accepts" : "rejects"} ${version}`, async () => {
       const asked = ask(api, { minVersion: version, maxVersion: version, ciphers: "DEFAULT:@SECLEVEL=0" });
       if (served) expect(await asked).toMatchObject({ status: 200 });
       else await expect(asked).rejects.toThrow();
     });
   }
 
-  test("may be called by any name that its certificate has, and by pages that came by TLS", async () => {
+  test("accepts any host name in its certificate, and only https origins", async () => {
     const headers = { host: "n1.example.org" };
     expect(await ask(api, { headers })).toMatchObject({ status: 200 });
     expect(await ask(api, { headers: { ...headers, origin: "https://n1.example.org" } })).toMatchObject({ status: 200 });
@@ -84,26 +81,26 @@ describe("an API with a certificate", async () => {
     expect(await ask(api, { headers: { ...headers, origin: "https://elsewhere.org" } })).toMatchObject({ status: 403 });
   });
 
-  test("tells a client without TLS what to write", async () => {
+  test("tells a plain HTTP client to use https", async () => {
     const told = await ask(api, {}, "http");
     expect(told).toMatchObject({ status: 400, text: expect.stringContaining("https:// instead of http://") });
     expect(api.logged.map(({ message }) => message)).toContain("client TLS handshake failed");
   });
 
-  test("answers a handshake whose beginning comes in pieces", async () => {
+  test("completes a handshake whose first record is fragmented", async () => {
     const hello = await clientHello();
     const socket = connectPlain({ port: api.api.port, host: "127.0.0.1", noDelay: true });
     const answered = new Promise((resolve) => socket.once("data", (record: Buffer) => resolve(record[0])));
     for (const piece of [hello.subarray(0, 1), hello.subarray(1, 7), hello.subarray(7, 100), hello.subarray(100)]) {
       await new Promise((resolve) => socket.write(piece, resolve));
-      // So that the node reads it alone.
+      // The pause makes the node read this byte by itself.
       await new Promise((resolve) => setImmediate(resolve));
     }
     expect(await answered).toBe(0x16);
     socket.destroy();
   });
 
-  test("ends connections on which no handshake comes to its end", async () => {
+  test("closes connections that do not complete a handshake", async () => {
     const hasty = await startApi({
       tls: { credentials: shown, certificates: "unasked" },
       limits: { headersTimeoutMs: 300 },
@@ -114,7 +111,7 @@ describe("an API with a certificate", async () => {
     expect(hasty.logged.map(({ fields }) => fields)).toContainEqual(expect.objectContaining({ why: "TLS handshake timed out" }));
   });
 
-  test("shows a replaced certificate on new connections, and serves on on the old ones", async () => {
+  test("uses a reloaded certificate for new connections, and keeps existing ones", async () => {
     const old = connect({ host: "127.0.0.1", port: api.api.port, ca: lab.cert });
     await new Promise((resolve) => old.once("secureConnect", resolve));
     const next = await certificateOf("n1");
@@ -130,14 +127,14 @@ describe("an API with a certificate", async () => {
   });
 });
 
-describe("an API that asks clients for a certificate", async () => {
+describe("an API that requires client certificates", async () => {
   let api: TestApi;
   beforeAll(async () => {
     api = await startApi({ tls: { credentials: credentialsFrom(await certificateOf("n1")), certificates: "required" } });
   });
   afterAll(() => api.stop());
 
-  test("serves those that have one, and knows them by it", async () => {
+  test("serves clients that have one, and identifies them by it", async () => {
     expect(await ask(api, await client("ada"))).toMatchObject({ status: 200 });
     const answered = api.logged.filter(({ message }) => message === "answered").map(({ fields }) => fields);
     expect(answered.at(-1)).toMatchObject({ route: "/livez", client: "keyhold:client/ada" });
@@ -154,13 +151,13 @@ describe("an API that asks clients for a certificate", async () => {
     },
     { name: "one that expired", shows: await client("ada", { validity: expired }), says: "CERT_HAS_EXPIRED" },
   ]) {
-    test(`refuses a client that has ${name}, and says so`, async () => {
+    test(`rejects a client that has ${name}, with the reason`, async () => {
       expect(await ask(api, shows)).toMatchObject({ status: 400, text: expect.stringContaining(says) });
     });
   }
 });
 
-describe("an API that asks who calls, and knows certificates", () => {
+describe("an API with authentication and client certificates", () => {
   let guarded: GuardedApi;
   beforeAll(async () => {
     guarded = await startGuardedApi({
@@ -169,13 +166,13 @@ describe("an API that asks who calls, and knows certificates", () => {
     await guarded.principal([{ kind: "config", verbs: ["read", "write"], prefix: "a" }], "ada");
   });
   afterAll(() => guarded.on.stop());
-  /** The name that it knows a caller by, or the status of its refusal. */
+  /** The caller's principal, or the error status. */
   const known = async (shows: { readonly cert: string; readonly key: string }, headers: Record<string, string> = {}) => {
     const { status, text } = await ask(guarded.on, { ...shows, headers, path: "/v1/identity/self" });
     return status === 200 ? (JSON.parse(text) as { readonly principal: string }).principal : status;
   };
 
-  test("takes whoever has the certificate of a principal for it, in requests and watches", async () => {
+  test("authenticates a principal by its certificate, for requests and watches", async () => {
     const sdk = createClient({ endpoints: [guarded.on.url], ca: lab.cert, ...(await client("ada")) });
     try {
       expect(await sdk.identity.whoami()).toMatchObject({ value: { principal: "ada", token: null } });
@@ -188,13 +185,13 @@ describe("an API that asks who calls, and knows certificates", () => {
     }
   });
 
-  test("knows no principal by a certificate for nobody, and by a token before any certificate", async () => {
+  test("rejects a certificate that names no principal, and prefers a token to a certificate", async () => {
     expect(await known(await client("eve"))).toBe(401);
     expect(await known(await client("ada"), { authorization: "Bearer khk_none" })).toBe(401);
     expect(await known(await client("ada"), { authorization: `Bearer ${guarded.admin}` })).toBe("admin");
   });
 
-  test("lets only members speak for others", async () => {
+  test("accepts a forwarded principal only from a member", async () => {
     const forAdmin = { "keyhold-forwarded-principal": "admin" };
     expect(await known(await client("ada"), forAdmin)).toBe("ada");
     expect(await known(await certificateOf("n1"))).toBe(401);
@@ -202,7 +199,7 @@ describe("an API that asks who calls, and knows certificates", () => {
     expect(await known(await certificateOf("n2"), forAdmin), "a node that is no member").toBe(401);
   });
 
-  test("does not know a principal any more that was deleted", async () => {
+  test("rejects the certificate of a deleted principal", async () => {
     await guarded.principal([], "gone");
     expect(await known(await client("gone"))).toBe("gone");
     const headers = { authorization: `Bearer ${guarded.admin}` };

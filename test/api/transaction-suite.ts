@@ -1,13 +1,9 @@
-/**
- * This file tests /v1/txn: writes that happen together or not at all, and those that count only while their author holds a lock.
- */
 import { expect, test } from "vitest";
 import { sendAs, startGuardedApi } from "./guarded-api.ts";
 import { type Answer, send, type TestApi } from "./harness.ts";
 
 const run = (api: TestApi, body: object): Promise<Answer> => send(api, "POST", "/v1/txn", { body });
 
-/** Tests that need a running API. */
 export function describeTransactions(api: () => TestApi): void {
   const valueAt = async (key: string) => (await send(api(), "GET", `/v1/config/${key}`)).body["value"];
 
@@ -43,7 +39,7 @@ export function describeTransactions(api: () => TestApi): void {
     expect((await send(api(), "GET", "/v1/config/txn/exact?raw=true")).text).toBe('{"id":12345678901234567890}');
   });
 
-  test("says which condition did not hold, and makes the other writes", async () => {
+  test("reports the failed condition, and runs the otherwise branch", async () => {
     const conditions = [
       { key: "txn/c", expect: "absent" },
       { key: "txn/c", expect: 7 },
@@ -57,7 +53,7 @@ export function describeTransactions(api: () => TestApi): void {
     expect([await valueAt("txn/c"), await valueAt("txn/d")]).toEqual([undefined, 2]);
   });
 
-  test("with a lock among the conditions changes nothing for whoever lost it", async () => {
+  test("with a lock condition writes nothing for a client that lost the lock", async () => {
     const acquire = () => send(api(), "POST", "/v1/locks/txn/job/acquire", { body: { ttlMs: 60_000 } });
     const write = (fence: unknown) =>
       run(api(), { conditions: [{ lock: "txn/job", fence }], writes: [{ key: "txn/state", value: fence }] });
@@ -70,7 +66,7 @@ export function describeTransactions(api: () => TestApi): void {
     expect(await valueAt("txn/state")).toBe(second);
   });
 
-  test("that is malformed is refused, with the place of the fault", async () => {
+  test("that is malformed is rejected, with the path of the error", async () => {
     const malformed: readonly (readonly [object, string])[] = [
       [{ conditions: [{ key: "a" }] }, "body/conditions/0"],
       [{ conditions: [{ lock: "a", expect: "absent" }] }, "body/conditions/0"],
@@ -105,7 +101,7 @@ export function describeTransactions(api: () => TestApi): void {
     expect((await send(api(), "POST", "/v1/txn", { body: "{}" })).status).toBe(415);
   });
 
-  test("takes the rights for all that it names, whichever way it goes", async () => {
+  test("requires the permissions of both branches", async () => {
     const guarded = await startGuardedApi();
     try {
       const token = await guarded.principal([

@@ -1,7 +1,5 @@
-/**
- * This file asks a validator that we did not write, express-openapi-validator, about the same requests. Where the
- * document is the judge, the two must agree; where our answer needs more than the document says, the case is not here.
- */
+// Sends the same requests to express-openapi-validator. Both must agree wherever the spec alone decides. Cases that need more
+// than the spec are left out.
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import express, { type ErrorRequestHandler } from "express";
@@ -18,7 +16,7 @@ beforeAll(async () => {
   api = await startApi();
   const app = express();
   app.use((request, _response, next) => {
-    // It matches on `originalUrl`, and knows one segment per parameter.
+    // It matches on `originalUrl`, and allows one segment per parameter.
     const url = normalizeKeyPath(request.method, request.url);
     if (url.ok) {
       request.url = url.value;

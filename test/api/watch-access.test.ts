@@ -8,7 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { newProvider, newVerifier, provider } from "../security/jwt/provider.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
-import { voidTokens } from "./void-tokens.ts";
+import { voidTokens } from "./invalid-tokens.ts";
 import { WatchClient } from "./watch-client.ts";
 import { handshakeWith, websocketHeaders } from "./watch-fixture.ts";
 

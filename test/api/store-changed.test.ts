@@ -1,7 +1,5 @@
-/**
- * This file tests that a request for another store does nothing, though what it names exists here as well: after a cluster was made again, its
- * fences and leases are those of others.
- */
+// After a cluster is recreated, the same fencing tokens and lease ids belong to other clients. A request for the old store must
+// have no effect.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { send, startApi, type TestApi } from "./harness.ts";
 
@@ -11,14 +9,14 @@ beforeAll(async () => {
 });
 afterAll(() => api.stop());
 
-/** Not through the harness: to it, a refusal below the routes is no answer of the operation. */
+/** Bypasses the harness, because this error is sent before routing and is not a response of the operation. */
 async function post(path: string, storeId: string, body: object): Promise<readonly [number, string | undefined]> {
   const headers = { "content-type": "application/json", "keyhold-store": storeId };
   const answer = await fetch(api.url + path, { method: "POST", headers, body: JSON.stringify(body) });
   return [answer.status, ((await answer.json()) as { readonly code?: string }).code];
 }
 
-test("what names a fence or a lease of another store neither releases, nor renews, nor writes", async () => {
+test("a request for another store cannot release, renew or write", async () => {
   const acquired = await send(api, "POST", "/v1/locks/a/acquire", { body: { ttlMs: 60_000 } });
   const { fence, leaseId, storeId } = acquired.body as { fence: number; leaseId: string; storeId: string };
   const requests: readonly (readonly [string, object])[] = [

@@ -1,6 +1,4 @@
-/**
- * This file tests that the answer to many renewals stays small when their holders were asked to let go, at length.
- */
+// The response to a bulk renewal stays small even if every holder has a long release request.
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Schemas } from "../../api/contract/contract.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
@@ -25,13 +23,16 @@ const ways = {
   },
 };
 
-test.each(Object.entries(ways))("over %s each lease is told once, and the first 32 by whom and why", async (_, renew) => {
-  const counts = async (asked: readonly unknown[]) => {
-    const { renewals } = (await renew({ leaseIds: asked })) as Schemas["LeasesRenewed"];
-    const notes = renewals.flatMap(({ releaseAsked }) => releaseAsked ?? []);
-    const whole = notes.filter(({ by, reason }) => by !== null || reason !== null);
-    return { renewed: renewals.filter(({ ttlMs }) => ttlMs !== null).length, told: notes.length, whole: whole.length };
-  };
-  expect(await counts(Array(1_000).fill(leaseIds[0]))).toEqual({ renewed: 1_000, told: 1, whole: 1 });
-  expect(await counts(leaseIds)).toEqual({ renewed: 40, told: 40, whole: 32 });
-});
+test.each(Object.entries(ways))(
+  "over %s each lease reports its release request once, and the first 32 include the requester and reason",
+  async (_, renew) => {
+    const counts = async (asked: readonly unknown[]) => {
+      const { renewals } = (await renew({ leaseIds: asked })) as Schemas["LeasesRenewed"];
+      const notes = renewals.flatMap(({ releaseAsked }) => releaseAsked ?? []);
+      const whole = notes.filter(({ by, reason }) => by !== null || reason !== null);
+      return { renewed: renewals.filter(({ ttlMs }) => ttlMs !== null).length, told: notes.length, whole: whole.length };
+    };
+    expect(await counts(Array(1_000).fill(leaseIds[0]))).toEqual({ renewed: 1_000, told: 1, whole: 1 });
+    expect(await counts(leaseIds)).toEqual({ renewed: 40, told: 40, whole: 32 });
+  },
+);

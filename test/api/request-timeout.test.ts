@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => single.stop());
 
-test("a timeout that is none is refused", async () => {
+test("an invalid timeout is rejected", async () => {
   for (const text of ["0", "-1", "1.5", "soon", "86400001"]) {
     const answer = await send(single, "GET", "/v1/config/k", { headers: { "keyhold-timeout-ms": text } });
     expect([answer.status, answer.body["code"]], text).toEqual([400, "invalid_request"]);
@@ -28,7 +28,7 @@ describe("the node", () => {
     { waitedMs: 1, limitMs: 5_000, afterMs: 1 },
   ];
   for (const { waitedMs, limitMs, afterMs } of cases) {
-    test(`with a limit of ${limitMs} ms answers a client that waits for ${waitedMs} ms after ${afterMs} ms`, () => {
+    test(`with a limit of ${limitMs} ms responds after ${afterMs} ms to a client that waits ${waitedMs} ms`, () => {
       expect(respondWithinMs(waitedMs, limitMs)).toBe(afterMs);
       const headers = waitedMs === undefined ? {} : { "keyhold-timeout-ms": String(waitedMs) };
       expect(requestTimeoutOf({ headers }, { requestTimeoutMs: limitMs })).toBe(afterMs);
@@ -36,7 +36,7 @@ describe("the node", () => {
   }
 });
 
-test("the time that it takes to learn who calls is part of the time of the request", async () => {
+test("authentication time counts toward the request timeout", async () => {
   const api = await startApi({ auth: "required", limits: { requestTimeoutMs: 5_000 } });
   onTestFinished(() => api.stop());
   api.service.identify = () => delay(110, ok(anyone));
@@ -45,7 +45,7 @@ test("the time that it takes to learn who calls is part of the time of the reque
   expect(execute.mock.lastCall?.[1].timeoutMs).toBeLessThanOrEqual(4_900);
 });
 
-test("the time that is left is whole milliseconds, for refusals name it as their limit", async () => {
+test("the remaining time is whole milliseconds, because errors report it as their limit", async () => {
   let nowMs = 0;
   const api = await startApi({ monotonicMs: () => (nowMs += 0.001) });
   onTestFinished(() => api.stop());

@@ -16,7 +16,10 @@ afterAll(async () => {
   await leaderless.stop();
 });
 
-/** One attempt, which leaves half a second for the answer. A pause of this process holds up the node, so the client does not count it. */
+/**
+ * One attempt, which leaves half a second for the response. A pause of this process also delays the node, so the client does not
+ * count it.
+ */
 const patience = {
   attemptTimeoutMs: 2_000,
   requestTimeoutMs: 4_000,
@@ -33,9 +36,9 @@ async function asking<Answer>(api: TestApi, ask: (client: KeyholdClient) => Prom
   }
 }
 
-// They mostly wait.
-describe.concurrent("a client that gives up on a node before the node's own limit", () => {
-  test("is told that nothing was written where there is no leader", async () => {
+// These tests mostly wait.
+describe.concurrent("a client whose timeout is shorter than the node's", () => {
+  test("learns that nothing was written if there is no leader", async () => {
     const calls: readonly ((client: KeyholdClient) => Promise<unknown>)[] = [
       (client) => client.config.put("k", 1),
       (client) => client.config.get("k"),
@@ -46,12 +49,12 @@ describe.concurrent("a client that gives up on a node before the node's own limi
     }
   }, 30_000);
 
-  test("is told that the node did not reach the revision", async () => {
+  test("learns that the node did not reach the revision", async () => {
     const answer = await asking(single, (client) => client.config.get("k", { consistency: "stale", minRevision: 9_999_999 }));
     expect(answer).toMatchObject({ ok: false, error: { code: "revision_not_reached" } });
   });
 
-  test("is told that its watch begins at a revision that nobody has", async () => {
+  test("learns that its watch starts at a future revision", async () => {
     const items = await asking(single, async (client) => {
       const told: unknown[] = [];
       for await (const item of client.watch({ prefix: "", from: { revision: 9_999_999 } })) told.push(item);
@@ -61,7 +64,7 @@ describe.concurrent("a client that gives up on a node before the node's own limi
   }, 30_000);
 });
 
-test("a request that says how long its client waits is answered before that, and not before it must be", async () => {
+test("a request with a timeout header gets its response shortly before that timeout", async () => {
   const startedMs = performance.now();
   const path = "/v1/config/k?consistency=stale&minRevision=9999999";
   const sent = send(single, "GET", path, { headers: { "keyhold-timeout-ms": "400" } });

@@ -1,15 +1,13 @@
-/**
- * This file tests what is refused below the routes, over bare sockets: each refusal is a problem with the right status, and is
- * counted and logged like any other answer.
- */
+// Errors that are sent before routing, tested over raw sockets. Each is a problem, and is counted and logged like any other
+// response.
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { answersSeen, forgetAnswers, recordRefusal } from "./contract-recorder.ts";
+import { forgetAnswers, recordRefusal, responsesSeen } from "./contract-recorder.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
 
 let api: TestApi;
-/** For requests that do not arrive in time: here a whole one could be too late as well. */
+/** Only for the timeout cases: with these limits, a complete request could also time out. */
 let hasty: TestApi;
 beforeAll(async () => {
   forgetAnswers();
@@ -145,7 +143,7 @@ const refused: readonly Case[] = [
   },
 ];
 
-describe("is answered with a problem, counted and logged", () => {
+describe("gets a problem, and is counted and logged", () => {
   test.concurrent.each(refused)("$name", async ({ name, bytes, status, code }) => {
     const of = status === 408 ? hasty : api;
     const answer = only(await exchange(bytes(), of));
@@ -161,7 +159,7 @@ describe("is answered with a problem, counted and logged", () => {
   });
 });
 
-test("verbs that nobody needs are refused by the routes", async () => {
+test("unused HTTP methods are rejected by the router", async () => {
   const trace = only(await exchange(`TRACE /v1/config/a HTTP/1.1\r\nHost: ${host()}\r\nConnection: close\r\n\r\n`));
   expect([trace.status, trace.body]).toMatchObject([405, { code: "method_not_allowed" }]);
   const tunnel = only(await exchange("CONNECT evil.test:443 HTTP/1.1\r\nHost: evil.test:443\r\n\r\n"));
@@ -190,7 +188,7 @@ test("a WebSocket handshake passes the Host and Origin checks", async () => {
   }
 });
 
-test("websockets that mean two things are refused, and a subprotocol is not agreed on", async () => {
+test("an ambiguous WebSocket handshake is rejected, and no subprotocol is negotiated", async () => {
   const head = (query: string, more = "") =>
     `GET /v1/socket.io/?${query} HTTP/1.1\r\nHost: ${host()}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n${more}\r\n`;
   for (const query of [
@@ -208,7 +206,7 @@ test("websockets that mean two things are refused, and a subprotocol is not agre
   }
 });
 
-test("the answer to a later request is not taken for that to an earlier one", async () => {
+test("the error for a pipelined request follows the responses to earlier ones", async () => {
   await send(api, "POST", "/v1/locks/order/acquire", { body: { ttlMs: 60_000 } });
   const body = '{"ttlMs":60000,"waitMs":60000}';
   const acquire = `POST /v1/locks/order/acquire?holdMs=300 HTTP/1.1\r\nHost: ${host()}\r\n${json}Content-Length: ${body.length}\r\n\r\n${body}`;
@@ -216,7 +214,7 @@ test("the answer to a later request is not taken for that to an earlier one", as
   expect(answers.map((answer) => answer.status)).toEqual([202, 400]);
 });
 
-test("a node may be called by its own addresses, by names that were given to it, and by nothing else", async () => {
+test("a node accepts only its own addresses and configured names as Host", async () => {
   const named = await startApi({ hostNames: ["keyhold.example", "door.example:8443"] });
   try {
     const port = named.api.port;
@@ -267,7 +265,7 @@ test("a node may be called by its own addresses, by names that were given to it,
   }
 });
 
-test("one connection too many is answered so, and is taken when another one ends", async () => {
+test("a connection over the limit gets an error, and is accepted once another closes", async () => {
   const small = await startApi({ limits: { connectionsMax: 2 } });
   const [leaving, staying] = [await open(small), await open(small)];
   const ended: string[] = [];
@@ -280,7 +278,7 @@ test("one connection too many is answered so, and is taken when another one ends
     const get = `GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${small.api.port}\r\nConnection: close\r\n\r\n`;
     let status = 0;
     while (status !== 200) status = only(await exchange(get, small)).status;
-    // Nobody had to wait until the server ended the other one, which sends nothing.
+    // This did not wait for the server to time out the other, idle connection.
     expect(ended).toEqual([]);
   } finally {
     for (const socket of [leaving, staying]) socket.destroy();
@@ -288,26 +286,23 @@ test("one connection too many is answered so, and is taken when another one ends
   }
 });
 
-test.runIf(process.platform === "linux")(
-  "one address has its share of the connections, and leaves the rest to others",
-  async () => {
-    const small = await startApi({ limits: { connectionsMax: 4, addressConnectionsPercent: 50 } });
-    const own = [await open(small), await open(small)];
-    try {
-      expect(only(await exchange("", small)).body).toMatchObject({ code: "overloaded", limit: "connectionsPerAddress", max: 2 });
-      const other = connect({ port: small.api.port, host: "127.0.0.1", localAddress: "127.0.0.2" });
-      own.push(other);
-      other.write(`GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${small.api.port}\r\n\r\n`);
-      expect(String(await new Promise((resolve) => other.once("data", resolve)))).toMatch(/^HTTP\/1.1 200/);
-    } finally {
-      for (const socket of own) socket.destroy();
-      await small.stop();
-    }
-  },
-);
+test.runIf(process.platform === "linux")("one address cannot use more than its share of the connections", async () => {
+  const small = await startApi({ limits: { connectionsMax: 4, addressConnectionsPercent: 50 } });
+  const own = [await open(small), await open(small)];
+  try {
+    expect(only(await exchange("", small)).body).toMatchObject({ code: "overloaded", limit: "connectionsPerAddress", max: 2 });
+    const other = connect({ port: small.api.port, host: "127.0.0.1", localAddress: "127.0.0.2" });
+    own.push(other);
+    other.write(`GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${small.api.port}\r\n\r\n`);
+    expect(String(await new Promise((resolve) => other.once("data", resolve)))).toMatch(/^HTTP\/1.1 200/);
+  } finally {
+    for (const socket of own) socket.destroy();
+    await small.stop();
+  }
+});
 
-test("the document lists every refusal, and no other", () => {
-  const refusals = [...answersSeen()].filter((name) => name.startsWith("refused ")).sort();
+test("the spec lists exactly these errors", () => {
+  const refusals = [...responsesSeen()].filter((name) => name.startsWith("refused ")).sort();
   expect(refusals).toEqual([
     "refused 400 invalid_request",
     "refused 403 origin_not_allowed",
@@ -340,7 +335,7 @@ function only(answers: readonly Answer[]): Answer {
   return answer;
 }
 
-/** The first bytes of the answer to `bytes`. */
+/** The first bytes of the response to `bytes`. */
 async function begin(bytes: string): Promise<string> {
   const socket = await open(api);
   try {
@@ -352,7 +347,7 @@ async function begin(bytes: string): Promise<string> {
   }
 }
 
-/** The answers to `bytes`, until the server closes. */
+/** The responses to `bytes`, until the server closes the connection. */
 async function exchange(bytes: string, of: TestApi = api): Promise<readonly Answer[]> {
   const socket = await open(of);
   const chunks: Buffer[] = [];

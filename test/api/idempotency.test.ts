@@ -1,7 +1,4 @@
-/**
- * This file repeats every operation of the document that takes an `Idempotency-Key`, as after a lost answer: the second time nothing happens, and the
- * answer is the first one.
- */
+// Retries every operation that takes an `Idempotency-Key`. The retry must have no effect, and must return the first response.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { OperationId } from "../../api/contract/contract.ts";
 import { document } from "../../openapi/generated/document.ts";
@@ -22,7 +19,7 @@ function ask({ method, path, body, headers = {} }: Request): Promise<Answer> {
   return send(api, method, path, body === undefined ? { headers } : { headers, body });
 }
 
-/** Asks twice under one name; the second answer must be the first, at the same revision. */
+/** Sends a request twice with one key. The second response must equal the first, at the same revision. */
 async function twice(request: Request): Promise<Answer> {
   const named = {
     ...request,
@@ -31,7 +28,7 @@ async function twice(request: Request): Promise<Answer> {
   const first = await ask(named);
   expect(first.status, first.text).toBeLessThan(300);
   const second = await ask(named);
-  // The time that a grant has left is that of now (`remaining-time.test.ts`).
+  // A grant reports its current remaining time (see remaining-time.test.ts).
   const remembered = ({ status, text }: typeof first) => [status, text.replace(/"remainingMs":\d+/, "")];
   expect(remembered(second)).toEqual(remembered(first));
   expect(second.headers["keyhold-revision"]).toBe(first.headers["keyhold-revision"]);
@@ -46,7 +43,7 @@ async function holdOf(name: string): Promise<object> {
   return { leaseId, fence };
 }
 
-/** What there must be before, and the request. The order is that in which they can be made. */
+/** The setup and the request of each case, in an order in which they succeed. */
 const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   putConfig: () => twice(samples.putConfig),
   patchConfig: async () => {
@@ -111,7 +108,7 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   createToken: async () => {
     const request = { ...samples.createToken, headers: { "idempotency-key": "token" } };
     const { id } = (await ask(request)).body;
-    // The secret is kept nowhere: the repeat names the token that nobody can use.
+    // The secret is not stored, so the retry can only name the unusable token.
     expect((await ask(request)).body).toMatchObject({ code: "request_mismatch", detail: expect.stringContaining(String(id)) });
     expect((await ask(samples.listTokens)).body["items"]).toMatchObject([{ id }]);
   },
@@ -123,9 +120,9 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   deleteRole: () => twice(samples.deleteRole),
 };
 
-for (const [id, story] of Object.entries(stories)) test(`${id} is carried out once`, async () => void (await story()));
+for (const [id, story] of Object.entries(stories)) test(`${id} runs once`, async () => void (await story()));
 
-test("no operation that takes the header is left out", () => {
+test("every operation that takes the header is covered", () => {
   const takes = (parameters: readonly { readonly $ref?: string }[] = []) =>
     parameters.some(({ $ref }) => $ref?.endsWith("/IdempotencyKey"));
   const paths = document["paths"] as Record<
@@ -139,7 +136,7 @@ test("no operation that takes the header is left out", () => {
   expect(Object.keys(stories).sort()).toEqual(named.sort());
 });
 
-test("a patch is merged with the version that the first attempt met, whatever was written since", async () => {
+test("a retried patch applies to the version that the first attempt saw, despite later writes", async () => {
   const path = "/v1/config/met";
   const { headers } = await ask({ method: "PUT", path, body: { a: 1 } });
   const patch = {
@@ -160,7 +157,7 @@ test("a patch is merged with the version that the first attempt met, whatever wa
   expect([anywhere.status, anywhere.body["code"]]).toEqual([400, "invalid_request"]);
 });
 
-test("a patch that says nothing new makes no version, and its repeat is answered the same after others wrote", async () => {
+test("a no-op patch creates no version, and its retry gets the same response after other writes", async () => {
   const path = "/v1/config/unchanged";
   const { headers } = await ask({ method: "PUT", path, body: { a: 1 } });
   const etag = String(headers["etag"]);

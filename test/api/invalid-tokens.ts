@@ -1,6 +1,4 @@
-/**
- * This file makes every kind of token that must not count, for requests and for sockets alike.
- */
+// Every kind of invalid token, for requests and sockets.
 import { expect } from "vitest";
 import { digestOf, thisNode, tokenText } from "../../src/service/service.ts";
 import { newProvider, provider } from "../security/jwt/provider.ts";
@@ -9,14 +7,14 @@ import { samples } from "./samples.ts";
 
 const secret = "s".repeat(43);
 
-/** `token`, once it is seen that a right JWT of the same subject would be an admin's. */
+/** Returns `token`, after checking that a valid JWT for the same subject would be an admin's. */
 async function besideValid({ on, admin }: GuardedApi, token: string): Promise<string> {
   await sendAs(on, admin, { method: "PUT", path: "/v1/identity/principals/jwt:ann", body: { roles: ["admin"] } });
   expect((await sendAs(on, provider.tokenOf(), samples.getSelf)).body).toMatchObject({ principal: "jwt:ann" });
   return token;
 }
 
-/** By their names; null stands for no token. */
+/** The tokens by description. Null means no token. */
 export const voidTokens: Readonly<Record<string, (api: GuardedApi) => Promise<string | null>>> = {
   none: async () => null,
   "no token at all": async () => "khk",

@@ -1,6 +1,3 @@
-/**
- * This file tests what is told, and to whom, beside the answer that was asked for.
- */
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -17,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => api.on.stop());
 
-test("who may add a learner is not sent the tokens of those who look at the cluster", async () => {
+test("a learner's address is not sent the tokens of clients that list the nodes", async () => {
   const heard: unknown[] = [];
   const trap = createServer((request, response) => response.end(void heard.push(request.headers.authorization)));
   await once(trap.listen(0, "127.0.0.1"), "listening");
@@ -36,7 +33,7 @@ test("who may add a learner is not sent the tokens of those who look at the clus
   expect(heard).toEqual([]);
 });
 
-test("diffs that wait for a revision keep no other diff waiting", async () => {
+test("diffs that wait for a revision do not block other diffs", async () => {
   await sendAs(api.on, api.admin, { method: "PUT", path: "/v1/config/k", body: {} });
   const diff = (query: string) => sendAs(api.on, api.admin, { method: "GET", path: `/v1/diff/k?from=1${query}` });
   const waiting = [diff("&minRevision=2"), diff("&minRevision=2")];
@@ -48,7 +45,7 @@ test("diffs that wait for a revision keep no other diff waiting", async () => {
 
 const refusals = () => api.on.logged.filter(({ message }) => message === "access denied").map(({ fields }) => fields);
 
-test("who claims a new address each time is logged once all the same", async () => {
+test("a client that forges a new address for each request is logged once", async () => {
   for (const claimed of ["a", "b, c"])
     await send(api.on, "GET", "/v1/config/k", { headers: { "keyhold-forwarded-by": "n2", "keyhold-forwarded-for": claimed } });
   expect(refusals()).toMatchObject([{ address: "a, 127.0.0.1" }]);
@@ -61,7 +58,7 @@ test("a wrong password at /v3 is logged, and a large one is not read", async () 
   expect(await signIn("x".repeat(100_000))).toMatchObject({ body: { message: expect.stringContaining("16384") } });
 });
 
-test("the address of the leader is told to those who have said who they are", async () => {
+test("only authenticated callers get the leader's address", async () => {
   const position = { ...api.on.service.position(), leaderUrl: "http://10.0.0.7:7001" };
   vi.spyOn(api.on.service, "position").mockReturnValue(position);
   for (const path of ["/livez", "/readyz", "/version"])

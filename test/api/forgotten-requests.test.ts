@@ -1,7 +1,5 @@
-/**
- * This file lets a running node forget requests, with a memory of twenty: through REST and through the SDK, what may have been
- * carried out and forgotten is refused as unknown, and what is new is not.
- */
+// The node remembers only twenty requests. A retry that may have run and been forgotten gets an unknown outcome, and a new
+// request runs.
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
@@ -18,13 +16,13 @@ beforeAll(async () => {
 });
 afterAll(() => api.stop());
 
-/** Where the log of the store is now, as an answer says it. */
+/** The store's current log position, from a response header. */
 async function position(): Promise<string> {
   const { headers } = await send(api, "GET", "/livez");
   return headers["keyhold-position"] ?? "";
 }
 
-/** A put under a name; `since` is what its sender had seen before its first attempt. */
+/** A put with an Idempotency-Key. `since` is the position that the client had seen before its first attempt. */
 function put(key: string, { id, since }: { readonly id: string; readonly since?: string }) {
   const headers = { "idempotency-key": id, ...(since === undefined ? {} : { "keyhold-request-since": since }) };
   return send(api, "PUT", `/v1/config/${key}`, { headers: { ...headers, "content-type": "text/plain" }, body: "1" });
@@ -34,12 +32,12 @@ async function versionOf(key: string): Promise<unknown> {
   return (await send(api, "GET", `/v1/config/${key}`)).body["version"];
 }
 
-/** Fills the memory with requests of somebody else. */
+/** Evicts all remembered requests. */
 async function othersPass(name: string): Promise<void> {
   for (let i = 0; i <= requestsMax; i++) expect((await put(`others/${i}`, { id: `${name}-${i}` })).status).toBeLessThan(300);
 }
 
-test("a repeat is answered from memory, and once it is forgotten as unknown: it is not carried out again", async () => {
+test("a retry gets the remembered result, or an unknown outcome once that is forgotten, and never runs again", async () => {
   const since = await position();
   const first = await put("k", { id: "first", since });
   expect(first.status).toBe(201);
@@ -49,19 +47,19 @@ test("a repeat is answered from memory, and once it is forgotten as unknown: it 
   const late = await put("k", { id: "first", since });
   expect(late).toMatchObject({ status: 504, body: { code: "outcome_unknown", forgotten: true } });
   expect(await versionOf("k")).toBe(1);
-  // Neither is what was begun as long ago and never arrived; what is begun now is.
+  // Nor does an equally old request that never arrived. A new one runs.
   expect((await put("k2", { id: "lost", since })).body).toMatchObject({ code: "outcome_unknown", forgotten: true });
   expect((await put("k2", { id: "new", since: await position() })).status).toBe(201);
 });
 
-test("without a past the weaker promise holds: what is forgotten is carried out again", async () => {
+test("without Keyhold-Request-Since, a forgotten request runs again", async () => {
   expect((await put("weak", { id: "weak" })).status).toBe(201);
   await othersPass("b");
   expect((await put("weak", { id: "weak" })).status).toBe(200);
   expect(await versionOf("weak")).toBe(2);
 });
 
-/** A fetch whose first answer to a PUT is lost; `meanwhile` passes before the repeat. */
+/** A fetch that loses the first response to a PUT, and runs `meanwhile` before the retry. */
 function losing(meanwhile: () => Promise<void>): {
   readonly fetch: (request: Request) => Promise<Response>;
   readonly sent: Headers[];
@@ -78,7 +76,7 @@ function losing(meanwhile: () => Promise<void>): {
   return { fetch: lossy, sent };
 }
 
-test("the SDK repeats under the same name and past, and says that the outcome is unknown once it was forgotten", async () => {
+test("the SDK retries with the same key and position, and reports an unknown outcome once the request is forgotten", async () => {
   for (const { key, meanwhile, ends } of [
     { key: "sdk/soon", meanwhile: async () => undefined, ends: { ok: true } },
     {
@@ -107,7 +105,7 @@ test("the SDK repeats under the same name and past, and says that the outcome is
   }
 });
 
-test("an SDK client that was idle while all was forgotten is not refused: nothing of it can have been", async () => {
+test("an SDK client that was idle while all requests were forgotten can still write", async () => {
   const client = createClient({ endpoints: [api.url] });
   try {
     expect(await client.config.put("idle", "1")).toMatchObject({ ok: true });

@@ -1,10 +1,8 @@
-/**
- * This file takes a snapshot from a node that has no leader: what the last node of a lost cluster holds can be saved, if one asks for that.
- */
+// The last node of a lost cluster can still be backed up.
 import { expect, test } from "vitest";
 import { send, startApi } from "./harness.ts";
 
-test("a node without a leader gives what it has, and only to who asks for a stale snapshot", async () => {
+test("a node without a leader serves only a stale snapshot", async () => {
   const alone = await startApi({ voters: ["n1", "n2", "n3"], limits: { requestTimeoutMs: 100 } });
   try {
     expect((await send(alone, "GET", "/v1/snapshot")).body["code"]).toBe("no_leader");
