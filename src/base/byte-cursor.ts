@@ -1,58 +1,54 @@
 /**
- * This file writes and reads the few primitive shapes that messages and entries are made of: bytes, flags, integers, text.
- * Reading trusts nothing: each `take` checks that the bytes exist and that the value is one that a node could have written,
- * and throws MalformedBytes otherwise. An integer takes seven bits a byte, the low ones first, each byte but the last with its
- * high bit set: terms, lengths and most numbers are one or two bytes long. There is one way to write a value, and no other is read.
+ * Encodes and decodes the primitives of peer messages and log entries. Input is untrusted: every `take` function throws
+ * MalformedBytes if the bytes run out or the value is invalid. Integers are unsigned LEB128 varints, so most take one or two
+ * bytes. Each value has one canonical encoding, and any other is rejected.
  */
 import { Buffer, isUtf8 } from "node:buffer";
 import { InvariantViolation } from "./assert.ts";
 
-/** Bytes that no node writes, from a peer or from the disk. */
+/** Invalid bytes from a peer or from the disk. */
 export class MalformedBytes extends Error {
   override readonly name = "MalformedBytes";
 }
 
-/** Bytes of the longest text; URLs are the longest that nodes send, and browsers and proxies accept 2048. */
+/** URLs are the longest strings that nodes send, and browsers and proxies accept 2048 bytes. */
 export const textBytesMax = 2048;
-/** Bytes of the longest integer. */
 export const integerBytesMax = 8;
 
-/** The last text and its place. A batch repeats one run id 64 times, and texts cost most in it. */
+/** Caches the last string and its position. A batch repeats one incarnation id 64 times, and strings dominate its cost. */
 type LastText = { text: string | null; start: number; end: number };
 
-/** Bytes under construction; `offset` is where the next value goes. */
+/** `offset` is where the next value goes. */
 export type ByteWriter = { readonly bytes: Buffer; readonly last: LastText; offset: number };
 
-/** A writer with room for `bytesMax`. Nobody may write more: what does not fit is lost without an error. */
+/** Writes beyond `bytesMax` are dropped silently; `writtenBytes` then throws. */
 export function createWriter(bytesMax: number): ByteWriter {
   return { bytes: Buffer.allocUnsafe(bytesMax), last: { text: null, start: 0, end: 0 }, offset: 0 };
 }
 
-/** What was written. Throws InvariantViolation if it was more than there was room for. */
+/** Throws InvariantViolation if the writer overflowed. */
 export function writtenBytes({ bytes, offset }: ByteWriter): Buffer {
   if (offset > bytes.byteLength) throw new InvariantViolation(`${offset} bytes were written where ${bytes.byteLength} have room`);
   return bytes.subarray(0, offset);
 }
 
-/** An integer from 0 to 255, in one byte. */
 export function putByte(writer: ByteWriter, value: number): void {
   writer.bytes[writer.offset] = value;
   writer.offset += 1;
 }
 
-/** A boolean, as a byte 0 or 1. */
 export function putFlag(writer: ByteWriter, value: boolean): void {
   putByte(writer, value ? 1 : 0);
 }
 
 /** A safe integer >= 0; throws InvariantViolation for anything else. */
 export function putInteger(writer: ByteWriter, value: number): void {
-  // Not assert(): its message would be built for each of the hundreds of integers in a batch.
+  // `assert` would build its message for each of the hundreds of integers in a batch.
   if (!Number.isSafeInteger(value) || value < 0) throw new InvariantViolation(`${value} is not a safe integer >= 0`);
   const { bytes } = writer;
   let { offset } = writer;
   let left = value;
-  // Above 2^31 the operators for bits would cut it.
+  // Bitwise operators would truncate a value above 2^31.
   for (; left >= 2 ** 31; left = Math.floor(left / 0x80)) bytes[offset++] = 0x80 | (left % 0x80);
   for (; left >= 0x80; left >>= 7) bytes[offset++] = 0x80 | (left & 0x7f);
   bytes[offset] = left;
@@ -66,16 +62,16 @@ export function putNumber(writer: ByteWriter, value: number): void {
   writer.offset += 8;
 }
 
-/** Bytes that `putText` takes at most for `text`. */
+/** The most bytes that `putText` can need for `text`. */
 export function textRoom(text: string): number {
   return 2 + 3 * text.length;
 }
 
-/** A text of at most `textBytesMax` bytes of UTF-8, after its length; throws InvariantViolation for a longer one. */
+/** A length-prefixed UTF-8 string. Throws InvariantViolation beyond `textBytesMax` bytes. */
 export function putText(writer: ByteWriter, text: string): void {
   const { bytes, last, offset } = writer;
   if (text === last.text) {
-    // With its length. A run id is repeated by each entry.
+    // Copy the previous encoding, including its length. Every entry repeats the incarnation id.
     bytes.copyWithin(offset, last.start, last.end);
     writer.offset = offset + last.end - last.start;
     return;
@@ -87,19 +83,19 @@ export function putText(writer: ByteWriter, text: string): void {
   last.end = writer.offset;
 }
 
-/** A text of any length up to 2^14 - 1 bytes, after its length with `added` on top; returns its length. */
+/** A UTF-8 string of up to 2^14 - 1 bytes, prefixed with its byte length plus `added`. Returns the byte length. */
 export function putUtf8(writer: ByteWriter, text: string, added: number): number {
   const { bytes, offset } = writer;
   const guessed = text.length + added < 0x80 ? 1 : 2;
   const byteLength = bytes.write(text, offset + guessed, "utf8");
   putInteger(writer, byteLength + added);
-  // It has more bytes than characters, and its length took a byte more than was left for it. The bytes are written once more.
+  // The byte length needed a longer prefix than the character count suggested, so write the string again.
   if (writer.offset > offset + guessed) bytes.write(text, writer.offset, "utf8");
   writer.offset += byteLength;
   return byteLength;
 }
 
-/** Bytes after their length, copied. */
+/** Length-prefixed bytes. */
 export function putBytes(writer: ByteWriter, bytes: Uint8Array): void {
   putInteger(writer, bytes.byteLength);
   writer.bytes.set(bytes, writer.offset);
@@ -109,12 +105,12 @@ export function putBytes(writer: ByteWriter, bytes: Uint8Array): void {
 /** Bytes being read; `offset` is where the next value starts. Values taken as bytes are views of `bytes`. */
 export type ByteReader = { readonly bytes: Buffer; readonly last: LastText; offset: number };
 
-/** A reader at the beginning of `bytes`, which must not be changed while what was taken is used. */
+/** `bytes` must not change while values taken from it are in use. */
 export function createReader(bytes: Buffer): ByteReader {
   return { bytes, last: { text: null, start: 0, end: 0 }, offset: 0 };
 }
 
-/** Moves past `byteLength` bytes and returns where they started. Throws MalformedBytes at the end of the bytes, as all `take` functions do. */
+/** Skips `byteLength` bytes and returns their offset. */
 export function takeRange(reader: ByteReader, byteLength: number): number {
   const start = reader.offset;
   if (start + byteLength > reader.bytes.byteLength) {
@@ -124,19 +120,18 @@ export function takeRange(reader: ByteReader, byteLength: number): number {
   return start;
 }
 
-/** An integer from 0 to 255. */
 export function takeByte(reader: ByteReader): number {
   return reader.bytes[takeRange(reader, 1)] ?? 0;
 }
 
-/** A boolean; throws MalformedBytes unless the byte is 0 or 1. */
+/** Only 0 and 1 are valid. */
 export function takeFlag(reader: ByteReader): boolean {
   const value = takeByte(reader);
   if (value > 1) throw new MalformedBytes(`flag is ${value}`);
   return value === 1;
 }
 
-/** A safe integer >= 0; throws MalformedBytes for a larger one, and for one with more bytes than it needs. */
+/** Rejects an integer that is not safe, or not minimally encoded. */
 export function takeInteger(reader: ByteReader): number {
   const start = reader.offset;
   const first = takeByte(reader);
@@ -154,14 +149,13 @@ export function takeInteger(reader: ByteReader): number {
   return value;
 }
 
-/** As `takeInteger`; throws MalformedBytes above `max`. */
 export function takeIntegerUpTo(reader: ByteReader, max: number): number {
   const value = takeInteger(reader);
   if (value > max) throw new MalformedBytes(`integer is ${value}, at most ${max} is accepted`);
   return value;
 }
 
-/** A list length; refused when the rest of the bytes cannot hold that many items of `itemBytesMin` each. */
+/** A list length. It is rejected if the remaining bytes cannot hold that many items of `itemBytesMin` each. */
 export function takeCount(reader: ByteReader, itemBytesMin: number): number {
   const count = takeInteger(reader);
   const bytesLeft = reader.bytes.byteLength - reader.offset;
@@ -169,14 +163,14 @@ export function takeCount(reader: ByteReader, itemBytesMin: number): number {
   return count;
 }
 
-/** A finite number; throws MalformedBytes for any other. */
+/** Rejects NaN and the infinities. */
 export function takeNumber(reader: ByteReader): number {
   const value = reader.bytes.readDoubleBE(takeRange(reader, 8));
   if (!Number.isFinite(value)) throw new MalformedBytes(`number is ${value}`);
   return value;
 }
 
-/** A text; throws MalformedBytes when it is longer than `textBytesMax` or not UTF-8. */
+/** Rejects a string that is longer than `textBytesMax` or is not UTF-8. */
 export function takeText(reader: ByteReader): string {
   const byteLength = takeInteger(reader);
   if (byteLength > textBytesMax) throw new MalformedBytes(`text of ${byteLength} bytes`);
@@ -189,9 +183,9 @@ export function takeText(reader: ByteReader): string {
   return last.text;
 }
 
-/** The text in `bytes` from `start` to `end`; throws MalformedBytes when it is not UTF-8. */
+/** Throws MalformedBytes unless the range is valid UTF-8. */
 export function textBetween(bytes: Buffer, start: number, end: number): string {
-  // Nearly all texts are ids and names: they cost this loop and one conversion.
+  // A fast path for ASCII, which nearly all ids and names are.
   let position = start;
   while (position < end && (bytes[position] ?? 0) < 0x80) position += 1;
   if (position === end) return bytes.toString("latin1", start, end);
@@ -211,15 +205,14 @@ function equalRanges(bytes: Buffer, left: Range, right: Range): boolean {
   return true;
 }
 
-/** Bytes after their length, as a view of the reader's bytes. */
+/** Length-prefixed bytes, as a view of the reader's buffer. */
 export function takeBytes(reader: ByteReader): Uint8Array {
   const byteLength = takeCount(reader, 1);
   const start = takeRange(reader, byteLength);
-  // A plain Uint8Array, not a Buffer: the two differ in toString and slice, and the inner rooms expect the former.
+  // Raft and the state machine expect a plain Uint8Array. A Buffer's `toString` and `slice` behave differently.
   return new Uint8Array(reader.bytes.buffer, reader.bytes.byteOffset + start, byteLength);
 }
 
-/** Whether no bytes are left. */
 export function isAtEnd({ bytes, offset }: ByteReader): boolean {
   return offset === bytes.byteLength;
 }
