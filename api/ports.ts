@@ -1,6 +1,7 @@
 // The API's interface to the outside world, apart from the service. Production and the simulator each implement all of it.
 
 import type { Result } from "../src/base/result.ts";
+import type { Scheduler } from "../src/flow/scheduler.ts";
 import type { Proof, ServiceError } from "../src/service/service.ts";
 
 /** The subset of pino that the API uses. */
@@ -22,6 +23,8 @@ export type ApiPorts = {
     /** Runs `task` in a later event-loop iteration, after pending I/O and timers. */
     soon(task: () => void): void;
   };
+  /** The same instance that the service uses. */
+  readonly scheduler: Scheduler;
   readonly timers: {
     /** Runs `run` once, after `delayMs` (>= 0). Returns a function that cancels it. */
     after(delayMs: number, run: () => void): () => void;

@@ -34,7 +34,7 @@ export type ApiServer = {
 export async function createApiServer(options: ApiServerOptions): Promise<ApiServer> {
   const metrics = createMetrics(options.service);
   const { logger, limits } = options;
-  const intake = new Intake<AppResponse>(limits.intake);
+  const intake = new Intake<AppResponse>(limits.intake, options.ports.scheduler);
   const api = createApp({ ...options, metrics, unread: () => intake.status.heldConnections });
   const { context, checkHead } = api;
   const server = createHttpServer(api, intake);
@@ -102,10 +102,10 @@ function addGauges(intake: Intake<AppResponse>, { metrics, answers, bodies, shed
   const { add } = metrics;
   add({ name: "keyhold_requests_shed", value: () => shedding.refused });
   add({ name: "keyhold_bodies_unfinished_bytes", value: () => bodies.status.bytes });
-  add({ name: "keyhold_bodies_ended", value: () => bodies.status.ended });
+  add({ name: "keyhold_bodies_ended", value: () => bodies.status.evictions });
   add({ name: "keyhold_intake_connections", value: () => intake.status.heldConnections });
   add({ name: "keyhold_intake_bytes", value: () => intake.status.heldBytes });
-  add({ name: "keyhold_intake_cut", value: () => intake.status.cut });
+  add({ name: "keyhold_intake_cut", value: () => intake.status.evictions });
   add({ name: "keyhold_answers_unsent_bytes", value: () => answers.status.bytes });
-  add({ name: "keyhold_answers_cut", value: () => answers.status.cut });
+  add({ name: "keyhold_answers_cut", value: () => answers.status.disconnects });
 }

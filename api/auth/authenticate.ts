@@ -3,13 +3,14 @@ import { err, ok, type Result } from "../../src/base/result.ts";
 import { callerClientOf, callerNodeOf } from "../../src/security/tls/verified-callers.ts";
 import { anyone, type Caller, type KeyholdService } from "../../src/service/service.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
-import type { FlowControl } from "../limits/flow-control.ts";
+import type { ApiPorts } from "../ports.ts";
 import type { JwtConnections } from "./jwt-connections.ts";
 
 /** Whether clients must authenticate. */
 export type Authentication = "off" | "required";
 
-export type AuthContext = Pick<FlowControl, "resumptions"> & {
+export type AuthContext = {
+  readonly ports: Pick<ApiPorts, "clock" | "scheduler">;
   readonly service: KeyholdService;
   readonly auth: Authentication;
   /** Undefined if no identity provider is configured. */
@@ -26,7 +27,7 @@ const forwardedPrincipal = "keyhold-forwarded-principal";
 export function authenticateCaller(
   credentials: string | undefined,
   request: Pick<IncomingMessage, "headers" | "socket"> | null,
-  { auth, service, jwts, resumptions }: AuthContext,
+  { auth, service, jwts, ports }: AuthContext,
   timeoutMs: number,
 ): Result<Caller, Problem> | Promise<Result<Caller, Problem>> {
   if (auth === "off") return ok(anyone);
@@ -38,7 +39,12 @@ export function authenticateCaller(
   const identified =
     verified?.then((jwt) => (jwt.ok ? service.identify(jwt.value, { timeoutMs }) : jwt)) ??
     service.identify(proof, { timeoutMs });
-  return resumptions.callers.after(identified).then((found) => (found.ok ? found : err(serviceProblem(found.error))));
+  const startedMs = ports.clock.monotonicMs();
+  return identified.then((found) => {
+    const result = found.ok ? found : err(serviceProblem(found.error));
+    // During a long wait, thousands of requests with the same new token may have gathered.
+    return ports.clock.monotonicMs() - startedMs > 4 ? ports.scheduler.yield("request").then(() => result) : result;
+  });
 }
 
 /** The headers with which another node can authenticate the caller of `request`. */

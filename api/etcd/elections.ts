@@ -83,12 +83,12 @@ export async function observe(request: Read<typeof electionRequest>, call: Call)
 type Followed = { readonly watch: Watch; readonly notifier: Notifier; readonly signal: AbortSignal; readonly call: Call };
 
 async function* follow(name: string, { watch, notifier, signal, call }: Followed): Messages {
-  const { ports, limits, resumptions } = call.context;
+  const { ports, limits } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
   signal.addEventListener("abort", notifier.notify, { once: true });
   let announced: LockHold | undefined;
   try {
-    for (; !signal.aborted; await resumptions.streams.turn()) {
+    for (; !signal.aborted; await ports.scheduler.yield("stream")) {
       const holder = await holderOf(name, call);
       if (!holder.ok) return holder.error;
       if (holder.value !== null && (holder.value.fence !== announced?.fence || holder.value.owner !== announced.owner)) {

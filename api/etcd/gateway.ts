@@ -1,7 +1,6 @@
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { tooManyOpen } from "../contract/problem.ts";
 import type { Reply } from "../http/reply.ts";
-import { openInPlace } from "../limits/places.ts";
 import { type Call, leaveRevisionZero } from "./call.ts";
 import { authenticate, authenticateRequest, memberList, status } from "./cluster.ts";
 import { deleteRange } from "./delete-range.ts";
@@ -111,7 +110,7 @@ function streamed<Request>(
       if (!request.ok) return request;
       await leaveRevisionZero(call);
       const { context, caller } = call;
-      const stream = await openInPlace({ places: context.watches, caller }, async () => {
+      const stream = await context.watches.openStream(caller, async () => {
         const source = await open(request.value, call);
         return source.ok ? ok(new MessageStream(source.value, context)) : source;
       });

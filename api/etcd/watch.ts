@@ -88,14 +88,14 @@ type Followed = Pick<Selection, "includes"> & {
 
 async function* follow(watch: Watch, followed: Followed): Messages {
   const { create, oldest, notifier, signal, call } = followed;
-  const { limits, ports, resumptions } = call.context;
+  const { limits, ports } = call.context;
   const { batchesPerPacketMax: batchesMax, packetBytesMax: bytesMax, progressIntervalMs } = limits.watch;
   signal.addEventListener("abort", notifier.notify, { once: true });
   try {
     yield created(create, call);
     const first = oldest === null ? [] : await eventsOf([oldest], followed);
     if (first.length > 0) yield { ...responseOf(create, call, oldest?.revision), events: first };
-    for (await resumptions.streams.turn(); !signal.aborted; await resumptions.streams.turn()) {
+    for (await ports.scheduler.yield("stream"); !signal.aborted; await ports.scheduler.yield("stream")) {
       const found = watch.next({ batchesMax, bytesMax });
       if (!found.ok) {
         yield cancelled(create, found.error, call);

@@ -3,8 +3,9 @@
 import type { IncomingMessage, Server } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { Semaphore } from "../../src/flow/semaphore.ts";
 import type { Intake } from "../../src/intake/intake.ts";
-import type { KeyholdService } from "../../src/service/service.ts";
+import type { KeyholdService, ServiceError } from "../../src/service/service.ts";
 import type { Diagnostics, RouteContext } from "../context.ts";
 import {
   invalidRequest,
@@ -114,21 +115,14 @@ export function unknownExpectation(): Problem {
 /** Returns a function that counts a connection until it closes, or returns the limit that it exceeds. */
 function createConnectionLimiter({ connectionsMax, addressConnectionsPercent }: ApiLimits): (socket: Socket) => Problem | null {
   const addressMax = Math.ceil((connectionsMax * addressConnectionsPercent) / 100);
-  const byAddress = new Map<string, number>();
-  let all = 0;
-  const count = (address: string, change: number): void => {
-    all += change;
-    const own = (byAddress.get(address) ?? 0) + change;
-    if (own === 0) byAddress.delete(address);
-    else byAddress.set(address, own);
-  };
+  const slots = new Semaphore<Extract<ServiceError, { readonly kind: "overloaded" }>>({
+    count: { kind: "overloaded", limit: "connections", max: connectionsMax },
+    countPerKey: { kind: "overloaded", limit: "connectionsPerAddress", max: addressMax },
+  });
   return (socket) => {
-    const address = socket.remoteAddress ?? "unknown";
-    if (all >= connectionsMax) return serviceProblem({ kind: "overloaded", limit: "connections", max: connectionsMax });
-    if ((byAddress.get(address) ?? 0) >= addressMax)
-      return serviceProblem({ kind: "overloaded", limit: "connectionsPerAddress", max: addressMax });
-    count(address, 1);
-    socket.once("close", () => count(address, -1));
+    const slot = slots.tryAcquire({ key: socket.remoteAddress ?? "unknown" });
+    if (!slot.ok) return serviceProblem(slot.error);
+    socket.once("close", slot.value);
     return null;
   };
 }

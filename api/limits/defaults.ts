@@ -69,8 +69,6 @@ export type WatchLimits = {
   readonly backlogBytesMax: number;
   /** Characters of the different targets of all watches. */
   readonly targetCharactersMax: number;
-  /** Milliseconds of work for clients before the node handles its peers and timers again. */
-  readonly sliceMs: number;
   readonly progressIntervalMs: number;
   readonly pingIntervalMs: number;
   readonly pingTimeoutMs: number;
@@ -107,8 +105,7 @@ export const defaultApiLimits: FixedApiLimits = {
   principals: { requestsPerSecond: 0, bytesPerSecond: 0, watchesMax: 0, waitersMax: 0 },
   // More than the kernel hands over at once, so that clients which all come back together do not push each other out.
   handshakes: { perAddressMax: 2_048, allMax: 2_048 },
-  // Turns of 8 ms do not delay heartbeats every 60 ms; 128 requests are about as much work after they were parsed.
-  intake: { turnRequestsMax: 128, turnMsMax: 8, heldBytesMax: 64 * 1024 * 1024 },
+  intake: { heldBytesMax: 64 * 1024 * 1024 },
   // Dozens of the largest pages; a client waits for a second at most because of others that do not read.
   answers: {
     sendingBytesMax: 64 * 1024 * 1024,
@@ -141,7 +138,6 @@ export const defaultApiLimits: FixedApiLimits = {
     // A thousand of the largest messages; parsed, they may take several times as much.
     backlogBytesMax: 64 * 1024 * 1024,
     targetCharactersMax: 16 * 1024 * 1024,
-    sliceMs: 4,
     progressIntervalMs: 10_000,
     pingIntervalMs: 10_000,
     pingTimeoutMs: 10_000,

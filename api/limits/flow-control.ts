@@ -9,27 +9,21 @@ import type { ApiLimits } from "./defaults.ts";
 import { LoadShedding } from "./load-shedding.ts";
 import { Places } from "./places.ts";
 import { PrincipalBudgets } from "./principal-budgets.ts";
-import { Resumptions } from "./resumptions.ts";
-import { Slices } from "./slices.ts";
 
 /** The limiters that all clients of a node share. */
 export type FlowControl = {
   readonly answers: Answers;
-  /** Gives clients that are sent much their turns: sockets with watches, and answers that are made while they are sent. */
-  readonly slices: Slices;
-  /** Of requests that have waited to learn who calls, and of etcd's streams. Apart: a renewal must not wait for a round of all watches. */
-  readonly resumptions: { readonly callers: Resumptions; readonly streams: Resumptions };
   readonly bodies: BodyBudget;
   readonly bulkTurns: BulkTurns;
-  /** The turns of transactions on many keys, of `/v1` and `/v3` together. */
+  /** Transactions on many keys, through `/v1` and `/v3`. */
   readonly wideTransactions: FewAtOnce;
-  /** The targets of all watches, of sockets and of streams. */
+  /** The targets of all watches, on sockets and on streams. */
   readonly targetSets: TargetSets;
   readonly budgets: PrincipalBudgets;
   readonly shedding: LoadShedding;
-  /** Of open watches, whatever they are sent over. */
+  /** Open watches, on any transport. */
   readonly watches: Places;
-  /** Of acquires that wait for a lock. */
+  /** Acquires that wait for a lock. */
   readonly waiters: Places;
 };
 
@@ -46,30 +40,26 @@ export function createFlowControl(options: {
   readonly unread?: () => number;
 }): { readonly flow: FlowControl; readonly close: () => void } {
   const { service, ports, limits, logger } = options;
-  const slicing = { sliceMs: limits.watch.sliceMs, nowMs: ports.clock.monotonicMs, soon: ports.turns.soon };
-  const slices = new Slices(slicing);
-  const answers = new Answers(limits.answers, logger, { timers: ports.timers, slices });
+  const answers = new Answers(limits.answers, logger, ports);
   const { principals } = limits;
   const budgets = new PrincipalBudgets(principals, ports.clock.monotonicMs);
   const stopMetering = principals.bytesPerSecond > 0 ? ports.timers.every(meterMs, () => budgets.tick()) : () => undefined;
   const flow: FlowControl = {
     answers,
-    slices,
-    resumptions: { callers: new Resumptions(slicing), streams: new Resumptions(slicing) },
     bodies: new BodyBudget(limits.bodies, ports.clock.monotonicMs),
     targetSets: new TargetSets(limits.watch.targetCharactersMax),
     wideTransactions: fewAtOnce(ports),
     bulkTurns: createBulkTurns(ports, () => service.status().pendingProposals),
     budgets,
     shedding: new LoadShedding(limits.shedding, { ...ports, unread: options.unread ?? (() => 0) }),
-    watches: new Places({
-      all: { limit: "watchesPerNode", max: limits.watch.watchesMax },
-      each: { limit: "watchesPerPrincipal", max: principals.watchesMax },
-    }),
-    waiters: new Places({
-      all: { limit: "waitersPerNode", max: limits.waitersMax },
-      each: { limit: "waitersPerPrincipal", max: principals.waitersMax },
-    }),
+    watches: new Places(
+      { limit: "watchesPerNode", max: limits.watch.watchesMax },
+      { limit: "watchesPerPrincipal", max: principals.watchesMax },
+    ),
+    waiters: new Places(
+      { limit: "waitersPerNode", max: limits.waitersMax },
+      { limit: "waitersPerPrincipal", max: principals.waitersMax },
+    ),
   };
   return {
     flow,

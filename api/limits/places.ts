@@ -1,76 +1,40 @@
-/**
- * This file bounds what callers keep open on this node, watches and acquires that wait: for all of them together, and for each principal, so that
- * one of them leaves room for the others.
- */
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { ok, type Result } from "../../src/base/result.ts";
+import { type Release, Semaphore } from "../../src/flow/semaphore.ts";
 import type { Caller } from "../../src/service/service.ts";
 import type { PlaceLimit } from "../contract/problem.ts";
 import type { BodyStream } from "../http/reply.ts";
 
-/** Gives a place back; to be called once. */
-export type Leave = () => void;
-
-/** Places for things that stay open. */
+/** Limits concurrent watches or lock waits, per node and per principal. A per-principal limit of 0 means unlimited. */
 export class Places {
-  readonly #all: PlaceLimit;
-  readonly #each: PlaceLimit;
-  #count = 0;
-  /** By principal; those that have none are left out. */
-  readonly #counts = new Map<string, number>();
+  readonly #slots: Semaphore<PlaceLimit>;
 
-  /** `each` is for one principal; 0 is no bound. Callers without a name share `all`. */
-  constructor({ all, each }: { readonly all: PlaceLimit; readonly each: PlaceLimit }) {
-    this.#all = all;
-    this.#each = each;
+  constructor(perNode: PlaceLimit, perPrincipal: PlaceLimit) {
+    this.#slots = new Semaphore({ count: perNode, countPerKey: perPrincipal.max > 0 ? perPrincipal : undefined });
   }
 
-  /** Takes a place, or says which bound has none left. */
-  enter(caller: Caller): Result<Leave, PlaceLimit> {
-    if (this.#count >= this.#all.max) return err(this.#all);
-    const name = caller.kind === "principal" ? caller.name : undefined;
-    if (name !== undefined && this.#each.max > 0 && this.#countOf(name) >= this.#each.max) return err(this.#each);
-    this.#add(name, 1);
-    return ok(() => this.#add(name, -1));
+  enter(caller: Caller): Result<Release, PlaceLimit> {
+    return this.#slots.tryAcquire({ key: caller.kind === "principal" ? caller.name : undefined });
   }
 
-  #countOf(name: string): number {
-    return this.#counts.get(name) ?? 0;
-  }
-
-  #add(name: string | undefined, change: 1 | -1): void {
-    this.#count += change;
-    if (name === undefined) return;
-    const count = this.#countOf(name) + change;
-    if (count === 0) this.#counts.delete(name);
-    else this.#counts.set(name, count);
-  }
-}
-
-/** A stream that has a place from before it is opened until it is closed. */
-export async function openInPlace<Refusal>(
-  { places, caller }: { readonly places: Places; readonly caller: Caller },
-  open: () => Promise<Result<BodyStream, Refusal>>,
-): Promise<Result<BodyStream, Refusal | PlaceLimit>> {
-  const place = places.enter(caller);
-  if (!place.ok) return place;
-  let stream: BodyStream | undefined;
-  try {
-    const opened = await open();
+  /** Holds a slot from before `open` until the stream is closed. */
+  async openStream<Failure>(
+    caller: Caller,
+    open: () => Promise<Result<BodyStream, Failure>>,
+  ): Promise<Result<BodyStream, Failure | PlaceLimit>> {
+    const slot = this.enter(caller);
+    if (!slot.ok) return slot;
+    let opened: Result<BodyStream, Failure> | undefined;
+    try {
+      opened = await open();
+    } finally {
+      if (!opened?.ok) slot.value();
+    }
     if (!opened.ok) return opened;
-    stream = opened.value;
-  } finally {
-    if (stream === undefined) place.value();
-  }
-  return ok(inPlace(stream, place.value));
-}
-
-function inPlace(stream: BodyStream, leave: Leave): BodyStream {
-  return {
-    next: () => stream.next(),
-    whenReady: (go) => stream.whenReady(go),
-    close() {
-      leave();
+    const stream = opened.value;
+    const close = (): void => {
+      slot.value();
       stream.close();
-    },
-  };
+    };
+    return ok({ next: () => stream.next(), whenReady: (resume) => stream.whenReady(resume), close });
+  }
 }

@@ -1,264 +1,205 @@
-/**
- * This file writes the bodies of REST answers, and bounds the memory of those that clients do not read: a connection
- * has one answer at a time, all of them together have a budget, and a client that reads nothing for too long is cut off. An answer that
- * finds no room is not kept: its route waits for its turn, and makes it again.
- */
 import type { ServerResponse } from "node:http";
+import { ByteBudget } from "../../src/flow/byte-budget.ts";
 import type { BodyParts, BodyStream } from "../http/reply.ts";
-import { SendBudget } from "../limits/send-budget.ts";
-import type { Slices } from "../limits/slices.ts";
 import type { ApiPorts, Logger } from "../ports.ts";
 
-/** The bounds of unread answers. */
 export type AnswerLimits = {
-  /** Bytes of all answers together that the kernel has not taken yet. */
+  /** Bytes of all responses that the kernel has not taken yet. */
   readonly sendingBytesMax: number;
-  /** An answer of at most this many bytes does not wait for room: probes, writes and refusals are smaller. */
+  /** A response up to this size never waits. Probes, write results and errors are smaller. */
   readonly smallBytesMax: number;
-  /** A client that reads nothing of its answer for so many ms is cut off. */
+  /** A client that reads nothing for this long is disconnected. */
   readonly slowReaderMs: number;
-  /** As `slowReaderMs`, while others wait for room. */
+  /** Replaces `slowReaderMs` while other responses wait for space. */
   readonly slowReaderContendedMs: number;
 };
 
-/** What answers use: timers, and turns for those that are made while they are sent. */
-export type AnswerPorts = { readonly timers: ApiPorts["timers"]; readonly slices: Slices };
-
 type Body = string | Uint8Array;
+type Ports = Pick<ApiPorts, "timers" | "scheduler">;
+type Unsent = { readonly response: ServerResponse; idleMs: number };
 
-/** An answer that the kernel has not taken completely. */
-type Unsent = {
-  readonly response: ServerResponse;
-  readonly bytes: number;
-  silentMs: number;
-  /** The kernel has it: it counts no longer. */
-  readonly release: () => void;
-};
-
-/** Bytes handed to the kernel at once: a client that reads less in `slowReaderMs` counts as reading nothing. */
-const pieceBytes = 64 * 1024;
-/** Bytes that an answer counts for which is made while it is sent: about a part of it. */
+/** The size of one write. A client that reads less than this in `slowReaderMs` is treated as reading nothing. */
+const chunkBytes = 64 * 1024;
+/** What a generated response reserves for its next part. */
 const partBytes = 256 * 1024;
-/** Milliseconds between two checks for slow clients. */
-const lookMs = 250;
-/** Small answers are never refused: beyond so many budgets, the client that has read nothing for longest is cut off at once. */
-const budgetsMax = 2;
+const checkIntervalMs = 250;
+/** Small responses never wait, so at this multiple of the budget the oldest unread responses are evicted. */
+const overdraftFactor = 2;
 
-/** The unread answers of one node, from the start of the server to `close`. */
+/**
+ * Writes response bodies, and limits the memory of those that clients have not read. A read whose response does not fit is not kept:
+ * its route calls `waitForRoom` and then builds the response again. The head must be written before any `write` method is called.
+ */
 export class Answers {
   readonly #limits: AnswerLimits;
   readonly #logger: Pick<Logger, "warn">;
-  readonly #budget: SendBudget;
-  /** The oldest first. */
-  readonly #unsent = new Set<Unsent>();
-  readonly #timers: ApiPorts["timers"];
-  readonly #slices: Slices;
-  readonly #stopLooking: () => void;
-  #cut = 0;
+  readonly #ports: Ports;
+  readonly #budget: ByteBudget<Unsent>;
+  #disconnects = 0;
+  /** Stops the timer. */
+  readonly close: () => void;
 
-  constructor(limits: AnswerLimits, logger: Pick<Logger, "warn">, { timers, slices }: AnswerPorts) {
+  constructor(limits: AnswerLimits, logger: Pick<Logger, "warn">, ports: Ports) {
     this.#limits = limits;
-    this.#timers = timers;
-    this.#slices = slices;
     this.#logger = logger;
-    this.#budget = new SendBudget(limits.sendingBytesMax);
-    this.#stopLooking = timers.every(lookMs, () => this.#look());
+    this.#ports = ports;
+    this.#budget = new ByteBudget(limits.sendingBytesMax);
+    this.close = ports.timers.every(checkIntervalMs, () => this.#disconnectSlowReaders());
   }
 
-  /** Bytes that the kernel has not taken, and connections that were cut because their clients did not read. */
-  get status(): { readonly bytes: number; readonly cut: number } {
-    return { bytes: this.#budget.bytes, cut: this.#cut };
+  get status(): { readonly bytes: number; readonly disconnects: number } {
+    return { bytes: this.#budget.bytes, disconnects: this.#disconnects };
   }
 
-  close(): void {
-    this.#stopLooking();
+  /** `wasWoken` is true right after `waitForRoom` has resolved with true. */
+  hasRoom(body: Body, wasWoken: boolean): boolean {
+    return Buffer.byteLength(body) <= this.#limits.smallBytesMax || this.hasRoomForLarge(wasWoken);
   }
 
-  /** Whether `body` may be written now; `called` is true right after `waitForRoom` resolved with true. */
-  hasRoom(body: Body, called: boolean): boolean {
-    return byteLength(body) <= this.#limits.smallBytesMax || this.hasRoomForLarge(called);
+  hasRoomForLarge(wasWoken: boolean): boolean {
+    return this.#budget.hasRoom && (wasWoken || !this.#budget.isContended);
   }
 
-  /** As `hasRoom`, for an answer of any size. */
-  hasRoomForLarge(called: boolean): boolean {
-    return this.#budget.hasRoom && (called || !this.#budget.isContended);
-  }
-
-  /**
-   * Resolves with true when it is the turn of `response` to have an answer of any size, first come, first served, and with false after
-   * `timeoutMs` or when the client has gone. After true the caller must call `callNext` in any case.
-   */
+  /** Resolves with false on timeout or disconnect. After true, the caller may write a body of any size and must call `callNext`. */
   waitForRoom(response: ServerResponse, timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const settle = (room: boolean): void => {
-        stopTimer();
-        response.off("close", gone);
-        this.#budget.forget(waiting);
-        resolve(room);
+      const settle = (hasRoom: boolean): void => {
+        cancelTimer();
+        response.off("close", giveUp);
+        this.#budget.cancelWait(wake);
+        resolve(hasRoom);
       };
-      const gone = (): void => settle(false);
-      const waiting = { roomAgain: () => settle(true) };
-      const stopTimer = this.#timers.after(Math.max(0, timeoutMs), gone);
-      response.once("close", gone);
-      this.#budget.wait(waiting);
+      const giveUp = (): void => settle(false);
+      const wake = (): void => settle(true);
+      const cancelTimer = this.#ports.timers.after(Math.max(0, timeoutMs), giveUp);
+      response.once("close", giveUp);
+      this.#budget.wait(wake);
     });
   }
 
-  /** Lets the next waiting answer have the room that is left. */
   callNext(): void {
-    this.#budget.callNext();
+    this.#budget.wakeNext();
   }
 
-  /** Ends `response`, whose head is already written, with `body`. */
   write(response: ServerResponse, body: Body | undefined): void {
-    if (body === undefined || response.req.method === "HEAD" || byteLength(body) <= pieceBytes) {
+    if (body === undefined || response.req.method === "HEAD" || Buffer.byteLength(body) <= chunkBytes) {
       response.end(body);
-      if (response.writableLength > 0) this.#count(response, response.writableLength);
+      if (response.writableLength > 0) this.#track(response)(response.writableLength);
       return;
     }
     const bytes = typeof body === "string" ? Buffer.from(body) : body;
-    const unsent = this.#count(response, bytes.byteLength);
-    let at = 0;
-    const next = (error?: Error | null): void => {
-      if (error || response.destroyed) return;
-      unsent.silentMs = 0;
-      const piece = bytes.subarray(at, at + pieceBytes);
-      at += piece.byteLength;
-      if (at < bytes.byteLength) response.write(piece, next);
-      else response.end(piece);
+    const hold = this.#track(response);
+    const writeFrom = (start: number): void => {
+      hold(bytes.byteLength);
+      const end = start + chunkBytes;
+      if (end >= bytes.byteLength) response.end(bytes.subarray(start));
+      else response.write(bytes.subarray(start, end), (error) => error || response.destroyed || writeFrom(end));
     };
-    next();
+    writeFrom(0);
   }
 
-  /**
-   * Ends `response`, whose head is already written, with `first` and then with `rest`: each part is made when the kernel has taken the one
-   * before, in a turn of its own, so that others are served meanwhile.
-   */
+  /** Writes `first`, then generates each part of `rest` in a scheduled task once the kernel has taken the previous one. */
   writeParts(response: ServerResponse, first: Body, rest: BodyParts): void {
     response.once("close", () => rest.close());
-    if (response.req.method === "HEAD") {
-      response.end();
-      return;
-    }
-    const unsent = this.#count(response, partBytes);
-    const sent = (error?: Error | null): void => {
-      unsent.silentMs = 0;
-      if (!error) this.#slices.add(worker);
+    if (response.req.method === "HEAD") return void response.end();
+    const hold = this.#track(response);
+    const send = (part: Body): void => {
+      hold(Math.max(partBytes, Buffer.byteLength(part)));
+      writeNow(response, part, () => {
+        hold(partBytes);
+        this.#ports.scheduler.schedule("stream", task);
+      });
     };
-    const serve = (): boolean => {
+    const task = (): boolean => {
       if (response.destroyed) return false;
       const part = rest.next();
       if (!part.ok) {
         this.#logger.warn({ why: part.error }, "response aborted");
         response.destroy();
       } else if (part.value === null) response.end();
-      else if (part.value !== "") {
-        // One value may be many times a usual part.
-        const excess = this.#count(response, Math.max(0, byteLength(part.value) - partBytes));
-        writeNow(response, part.value, (error) => {
-          excess.release();
-          sent(error);
-        });
-      }
+      else if (part.value !== "") send(part.value);
       return part.ok && part.value === "";
     };
-    const worker = { serve };
-    response.write(first, sent);
+    send(first);
   }
 
-  /**
-   * Sends what `stream` has, each part once the kernel has taken the one before, and in its turn: one change may be for thousands. Only what is on its way counts, so ten thousand clients that hear
-   * of nothing cost nothing, and one that does not read is cut off like any other.
-   */
+  /** Like `writeParts`, for a stream that may be idle. An idle stream reserves nothing. */
   writeStream(response: ServerResponse, stream: BodyStream): void {
     response.once("close", () => stream.close());
-    if (response.req.method === "HEAD") {
-      response.end();
-      return;
-    }
-    const serve = (): boolean => {
-      if (response.destroyed) return false;
+    if (response.req.method === "HEAD") return void response.end();
+    const hold = this.#track(response);
+    const schedule = (): void => {
+      hold(0);
+      this.#ports.scheduler.schedule("stream", task);
+    };
+    const task = (): void => {
+      if (response.destroyed) return;
       const part = stream.next();
       if (part === null) response.end();
-      else if (part === "") stream.whenReady(() => this.#slices.add(worker));
+      else if (part === "") stream.whenReady(schedule);
       else {
-        const unsent = this.#count(response, part.byteLength);
-        writeNow(response, part, (error) => {
-          unsent.release();
-          if (!error) this.#slices.add(worker);
-        });
+        hold(part.byteLength);
+        writeNow(response, part, schedule);
       }
-      return false;
     };
-    const worker = { serve };
     response.flushHeaders();
-    serve();
+    task();
   }
 
-  #count(response: ServerResponse, bytes: number): Unsent {
+  /** Returns a function that sets how many bytes `response` holds. Each call also counts as progress by its client. */
+  #track(response: ServerResponse): (bytes: number) => void {
     const { socket } = response.req;
-    const sent = (): void => {
-      if (!this.#unsent.delete(unsent)) return;
-      response.off("close", sent);
-      socket.off("close", sent);
-      this.#budget.giveBack(bytes);
+    const unsent: Unsent = { response, idleMs: 0 };
+    let isClosed = false;
+    const onClose = (): void => {
+      isClosed = true;
+      socket.off("close", onClose);
+      this.#budget.set(unsent, 0);
     };
-    const unsent: Unsent = { response, bytes, silentMs: 0, release: sent };
-    this.#unsent.add(unsent);
-    // Emitted when the kernel has taken the response; one that was never written to its connection is closed with that.
-    response.once("close", sent);
-    socket.once("close", sent);
-    this.#budget.take(bytes);
-    if (this.#budget.bytes > budgetsMax * this.#limits.sendingBytesMax) this.#cutOldest();
-    return unsent;
+    // A response that never got to write to its connection emits no `close` of its own.
+    response.once("close", onClose);
+    socket.once("close", onClose);
+    return (bytes) => {
+      if (isClosed) return;
+      unsent.idleMs = 0;
+      this.#budget.set(unsent, bytes);
+      const oldest = this.#budget.evict(() => 0, overdraftFactor * this.#budget.bytesMax);
+      this.#disconnect(oldest, "too many response bytes are unread");
+    };
   }
 
-  #cutOldest(): void {
-    const [oldest] = this.#unsent;
-    if (oldest !== undefined) this.#end([oldest], "too many response bytes are unread");
+  /** Counts checks rather than time, so that a pause of this process does not make its clients look slow. */
+  #disconnectSlowReaders(): void {
+    const timeoutMs = this.#budget.isContended ? this.#limits.slowReaderContendedMs : this.#limits.slowReaderMs;
+    const all = [...this.#budget.holders()];
+    for (const unsent of all) unsent.idleMs += checkIntervalMs;
+    const slow = all.filter(({ idleMs }) => idleMs > timeoutMs);
+    this.#disconnect(slow, `nothing was read for ${timeoutMs} ms`);
+    this.#budget.wakeNext();
   }
 
-  /** Counts checks, not time: after a pause of this process its clients must not count as slow. */
-  #look(): void {
-    const { slowReaderMs, slowReaderContendedMs } = this.#limits;
-    const patienceMs = this.#budget.isContended ? slowReaderContendedMs : slowReaderMs;
-    const slow: Unsent[] = [];
-    for (const unsent of this.#unsent) {
-      unsent.silentMs += lookMs;
-      if (unsent.silentMs > patienceMs) slow.push(unsent);
-    }
-    if (slow.length > 0) this.#end(slow, `nothing was read for ${patienceMs} ms`);
-    this.#budget.callNext();
-  }
-
-  #end(slow: readonly Unsent[], why: string): void {
-    const peer = slow[0]?.response.req.socket.remoteAddress ?? "unknown";
-    this.#cut += slow.length;
+  #disconnect(slow: readonly Unsent[], reason: string): void {
+    if (slow.length === 0) return;
+    this.#disconnects += slow.length;
     this.#logger.warn(
-      { code: "slow_consumer", peer, connections: slow.length },
-      `disconnected clients that do not read their responses: ${why}`,
+      { code: "slow_consumer", peer: slow[0]?.response.req.socket.remoteAddress ?? "unknown", connections: slow.length },
+      `disconnected clients that do not read their responses: ${reason}`,
     );
-    for (const { response } of slow) cutOff(response.req.socket);
+    for (const { response } of slow) {
+      // After an ordinary close the kernel keeps megabytes for each such client, which starves peer connections.
+      try {
+        response.req.socket.resetAndDestroy();
+      } catch {
+        // A TLS socket cannot be reset.
+        response.req.socket.destroy();
+      }
+    }
   }
 }
 
-/** Node.js would gather what is written and call the kernel afterwards, when the slice has looked at its clock. */
-function writeNow(response: ServerResponse, part: Body, sent: (error?: Error | null) => void): void {
+/** Makes the system call within the current task, where the scheduler can measure it. Node.js would defer it to the next tick. */
+function writeNow(response: ServerResponse, part: Body, onSent: () => void): void {
   response.cork();
-  response.write(part, sent);
+  response.write(part, (error) => error || onSent());
   response.uncork();
-}
-
-/** After a mere close the kernel keeps megabytes for each client that reads nothing, and has too little left for peers. */
-function cutOff(socket: ServerResponse["req"]["socket"]): void {
-  try {
-    socket.resetAndDestroy();
-  } catch {
-    // Only plain TCP can be reset.
-    socket.destroy();
-  }
-}
-
-function byteLength(body: Body): number {
-  return typeof body === "string" ? Buffer.byteLength(body) : body.byteLength;
 }

@@ -1,109 +1,61 @@
-/**
- * This file bounds the memory of request bodies that are not complete yet, over all connections. The bytes that have arrived
- * count, not the announced ones. Beyond the bound a slow body is ended, not the one that just arrived: the one that has been slow for
- * longest, or the oldest if none is slow. Small bodies are ended last.
- */
+import { ByteBudget } from "../../src/flow/byte-budget.ts";
 
-/** The bounds of incomplete bodies. */
 export type BodyLimits = {
-  /** Bytes in memory of all bodies that are not complete. */
+  /** Memory for all incomplete bodies. */
   readonly unfinishedBytesMax: number;
-  /** A body of at most this many bytes is ended only when there is no larger one. */
+  /** A body up to this size is evicted only if there is no larger one. */
   readonly smallBytesMax: number;
-  /** Milliseconds: a body that receives less than `flowBytesMin` in this time is slow. */
+  /** A body that receives less than `flowBytesMin` in this time is slow. */
   readonly stillMs: number;
   readonly flowBytesMin: number;
 };
 
-/** One body, from its first byte in memory until it is complete or given up. */
 export type UnfinishedBody = {
-  /** `arrivedBytes` more arrived, and the body takes `keptBytes` in all now. May end this body or others. */
-  grew(arrivedBytes: number, keptBytes: number): void;
-  /** The body is complete or given up, and does not count any more. To be called at least once. */
+  /** `receivedBytes` more have arrived, and the body now takes `keptBytes` of memory. May evict this body or others. */
+  grew(receivedBytes: number, keptBytes: number): void;
+  /** Must be called when the body is complete or abandoned. */
   finished(): void;
 };
 
-type Counted = {
-  keptBytes: number;
-  /** Since `flowedMs`. */
-  arrivedBytes: number;
-  /** When it was last seen not to be slow, or began. */
-  flowedMs: number;
-  readonly end: () => void;
-};
+/** `receivedBytes` counts from `progressMs`, the last time that the body was known not to be slow. */
+type Upload = { receivedBytes: number; progressMs: number; readonly evict: () => void };
 
-/** The unfinished bodies of one server. */
+/** Above any duration. */
+const largeRank = 2 ** 50;
+
+/** Limits the memory of incomplete request bodies. It evicts the body that has been slow for longest, or else the oldest. */
 export class BodyBudget {
-  readonly #limits: BodyLimits;
+  readonly limits: BodyLimits;
   readonly #nowMs: () => number;
-  /** The oldest first. */
-  readonly #bodies = new Set<Counted>();
-  #keptBytes = 0;
-  #ended = 0;
+  readonly #budget: ByteBudget<Upload>;
 
   /** `nowMs` is monotonic. */
   constructor(limits: BodyLimits, nowMs: () => number) {
-    this.#limits = limits;
+    this.limits = limits;
     this.#nowMs = nowMs;
+    this.#budget = new ByteBudget(limits.unfinishedBytesMax);
   }
 
-  get limits(): BodyLimits {
-    return this.#limits;
+  get status(): { readonly bytes: number; readonly evictions: number } {
+    return { bytes: this.#budget.bytes, evictions: this.#budget.evictions };
   }
 
-  /** Bytes kept now, and bodies that were ended because all took too much memory. */
-  get status(): { readonly bytes: number; readonly ended: number } {
-    return { bytes: this.#keptBytes, ended: this.#ended };
-  }
-
-  /** A body begins. `end` is called, once at most, when it is ended to make room; it must drop its bytes, and does not count any more. */
-  begin(end: () => void): UnfinishedBody {
-    const body: Counted = { keptBytes: 0, arrivedBytes: 0, flowedMs: this.#nowMs(), end };
-    this.#bodies.add(body);
+  /** `evict` must drop the body's bytes and stop calling `grew`. */
+  begin(evict: () => void): UnfinishedBody {
+    const upload: Upload = { receivedBytes: 0, progressMs: this.#nowMs(), evict };
     return {
-      grew: (arrivedBytes, keptBytes) => this.#grew(body, { arrivedBytes, keptBytes }),
-      finished: () => this.#forget(body),
+      grew: (receivedBytes, keptBytes) => {
+        upload.receivedBytes += receivedBytes;
+        if (upload.receivedBytes >= this.limits.flowBytesMin) [upload.receivedBytes, upload.progressMs] = [0, this.#nowMs()];
+        this.#budget.set(upload, keptBytes);
+        for (const evicted of this.#budget.evict(this.#rank)) evicted.evict();
+      },
+      finished: () => this.#budget.set(upload, 0),
     };
   }
 
-  #grew(body: Counted, { arrivedBytes, keptBytes }: { readonly arrivedBytes: number; readonly keptBytes: number }): void {
-    if (!this.#bodies.has(body)) return;
-    this.#keptBytes += keptBytes - body.keptBytes;
-    body.keptBytes = keptBytes;
-    body.arrivedBytes += arrivedBytes;
-    if (body.arrivedBytes >= this.#limits.flowBytesMin) {
-      body.arrivedBytes = 0;
-      body.flowedMs = this.#nowMs();
-    }
-    while (this.#keptBytes > this.#limits.unfinishedBytesMax) {
-      const ended = this.#worst();
-      if (ended === undefined) return;
-      this.#ended += 1;
-      this.#forget(ended);
-      ended.end();
-    }
-  }
-
-  #worst(): Counted | undefined {
-    const nowMs = this.#nowMs();
-    let worst: Counted | undefined;
-    let most = -1;
-    for (const body of this.#bodies) {
-      if (body.keptBytes === 0) continue;
-      const stillMs = nowMs - body.flowedMs;
-      // Among those that are not slow, the oldest comes first.
-      const weight =
-        (stillMs > this.#limits.stillMs ? stillMs : 0) + (body.keptBytes > this.#limits.smallBytesMax ? largeWeight : 0);
-      if (weight > most) [worst, most] = [body, weight];
-    }
-    return worst;
-  }
-
-  #forget(body: Counted): void {
-    if (!this.#bodies.delete(body)) return;
-    this.#keptBytes -= body.keptBytes;
-  }
+  readonly #rank = ({ progressMs }: Upload, bytes: number): number => {
+    const slowMs = this.#nowMs() - progressMs;
+    return (slowMs > this.limits.stillMs ? slowMs : 0) + (bytes > this.limits.smallBytesMax ? largeRank : 0);
+  };
 }
-
-/** A weight above every time. */
-const largeWeight = 2 ** 50;

@@ -1,93 +1,63 @@
-/**
- * This file bounds the memory of websockets that send without reading. Every protocol below the watches
- * answers by itself (a ping with a pong, a CONNECT of an unknown namespace with an error), into memory while the kernel
- * takes nothing: so only a little is read from such a connection, and a bounded amount from all of them together.
- */
 import type { Duplex } from "node:stream";
+import type { ByteBudget } from "../../src/flow/byte-budget.ts";
 
-/** How much is read from connections that do not read. */
+/** Limits what is read from WebSockets whose own output the kernel has not taken. */
 export type InboundLimits = {
-  /** Bytes read from one connection while the kernel has not taken what was sent to it; a chunk that goes beyond is still read. */
+  /** Above this, a connection is paused. */
   readonly connectionBytesMax: number;
-  /** The same for all connections; one that exceeds its own share while this is used up is cut off. */
+  /** Above this total, a connection is closed instead of paused. */
   readonly allBytesMax: number;
 };
 
-/** The bytes that all gates of a node have read while their clients did not read. */
-export class InboundBudget {
-  readonly limits: InboundLimits;
-  bytes = 0;
-
-  constructor(limits: InboundLimits) {
-    this.limits = limits;
-  }
-
-  get isUsedUp(): boolean {
-    return this.bytes > this.limits.allBytesMax;
-  }
-}
-
-/** The connection and the budget of one gate. */
-export type InboundGateOptions = {
+type Options = Pick<InboundLimits, "connectionBytesMax"> & {
   readonly socket: Duplex;
-  readonly budget: InboundBudget;
-  /** Stops or starts to read the websocket. */
+  readonly budget: ByteBudget<InboundGate>;
   readonly setReading: (reading: boolean) => void;
   /** Called once, before the connection is destroyed. */
-  readonly onCut: () => void;
+  readonly onEvict: () => void;
 };
 
-/** Decides whether one websocket is read: only while both the gate and the session above it allow it. */
+/**
+ * Applies backpressure to a WebSocket that sends without reading. The protocols below the session reply by themselves (a pong, or an
+ * error for an unknown namespace), and those replies would pile up in memory. The socket is read only while the session allows it too.
+ */
 export class InboundGate {
-  readonly #options: InboundGateOptions;
-  #readBytes = 0;
-  #waits = false;
-  #held = false;
+  readonly #options: Options;
+  #isPaused = false;
   #sessionReads = true;
 
-  constructor(options: InboundGateOptions) {
+  constructor(options: Options) {
     this.#options = options;
-    options.socket.on("data", (chunk: Buffer) => this.#arrived(chunk.length));
+    options.socket.on("data", (chunk: Buffer) => this.#received(chunk.length));
     options.socket.once("close", () => this.#reset());
   }
 
-  /** Whether the session above allows reading. */
+  /** Called by the session. */
   setReading(reading: boolean): void {
     this.#sessionReads = reading;
-    this.#options.setReading(reading && !this.#held);
+    this.#options.setReading(reading && !this.#isPaused);
   }
 
-  #arrived(bytes: number): void {
-    const { socket, budget, setReading, onCut } = this.#options;
+  #received(bytes: number): void {
+    const { socket, budget, connectionBytesMax, setReading, onEvict } = this.#options;
     if (socket.destroyed || socket.writableLength === 0) return;
-    this.#readBytes += bytes;
-    budget.bytes += bytes;
-    this.#awaitEmpty();
-    if (this.#readBytes <= budget.limits.connectionBytesMax) return;
-    if (budget.isUsedUp) {
-      onCut();
+    // The callback of an empty write runs once the kernel has taken all earlier ones. `drain` follows only large writes.
+    if (budget.bytesOf(this) === 0) socket.write("", () => this.#reset());
+    budget.add(this, bytes);
+    if (budget.bytesOf(this) <= connectionBytesMax) return;
+    if (!budget.hasRoom) {
+      onEvict();
       socket.destroy();
-    } else if (!this.#held) {
-      this.#held = true;
+    } else if (!this.#isPaused) {
+      this.#isPaused = true;
       setReading(false);
     }
   }
 
-  /** The callback of an empty write runs when the kernel has taken everything before it; `drain` is emitted only after large writes. */
-  #awaitEmpty(): void {
-    if (this.#waits) return;
-    this.#waits = true;
-    this.#options.socket.write("", () => {
-      this.#waits = false;
-      this.#reset();
-    });
-  }
-
   #reset(): void {
-    this.#options.budget.bytes -= this.#readBytes;
-    this.#readBytes = 0;
-    if (!this.#held) return;
-    this.#held = false;
-    if (!this.#options.socket.destroyed) this.#options.setReading(this.#sessionReads);
+    const { socket, budget, setReading } = this.#options;
+    budget.set(this, 0);
+    if (this.#isPaused && !socket.destroyed) setReading(this.#sessionReads);
+    this.#isPaused = false;
   }
 }

@@ -1,90 +1,70 @@
-/**
- * This file holds the messages of one websocket client until its turn comes: some messages in each turn, and no further renewal of
- * leases while two of its own have no answer, each of which takes some hundred kilobytes of memory.
- */
+import type { Scheduler } from "../../src/flow/scheduler.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 
-/** Messages of a client that are handled in one turn; opening a watch is the most expensive one. */
-const messagesPerTurn = 8;
-/** Renewals of one socket that wait for the cluster. A client that renews in time has one. */
+/** Keeps one busy client from taking a whole time slice. */
+const messagesPerTask = 8;
+/** Renewals in flight per socket. Each can take some hundred kilobytes, and a client that renews on time has only one. */
 const renewalsMax = 2;
 
-/** One message, and how to handle it. */
 export type InboundMessage = {
-  /** Whether it renews leases; it is answered when `handle` settles. */
-  readonly renews: boolean;
-  /** Does not reject. */
+  readonly isRenewal: boolean;
+  /** Never throws or rejects. A renewal is in flight until this settles. */
   readonly handle: () => void | Promise<void>;
 };
 
-/** The bounds of the queue, and how it acts on its socket. */
-export type InboundQueueOptions = {
+type Options = {
   readonly share: InboundShare;
-  /** Messages, or bytes of them, beyond which the socket is not read. */
+  readonly scheduler: Scheduler;
+  /** The socket is paused while this many messages, or bytes of them, are queued. */
   readonly messagesMax: number;
   readonly bytesMax: number;
   readonly setReading: (reading: boolean) => void;
-  /** Called when there is a message to handle. */
-  readonly onReady: () => void;
 };
 
-/** The messages of one client that wait for its turn. */
+/** Handles one client's messages in order, at `request` priority, so that a renewal does not wait for a fan-out to all watches. */
 export class InboundQueue {
-  readonly #options: InboundQueueOptions;
+  readonly #options: Options;
   readonly #messages: InboundMessage[] = [];
-  #renewing = 0;
-  /** Whether so much waits that the socket is not read. */
-  #paused = false;
-  #closed = false;
+  #renewals = 0;
+  #isPaused = false;
 
-  constructor(options: InboundQueueOptions) {
+  constructor(options: Options) {
     this.#options = options;
   }
 
-  /** Whether there is a message to handle now. */
-  get isReady(): boolean {
-    const [first] = this.#messages;
-    return first !== undefined && !(first.renews && this.#renewing >= renewalsMax);
-  }
-
   push(message: InboundMessage): void {
-    const { share, messagesMax, bytesMax, setReading, onReady } = this.#options;
+    const { share, scheduler, messagesMax, bytesMax, setReading } = this.#options;
     this.#messages.push(message);
-    share.waits = true;
-    if (this.isReady) onReady();
-    if (this.#paused || (this.#messages.length < messagesMax && share.bytes < bytesMax)) return;
-    this.#paused = true;
+    share.hasQueuedMessages = true;
+    scheduler.schedule("request", this.#handleSome);
+    if (this.#isPaused || (this.#messages.length < messagesMax && share.bytes < bytesMax)) return;
+    this.#isPaused = true;
     setReading(false);
   }
 
-  /** Handles some messages, in order, until `isLate`. */
-  look(isLate: () => boolean): void {
-    // Most turns of a socket are for what it is sent.
-    if (!this.#options.share.waits) return;
-    for (let looked = 0; looked < messagesPerTurn && this.isReady; looked++) {
-      const message = this.#messages.shift();
-      if (message?.renews === true) this.#renew(message);
-      else void message?.handle();
-      if (isLate()) break;
-    }
-    if (this.#messages.length > 0 || this.#closed) return;
-    this.#options.share.looked();
-    if (!this.#paused) return;
-    this.#paused = false;
-    this.#options.setReading(true);
-  }
-
-  /** The client is gone. */
   close(): void {
-    this.#closed = true;
     this.#messages.length = 0;
+    this.#isPaused = false;
   }
 
-  #renew({ handle }: InboundMessage): void {
-    this.#renewing += 1;
-    void Promise.resolve(handle()).then(() => {
-      this.#renewing -= 1;
-      if (this.isReady) this.#options.onReady();
-    });
+  readonly #handleSome = (): boolean => {
+    const { share, scheduler, setReading } = this.#options;
+    for (let handled = 0, [next] = this.#messages; next !== undefined; handled++, [next] = this.#messages) {
+      if (next.isRenewal && this.#renewals >= renewalsMax) return false;
+      if (handled === messagesPerTask || (handled > 0 && !scheduler.hasTime())) return true;
+      this.#messages.shift();
+      void (next.isRenewal ? this.#renew(next) : next.handle());
+    }
+    share.drained();
+    if (this.#isPaused) setReading(true);
+    this.#isPaused = false;
+    return false;
+  };
+
+  async #renew({ handle }: InboundMessage): Promise<void> {
+    this.#renewals += 1;
+    await handle();
+    this.#renewals -= 1;
+    if (this.#messages.length > 0) this.#options.scheduler.schedule("request", this.#handleSome);
   }
 }

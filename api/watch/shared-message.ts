@@ -63,6 +63,11 @@ export class SharedMessage {
     this.tail = rest.tail;
   }
 
+  /** A copy of the Socket.IO packet, for sending through Engine.IO. */
+  get packet(): string {
+    return packetStart(this) + this.tail.toString();
+  }
+
   /** The finished websocket frame, in one part or two. The buffers are shared and must not be changed. */
   get frame(): readonly Buffer[] {
     this.#frame ??= frameOf(this);
@@ -70,9 +75,15 @@ export class SharedMessage {
   }
 }
 
-function frameOf({ event, head, tail }: SharedMessage): readonly Buffer[] {
-  // `4` is a message of Engine.IO, `2` an event of Socket.IO.
-  const text = Buffer.from(`42${watchNamespace},[${JSON.stringify(event)},${head}`);
+/** `2` is a Socket.IO event. */
+function packetStart({ event, head }: SharedMessage): string {
+  return `2${watchNamespace},[${JSON.stringify(event)},${head}`;
+}
+
+function frameOf(message: SharedMessage): readonly Buffer[] {
+  const { tail } = message;
+  // `4` is an Engine.IO message.
+  const text = Buffer.from(`4${packetStart(message)}`);
   const header = textFrameHeader(text.length + tail.length);
   return text.length + tail.length <= joinedBytesMax
     ? [Buffer.concat([header, text, tail])]

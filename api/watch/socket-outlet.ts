@@ -2,7 +2,7 @@
  * This file sends to one socket. It counts what the client has not acknowledged, and what the kernel has not
  * taken because the client does not read: of the latter there is one large message at a time and a bounded number of small answers.
  */
-import type { SendBudget } from "../limits/send-budget.ts";
+import type { ByteBudget } from "../../src/flow/byte-budget.ts";
 import type { SharedMessage } from "./shared-message.ts";
 
 /** The socket, as far as an outlet uses it. */
@@ -17,7 +17,7 @@ export type Channel = {
 /** The socket and the bounds of one outlet. */
 export type SocketOutletOptions = {
   readonly channel: Channel;
-  readonly budget: SendBudget;
+  readonly budget: ByteBudget<SocketOutlet>;
   /** Bytes of small messages that may be unread. */
   readonly smallBytesMax: number;
   /** Monotonic. */
@@ -34,8 +34,6 @@ export class SocketOutlet {
   /** Bytes sent and not acknowledged, over all watches of the socket. */
   unacknowledgedBytes = 0;
   readonly #options: SocketOutletOptions;
-  /** Bytes sent since the socket was last idle; all of them count in the budget. */
-  #pendingBytes = 0;
   #smallBytes = 0;
   #busySinceMs: number | null = null;
   #closed = false;
@@ -49,7 +47,7 @@ export class SocketOutlet {
 
   /** Whether the next large message may be sent. */
   get idle(): boolean {
-    return this.#pendingBytes === 0 || this.#options.channel.idle();
+    return this.#busySinceMs === null || this.#options.channel.idle();
   }
 
   /** Whether what is gathered is small enough for another message to leave with it. */
@@ -94,11 +92,9 @@ export class SocketOutlet {
 
   /** The channel is idle again. */
   settled(): void {
-    const bytes = this.#pendingBytes;
-    this.#pendingBytes = 0;
     this.#smallBytes = 0;
     this.#busySinceMs = null;
-    if (bytes > 0) this.#options.budget.giveBack(bytes);
+    this.#options.budget.set(this, 0);
   }
 
   /** The socket has ended: gives its bytes back to the budget. */
@@ -114,7 +110,6 @@ export class SocketOutlet {
       return;
     }
     this.#busySinceMs ??= this.#options.nowMs();
-    this.#pendingBytes += bytes;
-    this.#options.budget.take(bytes);
+    this.#options.budget.add(this, bytes);
   }
 }

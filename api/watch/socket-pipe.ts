@@ -16,12 +16,17 @@ import type { ClientPipe } from "./watch-clients.ts";
 export type SocketData = { caller: Caller };
 
 /** The gate of one connection, and its share of the backlog. */
-export type GuardedConnection = { readonly gate: InboundGate; readonly share: InboundShare };
+export type GuardedConnection = {
+  readonly gate: InboundGate;
+  readonly share: InboundShare;
+  /** Whether Engine.IO holds packets that it has not passed to the WebSocket. */
+  readonly isBuffering: () => boolean;
+};
 
 /** The pipe of `socket`; `settled` is called whenever the kernel has taken everything that it had not taken at once. */
-export function createPipe(socket: Socket, { gate, share }: GuardedConnection, settled: () => void): ClientPipe {
+export function createPipe(socket: Socket, { gate, share, isBuffering }: GuardedConnection, settled: () => void): ClientPipe {
   const connection = socket.request.socket;
-  const idle = (): boolean => connection.writableLength === 0 && bufferedPackets(socket) === 0;
+  const idle = (): boolean => connection.writableLength === 0 && !isBuffering();
   const settle = (): void => {
     if (idle()) settled();
   };
@@ -38,7 +43,9 @@ export function createPipe(socket: Socket, { gate, share }: GuardedConnection, s
     channel: {
       emit: (event, json) => socket.emit(event, new Preencoded(json)),
       emitShared: (messages) => {
-        writeFrames(socket, messages);
+        // Writing to the connection now would overtake the packets in Engine.IO's buffer.
+        if (isBuffering()) for (const message of messages) socket.conn.write(message.packet);
+        else writeFrames(socket, messages);
         if (waits || connection.writableLength === 0) return;
         waits = true;
         // The callback of an empty write runs when everything before it was taken; `drain` is emitted only after large writes.
@@ -55,21 +62,10 @@ export function createPipe(socket: Socket, { gate, share }: GuardedConnection, s
   };
 }
 
-/**
- * Frames stay in order: what the layers above the connection were given is written already, or waits in their buffer, and then this
- * one waits there too. Frames of the server have no mask, and nothing is compressed, so the bytes are the same for all sockets.
- */
+/** Server frames are not masked, and compression is off. So `ws` writes synchronously, and all sockets can share the same bytes. */
 function writeFrames(socket: Socket, messages: readonly SharedMessage[]): void {
-  const { conn } = socket;
-  if (bufferedPackets(socket) > 0) {
-    for (const { frame } of messages) {
-      const options = { compress: false, wsPreEncodedFrame: [...frame] };
-      conn.write("", options);
-    }
-    return;
-  }
   const connection = socket.request.socket;
-  if (conn.readyState !== "open" || !connection.writable) return;
+  if (socket.conn.readyState !== "open" || !connection.writable) return;
   const only = messages.length === 1 ? messages[0]?.frame : undefined;
   if (only?.length === 1) {
     connection.write(at(only, 0));
@@ -78,10 +74,4 @@ function writeFrames(socket: Socket, messages: readonly SharedMessage[]): void {
   connection.cork();
   for (const { frame } of messages) for (const part of frame) connection.write(part);
   connection.uncork();
-}
-
-/** Packets that wait above the transport; the types of Engine.IO do not show them. */
-function bufferedPackets({ conn }: Socket): number {
-  const { writeBuffer } = conn as unknown as { readonly writeBuffer?: readonly unknown[] };
-  return writeBuffer?.length ?? 0;
 }

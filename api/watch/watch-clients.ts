@@ -3,9 +3,9 @@
  * in both directions, and about once a second ends clients that read nothing, or whose credential has ended.
  */
 
+import { ByteBudget } from "../../src/flow/byte-budget.ts";
 import type { Caller } from "../../src/service/service.ts";
 import { invalidRequest, problemShape } from "../contract/problem.ts";
-import { SendBudget } from "../limits/send-budget.ts";
 import type { WatchContext } from "./context.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import { compileLockChecks, LockMessages } from "./lock-messages.ts";
@@ -104,7 +104,7 @@ function createHost(context: WatchContext): SessionHost {
     context,
     writer: createWatchWriter(sharedBytesMax),
     targets: context.targetSets,
-    budget: new SendBudget(limits.watch.sendingBytesMax),
+    budget: new ByteBudget(limits.watch.sendingBytesMax),
     notices: createLockNotices(service),
     checks: {
       open: contract.schema("WatchOpen"),
@@ -230,7 +230,7 @@ function receive({ session, locks, outlet, failed }: Connected, { event, message
     outlet.countSmall(json.length);
   };
   session.receive({
-    renews: event === "lease:keepalive",
+    isRenewal: event === "lease:keepalive",
     handle: async () => {
       try {
         await handle({ session, locks }, message, answer);

@@ -5,12 +5,13 @@
 import { createServer, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { Server, type Socket } from "socket.io";
+import { ByteBudget } from "../../src/flow/byte-budget.ts";
 import { authenticateCaller } from "../auth/authenticate.ts";
 import { problemShape } from "../contract/problem.ts";
 import { socketPath } from "../http/native-classes.ts";
 import type { WatchContext } from "./context.ts";
-import { InboundBacklog } from "./inbound-backlog.ts";
-import { InboundBudget, InboundGate } from "./inbound-gate.ts";
+import { InboundShare } from "./inbound-backlog.ts";
+import { InboundGate } from "./inbound-gate.ts";
 import { allowPreencoded, Preencoded } from "./preencoded.ts";
 import { watchNamespace } from "./shared-message.ts";
 import { createPipe, type GuardedConnection, type SocketData } from "./socket-pipe.ts";
@@ -133,28 +134,35 @@ function guardConnections(
   { engine }: Server,
   { limits, logger, metrics, ports }: WatchContext,
 ): WeakMap<object, GuardedConnection> {
-  const budget = new InboundBudget(limits.watch.inbound);
-  const backlog = new InboundBacklog(limits.watch.backlogBytesMax, ports.turns.soon);
+  const budget = new ByteBudget<InboundGate>(limits.watch.inbound.allBytesMax);
+  const backlog = new ByteBudget<InboundShare>(limits.watch.backlogBytesMax);
   metrics.add({ name: "keyhold_watch_backlog_bytes", value: () => backlog.bytes });
   const gates = new WeakMap<object, GuardedConnection>();
   engine.on("connection", (conn: Socket["conn"]) => {
     const { socket } = conn.request;
-    const onCut = (): void =>
-      logger.warn({ code: "slow_consumer", peer: conn.remoteAddress }, "closed a websocket: the client sends without reading");
-    const gate = new InboundGate({ socket, budget, setReading: (reading) => setReading(conn, reading), onCut });
-    const share = backlog.open(
-      () => unfinishedBytes(conn),
-      () => {
-        logger.warn(
-          { code: "overloaded", peer: conn.remoteAddress },
-          "closed a websocket: the backlog of unhandled messages is full",
-        );
+    const warn = (code: string, reason: string) =>
+      logger.warn({ code, peer: conn.remoteAddress }, `closed a websocket: ${reason}`);
+    const gate = new InboundGate({
+      socket,
+      budget,
+      connectionBytesMax: limits.watch.inbound.connectionBytesMax,
+      setReading: (reading) => (reading ? webSocketOf(conn).resume() : webSocketOf(conn).pause()),
+      onEvict: () => warn("slow_consumer", "the client sends without reading"),
+    });
+    const share = new InboundShare({
+      budget: backlog,
+      soon: ports.turns.soon,
+      unfinishedBytes: () => unfinishedBytes(conn),
+      evict() {
+        warn("overloaded", "the backlog of unhandled messages is full");
         socket.destroy();
       },
-    );
-    socket.on("data", (chunk: Buffer) => share.arrived(chunk.length));
-    socket.once("close", () => backlog.close(share));
-    gates.set(conn, { gate, share });
+    });
+    socket.on("data", (chunk: Buffer) => share.received(chunk.length));
+    socket.once("close", () => share.close());
+    let isBuffering = false;
+    conn.on("packetCreate", () => (isBuffering = true)).on("drain", () => (isBuffering = false));
+    gates.set(conn, { gate, share, isBuffering: () => isBuffering });
   });
   return gates;
 }
@@ -163,20 +171,20 @@ function missingGate(): never {
   throw new Error("a socket connected whose connection was never seen");
 }
 
-/** Bytes that `ws` keeps of an incomplete message; its types do not show this. */
-function unfinishedBytes(conn: Socket["conn"]): number {
-  const { socket } = conn.transport as unknown as {
-    readonly socket?: { readonly _receiver?: { readonly _bufferedBytes?: number; readonly _messageLength?: number } | null };
-  };
-  const receiver = socket?._receiver;
-  return (receiver?._bufferedBytes ?? 0) + (receiver?._messageLength ?? 0);
+type WebSocketInternals = {
+  pause(): void;
+  resume(): void;
+  readonly _receiver: { readonly _bufferedBytes: number; readonly _messageLength: number };
+};
+
+/** The `ws` instance of a connection, which is private to Engine.IO. Reading is paused through it, because it resumes the TCP socket by itself. */
+function webSocketOf(conn: Socket["conn"]): WebSocketInternals {
+  return (conn.transport as unknown as { readonly socket: WebSocketInternals }).socket;
 }
 
-/** Stops or starts to read the socket, through the websocket, which would otherwise start it again by itself. */
-function setReading(conn: Socket["conn"], reading: boolean): void {
-  const { socket } = conn.transport as unknown as { readonly socket?: { pause?(): void; resume?(): void } };
-  if (reading) socket?.resume?.();
-  else socket?.pause?.();
+function unfinishedBytes(conn: Socket["conn"]): number {
+  const { _bufferedBytes, _messageLength } = webSocketOf(conn)._receiver;
+  return _bufferedBytes + _messageLength;
 }
 
 function bindMessages(socket: Socket, client: WatchClient): void {

@@ -3,12 +3,12 @@
  */
 
 import { err, ok, type Result } from "../../src/base/result.ts";
+import type { Release } from "../../src/flow/semaphore.ts";
 import type { Caller, WatchTarget } from "../../src/service/service.ts";
 import type { Schemas } from "../contract/contract.ts";
 import { rateLimited, serviceProblem } from "../contract/problem.ts";
 import { targetOf, type WatchEnd, watchErrorOf } from "../contract/watch.ts";
 import { respondWithinMs } from "../http/request-timeout.ts";
-import type { Leave } from "../limits/places.ts";
 import type { WatchContext } from "./context.ts";
 import { openWhenReached } from "./opened-watch.ts";
 import type { TargetSet, TargetSets } from "./target-sets.ts";
@@ -24,7 +24,7 @@ type Opener = {
 };
 
 /** Charges a caller for the message that opens a watch, and takes a place for it. */
-export function admit(caller: Caller, { budgets, watches }: WatchContext): Result<Leave, WatchEnd> {
+export function admit(caller: Caller, { budgets, watches }: WatchContext): Result<Release, WatchEnd> {
   const usedUp = budgets.take(caller, {});
   if (usedUp !== undefined) return err({ code: "rate_limited", detail: rateLimited(usedUp).detail, ...usedUp });
   const place = watches.enter(caller);

@@ -4,6 +4,8 @@
  */
 
 import { err, type Result } from "../../src/base/result.ts";
+import type { ByteBudget } from "../../src/flow/byte-budget.ts";
+import type { Release } from "../../src/flow/semaphore.ts";
 import type { Caller } from "../../src/service/service.ts";
 import type { Schemas } from "../contract/contract.ts";
 import { allLeaseIds } from "../contract/fields.ts";
@@ -12,9 +14,6 @@ import { invalidRequest, type Problem, problemShape, serviceProblem, validationP
 import type { WatchEnd } from "../contract/watch.ts";
 import { renewalsShape } from "../contract/wire-format.ts";
 import { executeForHolder } from "../limits/holder-writes.ts";
-import type { Leave } from "../limits/places.ts";
-import type { SendBudget, Waiting } from "../limits/send-budget.ts";
-import type { Worker } from "../limits/slices.ts";
 import type { WatchContext } from "./context.ts";
 import type { InboundShare } from "./inbound-backlog.ts";
 import { type InboundMessage, InboundQueue } from "./inbound-queue.ts";
@@ -31,7 +30,7 @@ export type SessionHost = {
   readonly context: WatchContext;
   readonly writer: WatchWriter;
   readonly targets: TargetSets;
-  readonly budget: SendBudget;
+  readonly budget: ByteBudget<SocketOutlet>;
   readonly notices: LockNotices;
   readonly checks: MessageChecks;
   /** Monotonic. */
@@ -68,10 +67,10 @@ type Opening = {
   /** Answered already, and not to be started. */
   isOver: boolean;
 };
-type OpenStream = { readonly stream: WatchStream; readonly targets: TargetSet; readonly leave: Leave };
+type OpenStream = { readonly stream: WatchStream; readonly targets: TargetSet; readonly leave: Release };
 
 /** One connected client, from its connection to `dispose`. */
-export class WatchSession implements Worker, Waiting {
+export class WatchSession {
   readonly #host: SessionHost;
   readonly #socket: SessionSocket;
   readonly #outlet: SocketOutlet;
@@ -96,7 +95,7 @@ export class WatchSession implements Worker, Waiting {
       messagesMax,
       bytesMax,
       setReading: (reading) => socket.setReading(reading),
-      onReady: () => host.context.slices.add(this),
+      scheduler: host.context.ports.scheduler,
     });
   }
 
@@ -105,39 +104,33 @@ export class WatchSession implements Worker, Waiting {
     this.#inbound.push(message);
   }
 
-  /** A turn: some messages of the client, and one write to it, of small messages and at most one large. */
-  serve(nowMs: number): boolean {
-    if (this.#closed) return false;
+  readonly #schedule = (): void => this.#host.context.ports.scheduler.schedule("stream", this.#serve);
+
+  /** Makes one write to the socket, with small messages and at most one large one. Returns whether more can be sent now. */
+  readonly #serve = (): boolean => {
     try {
-      const endMs = nowMs + this.#host.context.limits.watch.sliceMs;
-      this.#inbound.look(() => this.#host.nowMs() >= endMs);
+      if (this.#closed) return false;
+      const nowMs = this.#host.nowMs();
       if (this.#tickDue) this.#tick(nowMs);
-      const sendsMore = this.#sendNext({ nowMs, endMs });
-      return !this.#closed && (this.#inbound.isReady || sendsMore);
+      return this.#sendNext(nowMs);
     } catch (error) {
       this.#socket.failed(error);
       return false;
     } finally {
-      // A socket that waited for room and needs none passes it on.
-      this.#host.budget.callNext();
+      this.#host.budget.wakeNext();
     }
-  }
+  };
 
   /** The kernel took everything: more can be sent. */
   outletIdle(): void {
-    if (this.#streamsToServe.size > 0) this.#host.context.slices.add(this);
+    if (this.#streamsToServe.size > 0) this.#schedule();
   }
 
-  roomAgain(): void {
-    this.#host.context.slices.add(this);
-  }
-
-  /** True when there is more to send, and it can be sent now. */
-  #sendNext({ nowMs, endMs }: { readonly nowMs: number; readonly endMs: number }): boolean {
+  #sendNext(nowMs: number): boolean {
     // `outletIdle` continues.
     if (this.#streamsToServe.size === 0 || !this.#outlet.idle) return false;
     if (!this.#host.budget.hasRoom) {
-      this.#host.budget.wait(this);
+      this.#host.budget.wait(this.#schedule);
       return false;
     }
     for (const stream of [...this.#streamsToServe]) {
@@ -148,7 +141,7 @@ export class WatchSession implements Worker, Waiting {
         this.#socket.watchFailed(error);
         stream.fail({ code: "internal", detail: "The node failed to read the watched data. Its log has the cause." });
       }
-      if (!this.#outlet.gathersMore || !this.#outlet.idle || this.#host.nowMs() >= endMs) break;
+      if (!this.#outlet.gathersMore || !this.#outlet.idle || !this.#host.context.ports.scheduler.hasTime()) break;
     }
     this.#outlet.flush();
     return this.#streamsToServe.size > 0 && this.#outlet.idle;
@@ -156,7 +149,7 @@ export class WatchSession implements Worker, Waiting {
 
   #feed(stream: WatchStream): void {
     this.#streamsToServe.add(stream);
-    if (this.#outlet.idle) this.#host.context.slices.add(this);
+    if (this.#outlet.idle) this.#schedule();
   }
 
   /** Sends `hello`, the first message of a connection, with this node's position and limits. */
@@ -297,7 +290,7 @@ export class WatchSession implements Worker, Waiting {
   tick(): void {
     if (this.#streams.size === 0) return;
     this.#tickDue = true;
-    this.#host.context.slices.add(this);
+    this.#schedule();
   }
 
   #tick(nowMs: number): void {
@@ -330,8 +323,7 @@ export class WatchSession implements Worker, Waiting {
       this.#forget(watchId);
     }
     this.#inbound.close();
-    this.#host.context.slices.remove(this);
-    this.#host.budget.forget(this);
+    this.#host.budget.cancelWait(this.#schedule);
     this.#host.notices.unregisterAll(this.#noticeSink);
     this.#outlet.close();
   }

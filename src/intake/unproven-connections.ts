@@ -1,32 +1,25 @@
-/**
- * This file bounds the connections of callers that have not proven anything yet, or not finished a TLS handshake: strangers may fill their
- * share of a port and wait, but they take nobody's place. Who belongs there is done within milliseconds, so over the bound
- * the oldest connection goes, not the newest.
- */
 import type { Socket } from "node:net";
+import { type Release, Semaphore } from "../flow/semaphore.ts";
 
-/** How many connections may wait. */
-export type UnprovenLimits = {
-  /** From one address. */
-  readonly perAddressMax: number;
-  /** From all addresses. */
-  readonly allMax: number;
-};
+export type UnprovenLimits = { readonly perAddressMax: number; readonly allMax: number };
 
-/** The connections of one port whose callers have proven nothing yet. */
+/**
+ * Limits the connections of a port that have not authenticated or finished their TLS handshake. A legitimate caller does so within
+ * milliseconds, so at the limit the oldest connection is closed rather than the new one.
+ */
 export class UnprovenConnections {
-  /** In the order of their arrival, with their addresses. */
-  readonly #sockets = new Map<Socket, string>();
-  /** By address, how many of them there are. */
-  readonly #counts = new Map<string, number>();
-  readonly #limits: UnprovenLimits;
+  /** Oldest first. */
+  readonly #sockets = new Map<Socket, { readonly address: string; readonly release: Release }>();
+  readonly #slots: Semaphore;
+  readonly #allMax: number;
   #closed = 0;
 
-  constructor(limits: UnprovenLimits) {
-    this.#limits = limits;
+  constructor({ perAddressMax, allMax }: UnprovenLimits) {
+    this.#slots = new Semaphore({ countPerKey: { max: perAddressMax } });
+    this.#allMax = allMax;
   }
 
-  /** How many were closed to make room. */
+  /** The number of connections that were closed at the limit. */
   get closed(): number {
     return this.#closed;
   }
@@ -35,43 +28,34 @@ export class UnprovenConnections {
     return this.#sockets.size;
   }
 
-  /** Takes note of a connection, unless it is known; another may be closed for it. */
+  /** Adding a socket again does nothing. */
   add(socket: Socket): void {
     if (this.#sockets.has(socket)) return;
     const address = socket.remoteAddress ?? "";
-    const fromThere = (this.#counts.get(address) ?? 0) + 1;
-    this.#sockets.set(socket, address);
-    this.#counts.set(address, fromThere);
     socket.once("close", () => this.proven(socket));
-    if (fromThere > this.#limits.perAddressMax) this.#close(this.#oldestFrom(address));
-    else if (this.#sockets.size > this.#limits.allMax) this.#close(this.#sockets.keys().next().value);
+    // At the limit per address, closing the oldest connection from there grants the slot at once.
+    this.#slots.enqueue({ key: address }, (release) => this.#sockets.set(socket, { address, release }));
+    if (this.#slots.isContended) this.#closeOldest(address);
+    else if (this.#sockets.size > this.#allMax) this.#closeOldest();
   }
 
-  /** A caller on this connection has proven itself, or is gone. */
+  /** The connection has authenticated or closed. */
   proven(socket: Socket): void {
-    const address = this.#sockets.get(socket);
-    if (address === undefined) return;
+    this.#sockets.get(socket)?.release();
     this.#sockets.delete(socket);
-    const left = (this.#counts.get(address) ?? 0) - 1;
-    if (left > 0) this.#counts.set(address, left);
-    else this.#counts.delete(address);
   }
 
-  /** Ends all of them. */
   closeAll(): void {
     for (const socket of [...this.#sockets.keys()]) socket.destroy();
   }
 
-  #oldestFrom(address: string): Socket | undefined {
-    // Whoever fills its share has most of the oldest ones, so this ends early.
-    for (const [socket, other] of this.#sockets) if (other === address) return socket;
-    return undefined;
-  }
-
-  #close(socket: Socket | undefined): void {
-    if (socket === undefined) return;
-    this.proven(socket);
-    this.#closed += 1;
-    socket.destroy();
+  #closeOldest(from?: string): void {
+    for (const [socket, { address }] of this.#sockets) {
+      if (from !== undefined && address !== from) continue;
+      this.proven(socket);
+      this.#closed += 1;
+      socket.destroy();
+      return;
+    }
   }
 }

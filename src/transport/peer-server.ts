@@ -100,7 +100,7 @@ const unprovenLimits = { perAddressMax: 32, allMax: connectionsMax / 2 };
  * The share of an event-loop iteration for all unauthenticated connections. It is smaller than that of API clients, because a
  * node connects once and keeps its stream. All waiting connections together hold less than half of these bytes.
  */
-const strangersIntake = { turnRequestsMax: 16, turnMsMax: 4, heldBytesMax: 32 * 1024 * 1024 };
+const strangersIntake = { priority: "peer", heldBytesMax: 32 * 1024 * 1024 } as const;
 /** Longer than a live sender's network stalls, and short enough that a dead sender frees its slot soon. */
 const chunkSilenceMsMax = 5000;
 

@@ -4,6 +4,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import * as jsonText from "../../api/contract/json-text.ts";
 import { exactJson, jsonAsWritten } from "../../src/base/exact-json.ts";
+import { Semaphore } from "../../src/flow/semaphore.ts";
 import { callsOf, outcomeOf } from "./calls.ts";
 import { callEtcd, startEtcdApi } from "./etcd-calls.ts";
 import { send, startApi, type TestApi } from "./harness.ts";
@@ -38,16 +39,15 @@ test("of references and patches that come together, one large value is parsed in
   expect([parsedIn.length, new Set(parsedIn).size]).toEqual([12, 12]);
 });
 
-/** Another API, and how many turns it has ended. */
+/** Starts another API, and counts the bulk tasks that have started on it. */
 async function startCounting(): Promise<{ readonly counting: TestApi; readonly turnsEnded: () => number }> {
-  let turns = 0;
-  const soon = (task: () => void) => {
-    turns += 1;
-    setImmediate(task);
-  };
-  const counting = await startEtcdApi({ turns: { soon } });
-  onTestFinished(() => counting.stop());
-  return { counting, turnsEnded: () => turns };
+  const counting = await startEtcdApi();
+  const acquire = vi.spyOn(Semaphore.prototype, "acquire");
+  onTestFinished(() => {
+    acquire.mockRestore();
+    return counting.stop();
+  });
+  return { counting, turnsEnded: () => acquire.mock.calls.filter(([{ key }]) => key === undefined).length };
 }
 
 test("a large put of JSON takes a turn, by either face; a small one does not, nor one of bytes", async () => {

@@ -1,13 +1,9 @@
-/**
- * This file tests the turns of requests that may cause much work.
- */
-
 import { setImmediate as settled } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { fewAtOnce } from "../../api/rest/few-at-once.ts";
 import { encoded, startEtcdApi } from "./etcd-calls.ts";
 
-test("two run, the next gets the place of one that fails, and who has waited for too long never runs", async () => {
+test("two run, a failure frees its slot, and a request that has waited too long never runs", async () => {
   const timers = new Map<number, () => void>();
   const after = (ms: number, task: () => void) => {
     timers.set(ms, task);
@@ -19,6 +15,7 @@ test("two run, the next gets the place of one that fails, and who has waited for
   const send = (ms: number) =>
     inTurn(ms, (leftMs) => new Promise<never>((_, fail) => running.set(leftMs, fail))).catch(() => "failed");
   const [, , late] = [1_000, 2_000, 100, 4_000, 5_000].map(send);
+  await settled();
   nowMs = 50;
   timers.get(50)?.();
   expect(await late).toMatchObject({ error: { code: "overloaded" } });
@@ -30,6 +27,7 @@ test("two run, the next gets the place of one that fails, and who has waited for
     await settled();
   }
   void [7, 8, 9].map(send);
+  await settled();
   expect([...running.keys()].slice(3)).toEqual([4_950, 7, 8]);
 });
 

@@ -39,8 +39,6 @@ export type StartOptions = {
   readonly etcdFace?: boolean;
   readonly tls?: ApiTls;
   readonly verifyJwt?: ApiPorts["verifyJwt"];
-  /** Replaces the scheduling on the event loop. */
-  readonly turns?: ApiPorts["turns"];
   /** Replaces the API's monotonic clock. Timers and the node keep real time. */
   readonly monotonicMs?: () => number;
 };
@@ -57,7 +55,7 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
   const clock = { ...ports.clock, monotonicMs: options.monotonicMs ?? ports.clock.monotonicMs };
   const api = await createApiServer({
     service,
-    ports: { ...ports, clock, turns: options.turns ?? ports.turns, verifyJwt: options.verifyJwt },
+    ports: { ...ports, clock, verifyJwt: options.verifyJwt },
     document,
     contract,
     logger: { debug: log("debug"), info: log("info"), warn: log("warn"), error: log("error") },

@@ -4,7 +4,8 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { InboundBudget, InboundGate, type InboundLimits } from "../../api/watch/inbound-gate.ts";
+import { InboundGate, type InboundLimits } from "../../api/watch/inbound-gate.ts";
+import { ByteBudget } from "../../src/flow/byte-budget.ts";
 import { startApi, until } from "./harness.ts";
 
 const sockets: Socket[] = [];
@@ -14,7 +15,7 @@ afterEach(() => {
 
 /** A server that sends everything back, behind a gate, and its client, which does not read yet. */
 async function startEcho(limits: InboundLimits) {
-  const budget = new InboundBudget(limits);
+  const budget = new ByteBudget<InboundGate>(limits.allBytesMax);
   const readings: boolean[] = [];
   let cuts = 0;
   const server = createServer().listen(0, "127.0.0.1");
@@ -31,12 +32,13 @@ async function startEcho(limits: InboundLimits) {
   const gate = new InboundGate({
     socket: accepted,
     budget,
+    connectionBytesMax: limits.connectionBytesMax,
     setReading(reading) {
       readings.push(reading);
       if (reading) accepted.resume();
       else accepted.pause();
     },
-    onCut: () => cuts++,
+    onEvict: () => cuts++,
   });
   return { budget, gate, readings, client, accepted, cuts: () => cuts };
 }

@@ -1,70 +1,70 @@
-/**
- * This file tests when messages of a websocket client are handled.
- */
 import { expect, test } from "vitest";
-import { InboundBacklog } from "../../api/watch/inbound-backlog.ts";
+import { InboundShare } from "../../api/watch/inbound-backlog.ts";
 import { InboundQueue } from "../../api/watch/inbound-queue.ts";
-import { realTime } from "../../src/server/real-time.ts";
+import { ByteBudget } from "../../src/flow/byte-budget.ts";
+import { manualScheduler } from "../flow/manual-scheduler.ts";
 
-function startQueue() {
-  const readings: boolean[] = [];
-  const share = new InboundBacklog(1_000_000, realTime.turns.soon).open(
-    () => 0,
-    () => undefined,
-  );
-  let ready = 0;
-  const queue = new InboundQueue({
-    share,
-    messagesMax: 4,
-    bytesMax: 1_000_000,
-    setReading: (reading) => void readings.push(reading),
-    onReady: () => ready++,
-  });
-  const looked: string[] = [];
-  const say = (name: string) => queue.push({ renews: false, handle: () => void looked.push(name) });
-  const answers: (() => void)[] = [];
-  const renew = (name: string) =>
-    queue.push({
-      renews: true,
-      handle: () => {
-        looked.push(name);
-        return new Promise((resolve) => answers.push(resolve));
-      },
-    });
-  return { queue, looked, answers, readings, say, renew, ready: () => ready };
+function setUp() {
+  const manual = manualScheduler();
+  const handled: string[] = [];
+  const replies: (() => void)[] = [];
+  const connect = () => {
+    const readings: boolean[] = [];
+    const share = new InboundShare({ budget: new ByteBudget(1e6), soon: setImmediate, unfinishedBytes: () => 0, evict() {} });
+    const setReading = (reading: boolean) => void readings.push(reading);
+    const queue = new InboundQueue({ share, scheduler: manual.scheduler, messagesMax: 4, bytesMax: 1e6, setReading });
+    const send = (name: string, { isRenewal = false, costMs = 0 } = {}) =>
+      queue.push({
+        isRenewal,
+        handle() {
+          handled.push(name);
+          manual.world.nowMs += costMs;
+          return new Promise((resolve) => replies.push(resolve));
+        },
+      });
+    return { send, readings };
+  };
+  return { ...manual, handled, replies, connect };
 }
-const never = () => false;
 
-test("a third renewal waits for the answer to one before it, and what follows it waits as well", async () => {
-  const { queue, looked, answers, say, renew, ready } = startQueue();
-  for (const name of ["a", "b", "c"]) renew(name);
-  say("d");
-  queue.look(never);
-  expect(looked).toEqual(["a", "b"]);
-  expect(queue.isReady).toBe(false);
-  const before = ready();
-  answers[1]?.();
-  await Promise.resolve().then(() => undefined);
-  expect(ready()).toBe(before + 1);
-  queue.look(never);
-  expect(looked).toEqual(["a", "b", "c", "d"]);
+test("a third renewal, and what follows it, waits for the reply to an earlier one", async () => {
+  const { connect, handled, replies, iterate } = setUp();
+  const { send } = connect();
+  for (const name of ["a", "b", "c"]) send(name, { isRenewal: true });
+  send("d");
+  await iterate();
+  expect(handled).toEqual(["a", "b"]);
+  replies[1]?.();
+  await iterate();
+  expect(handled).toEqual(["a", "b", "c", "d"]);
 });
 
-test("eight messages are a turn, or fewer when it is late", () => {
-  const { queue, looked, say } = startQueue();
-  for (let i = 0; i < 10; i++) say(String(i));
-  queue.look(() => looked.length >= 3);
-  expect(looked).toHaveLength(3);
-  queue.look(never);
-  expect(looked).toHaveLength(10);
+test("a client waits for at most eight messages of another one", async () => {
+  const { connect, handled, iterate } = setUp();
+  const busy = connect();
+  for (let i = 0; i < 10; i++) busy.send("a");
+  connect().send("b");
+  await iterate();
+  expect(handled.join("")).toBe("aaaaaaaabaa");
 });
 
-test("a socket is not read while too much of it waits, and is again when all was handled", () => {
-  const { queue, readings, say } = startQueue();
-  for (let i = 0; i < 10; i++) say(String(i));
-  expect(readings).toEqual([false]);
-  queue.look(never);
-  expect(readings).toEqual([false]);
-  queue.look(never);
+test("a socket is paused while too many messages are queued, until all are handled", async () => {
+  const { connect, handled, iterate } = setUp();
+  const { send, readings } = connect();
+  for (let i = 0; i < 4; i++) send("a", { costMs: 3 });
+  await iterate();
+  expect([handled.length, readings]).toEqual([3, [false]]);
+  await iterate();
   expect(readings).toEqual([false, true]);
+});
+
+test("at the limit of the backlog, the connection that holds the most is evicted", () => {
+  const budget = new ByteBudget<InboundShare>(100);
+  const [checks, evicted]: [(() => void)[], number[]] = [[], []];
+  for (const bytes of [30, 60, 20]) {
+    const soon = (check: () => void) => void checks.push(check);
+    new InboundShare({ budget, soon, unfinishedBytes: () => bytes, evict: () => evicted.push(bytes) }).received(bytes);
+  }
+  for (const check of checks) check();
+  expect([evicted, budget.bytes]).toEqual([[60], 50]);
 });

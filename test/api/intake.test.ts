@@ -1,16 +1,13 @@
-/**
- * This file tests that what one connection sends at once is taken in by slices: a little of it in each turn of the event loop, and
- * one request unanswered at a time. When too much is held, the connection that holds most is cut.
- */
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import express from "express";
 import { afterEach, describe, expect, test } from "vitest";
 import { type AppResponse, createNativeClasses } from "../../api/http/native-classes.ts";
+import { Scheduler } from "../../src/flow/scheduler.ts";
 import { Intake } from "../../src/intake/intake.ts";
 import { realTime } from "../../src/server/real-time.ts";
 
-const limits = { turnRequestsMax: 32, turnMsMax: 1_000, heldBytesMax: 64 * 1024 * 1024 };
+const limits = { heldBytesMax: 64 * 1024 * 1024 };
 const servers: Server[] = [];
 
 afterEach(async () => {
@@ -22,7 +19,9 @@ afterEach(async () => {
 
 /** A server behind an intake; `handle` answers. Counts the requests that begin within one turn of the event loop. */
 async function sliced(handle: (answer: () => void, request: IncomingMessage) => void, heldBytesMax = limits.heldBytesMax) {
-  const intake = new Intake<AppResponse>({ ...limits, heldBytesMax });
+  // On this clock a request takes a quarter of a millisecond, so a slice has 32.
+  const scheduler = new Scheduler({ nowMs: () => seen.total / 4, soon: setImmediate });
+  const intake = new Intake<AppResponse>({ heldBytesMax }, scheduler);
   const seen = { most: 0, present: 0, open: 0, openMost: 0, total: 0 };
   const server = createServer(createNativeClasses(express(), realTime.clock), (request, answer) => {
     const response = answer as AppResponse;
@@ -61,8 +60,8 @@ test("two thousand requests in one piece are taken in some at a time, and all an
   const { seen, port } = await sliced((answer) => answer());
   await pipelined(port, 2_000);
   expect(seen.total).toBe(2_000);
-  // Two turns of the bound, and the slice in each that reaches it.
-  expect(seen.most).toBeLessThanOrEqual(2 * (limits.turnRequestsMax + 32));
+  // `most` counts over two iterations, and each may have an inline slice and a queued one.
+  expect(seen.most).toBeLessThanOrEqual(128);
 });
 
 test("a connection has one request unanswered at a time", async () => {
@@ -104,59 +103,45 @@ for (const { name, request } of [
   });
 }
 
-describe("of bodies whose last bytes come together", () => {
-  const plain = (body: string) => `Content-Length: ${body.length}\r\n\r\n${body}`;
-  const chunked = (body: string) => `Transfer-Encoding: chunked\r\n\r\n${body.length.toString(16)}\r\n${body}\r\n0\r\n\r\n`;
-
-  /** The sizes of the bodies that end in each turn of the event loop; a small request is sent after all last bytes. */
-  async function endedByTurn(framed: typeof plain, { count, bytes }: { readonly count: number; readonly bytes: number }) {
-    const turns: number[][] = [];
-    let present: number[] | undefined;
-    const begun: Socket[] = [];
-    const { intake, port } = await sliced((answer, request) => {
-      begun[Number(request.url?.slice(1))] = request.socket;
+describe.each(
+  Object.entries({
+    plain: (body: string) => `Content-Length: ${body.length}\r\n\r\n${body}`,
+    chunked: (body: string) => `Transfer-Encoding: chunked\r\n\r\n${body.length.toString(16)}\r\n${body}\r\n0\r\n\r\n`,
+  }),
+)("%s bodies whose last bytes arrive together", (_name, framed) => {
+  test("are handled one slice at a time, and a small one does not wait for all large ones", async () => {
+    const sizes: number[] = [];
+    const sizesByIteration: number[][] = [];
+    const sockets: Socket[] = [];
+    const { intake, port, seen } = await sliced((answer, request) => {
+      sockets[Number(request.url?.slice(1))] = request.socket;
       let size = 0;
       request.on("data", (chunk: Buffer) => (size += chunk.length));
       request.on("end", () => {
-        if (present === undefined) {
-          present = [];
-          turns.push(present);
-          process.nextTick(() => (present = undefined));
-        }
-        present.push(size);
+        // A large body takes a whole slice.
+        if (size > 2) seen.total += 32;
+        if (sizes.push(size) === 1) setImmediate(() => sizesByIteration.push(sizes.splice(0)));
         answer();
       });
     });
-    const texts = [...Array(count).fill(bytes), 2].map(
+    const texts = [...Array(20).fill(70_000), 2].map(
       (size, at) => `PUT /${at} HTTP/1.1\r\nHost: a\r\n${framed("b".repeat(size))}`,
     );
     for (const text of texts)
       connect(port, "127.0.0.1")
         .on("error", () => undefined)
         .write(text.slice(0, -1));
-    const isTakenIn = (text: string, at: number) => begun[at]?.bytesRead === text.length - 1;
-    await expect.poll(() => texts.every(isTakenIn) && intake.status.heldBytes === 0).toBe(true);
-    // As the kernel hands them over, but for certain at the same time.
-    for (const [at, text] of texts.entries()) begun[at]?.push(Buffer.from(text.slice(-1)));
-    await expect.poll(() => turns.flat().length).toBe(texts.length);
-    return turns;
-  }
-
-  for (const [name, framed] of Object.entries({ plain, chunked })) {
-    test(`a turn ends few large ones, and a small one does not wait for all of them: ${name}`, async () => {
-      const turns = await endedByTurn(framed, { count: 20, bytes: 70_000 });
-      expect(Math.max(...turns.map((sizes) => sizes.filter((size) => size > 2).length))).toBeLessThanOrEqual(2);
-      expect(turns.flat().indexOf(2)).toBeLessThan(10);
-    });
-
-    test(`a turn ends no more small ones than it may begin: ${name}`, async () => {
-      const turns = await endedByTurn(framed, { count: 200, bytes: 10 });
-      expect(Math.max(...turns.map((sizes) => sizes.length))).toBeLessThanOrEqual(limits.turnRequestsMax);
-    });
-  }
+    const isReceived = (text: string, at: number) => sockets[at]?.bytesRead === text.length - 1;
+    await expect.poll(() => texts.every(isReceived) && intake.status.heldBytes === 0).toBe(true);
+    // Like the kernel's reads in one iteration: each in a callback of its own.
+    for (const [at, text] of texts.entries()) setImmediate(() => sockets[at]?.push(Buffer.from(text.slice(-1))));
+    await expect.poll(() => sizesByIteration.flat().length).toBe(texts.length);
+    expect(Math.max(...sizesByIteration.map((some) => some.filter((size) => size > 2).length))).toBeLessThanOrEqual(2);
+    expect(sizesByIteration.flat().indexOf(2)).toBeLessThan(4);
+  });
 });
 
-test("a large body gets a whole visit in a turn that small requests have used up", async () => {
+test("a large body advances during a flood of small requests", async () => {
   const sockets: Socket[] = [];
   let [received, receivedBeforeLast] = [0, 0];
   const { port, seen } = await sliced((answer, request) => {
@@ -171,15 +156,13 @@ test("a large body gets a whole visit in a turn that small requests have used up
       .write(text);
   open("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000\r\n\r\n");
   await expect.poll(() => seen.total).toBe(1);
-  // One turn's worth as they arrive, one for the drain, and one more.
-  const small = 2 * limits.turnRequestsMax + 1;
-  for (let i = 0; i < small; i += 1) open("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
-  await expect.poll(() => seen.total).toBe(1 + small);
+  for (let i = 0; i < 65; i += 1) open("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+  await expect.poll(() => seen.total).toBe(66);
   const [large, ...others] = sockets.splice(0);
   await new Promise(setImmediate);
-  large?.push(Buffer.alloc(64 * 1024));
   for (const socket of others) socket.push(Buffer.from("GET /again HTTP/1.1\r\nHost: a\r\n\r\n"));
-  await expect.poll(() => seen.total).toBe(1 + 2 * small);
+  large?.push(Buffer.alloc(64 * 1024));
+  await expect.poll(() => seen.total).toBe(131);
   expect(receivedBeforeLast).toBe(64 * 1024);
 });
 
@@ -194,7 +177,7 @@ test("when too much is held, a client that pipelines past an open request is cut
     const socket = connect(port, "127.0.0.1", () => socket.write(one.repeat(2_000)));
     return socket.on("error", () => undefined);
   });
-  while (intake.status.cut === 0) await new Promise((resolve) => setImmediate(resolve));
+  while (intake.status.evictions === 0) await new Promise((resolve) => setImmediate(resolve));
   const body = "b".repeat(60_000);
   for (let round = 0; round < 10; round += 1) {
     const sent = Buffer.from(`PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n${body}`);

@@ -1,21 +1,17 @@
-/**
- * This file tests that a change which thousands listen to does not keep a node from its peers: each stream gets it in its turn.
- */
-
 import { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import { expect, test, vi } from "vitest";
-import { Slices } from "../../api/limits/slices.ts";
 import { Answers } from "../../api/rest/answers.ts";
 import { ok } from "../../src/base/result.ts";
+import { Scheduler } from "../../src/flow/scheduler.ts";
 import { testLimits } from "./limits.ts";
 
-test("streams that are ready together are served for one slice, and then after what has arrived", () => {
+test("streams that become ready together are served one slice per iteration", () => {
   let nowMs = 0;
   const coming: (() => void)[] = [];
-  const slices = new Slices({ sliceMs: 4, nowMs: () => nowMs, soon: (task) => void coming.push(task) });
+  const scheduler = new Scheduler({ nowMs: () => nowMs, soon: (task) => void coming.push(task) });
   const timers = { after: () => () => undefined, every: () => () => undefined };
-  const answers = new Answers(testLimits.answers, { warn: () => undefined }, { timers, slices });
+  const answers = new Answers(testLimits.answers, { warn: () => undefined }, { timers, scheduler });
   const ready: (() => void)[] = [];
   let served = 0;
   for (let i = 0; i < 10; i++) {
@@ -34,23 +30,25 @@ test("streams that are ready together are served for one slice, and then after w
   }
   for (const go of ready) go();
   const servedAfterTurns: number[] = [];
-  for (let turn = coming.shift(); turn !== undefined; turn = coming.shift()) {
-    turn();
+  while (served < 10) {
+    for (const task of coming.splice(0)) task();
     servedAfterTurns.push(served);
   }
   expect(servedAfterTurns).toEqual([3, 6, 9, 10]);
 });
 
 test("a large part of a dump counts in full while it is unread, and the connection of a client that reads nothing is reset", () => {
-  const slices = new Slices({ sliceMs: 4, nowMs: () => 0, soon: (task) => task() });
+  const coming: (() => void)[] = [];
+  const scheduler = new Scheduler({ nowMs: () => 0, soon: (task) => void coming.push(task) });
   const every = vi.fn((_periodMs: number, _look: () => void) => () => undefined);
   const limits = { ...testLimits.answers, slowReaderMs: 0 };
-  const answers = new Answers(limits, { warn: () => undefined }, { timers: { after: every, every }, slices });
+  const answers = new Answers(limits, { warn: () => undefined }, { timers: { after: every, every }, scheduler });
   const response = new ServerResponse(new IncomingMessage(new Socket()));
   const reset = vi.spyOn(response.req.socket, "resetAndDestroy").mockReturnThis();
   const write = vi.spyOn(response, "write").mockReturnValue(false);
   answers.writeParts(response, "", { next: () => ok("x".repeat(1_000_000)), close: () => undefined });
   (write.mock.lastCall?.[1] as unknown as (() => void) | undefined)?.();
+  coming.shift()?.();
   expect(answers.status.bytes).toBe(1_000_000);
   every.mock.lastCall?.[1]();
   expect(reset).toHaveBeenCalled();

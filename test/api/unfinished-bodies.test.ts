@@ -92,7 +92,7 @@ describe("of bodies that take too much", () => {
     expect(ended).toEqual(["drips"]);
     open("next").grew(20, 20);
     expect(ended).toEqual(["drips", "still"]);
-    expect(bodies.status).toEqual({ bytes: 90, ended: 2 });
+    expect(bodies.status).toEqual({ bytes: 90, evictions: 2 });
   });
 
   test("the oldest is ended where all flow, and small ones only among themselves", () => {

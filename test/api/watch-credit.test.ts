@@ -2,15 +2,15 @@
  * This file tests how far a watch is sent ahead of what its client acknowledged, and when it is asked to.
  */
 import { expect, test } from "vitest";
-import { SendBudget } from "../../api/limits/send-budget.ts";
 import { SharedTail } from "../../api/watch/shared-message.ts";
 import { SocketOutlet } from "../../api/watch/socket-outlet.ts";
 import { WatchCredit } from "../../api/watch/watch-credit.ts";
+import { ByteBudget } from "../../src/flow/byte-budget.ts";
 
 function outlet(): SocketOutlet {
   return new SocketOutlet({
     channel: { emit: () => undefined, emitShared: () => undefined, idle: () => true },
-    budget: new SendBudget(1),
+    budget: new ByteBudget(1),
     smallBytesMax: 1,
     nowMs: () => 0,
     onOverflow: () => undefined,
@@ -25,7 +25,7 @@ test("messages of many watches leave in one write, and before whatever is sent a
       emitShared: (messages) => writes.push(messages.map(({ watchId }) => watchId).join()),
       idle: () => true,
     },
-    ...{ budget: new SendBudget(1), smallBytesMax: 100, nowMs: () => 0, onOverflow: () => undefined },
+    ...{ budget: new ByteBudget(1), smallBytesMax: 100, nowMs: () => 0, onOverflow: () => undefined },
   });
   const tail = new SharedTail("watch:events", Buffer.alloc(10_000));
   gathering.sendShared(tail.messageFor("a", false));

@@ -9,7 +9,6 @@ import { invalidRequest, type Problem, tooManyOpen } from "../../contract/proble
 import { targetOf, watchErrorOf } from "../../contract/watch.ts";
 import type { BodyStream } from "../../http/reply.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { openInPlace } from "../../limits/places.ts";
 import { openWhenReached } from "../../watch/opened-watch.ts";
 import type { TargetSet } from "../../watch/target-sets.ts";
 import { fail, timeLeft } from "../handler.ts";
@@ -53,7 +52,7 @@ type Asked = Exchange<"streamChanges"> & { readonly target: WatchTarget | null }
 
 async function streamInPlace(exchange: Asked, context: Context): Promise<RouteResult> {
   const { caller } = exchange;
-  const opened = await openInPlace({ places: context.watches, caller }, () => streamChanges(exchange, context));
+  const opened = await context.watches.openStream(caller, () => streamChanges(exchange, context));
   if (opened.ok) return ok({ status: 200, headers: streamHeaders, body: "", stream: opened.value });
   return err("limit" in opened.error ? tooManyOpen(opened.error) : opened.error);
 }

@@ -96,7 +96,7 @@ export function terminateTls(server: Server, options: TlsPortOptions): void {
           socket.unshift(giveBack());
           handshakes.emit("connection", socket);
         };
-        endHandshake = turns.add({ address, begin, cut: () => socket.destroy() });
+        endHandshake = turns.add({ address, begin, abort: () => socket.destroy() });
       } else {
         clearTimeout(deadline);
         const read = giveBack();

@@ -1,117 +1,72 @@
-/**
- * This file tests how many TLS handshakes a node begins at a time, and what it takes for the beginning of one.
- */
 import { describe, expect, test } from "vitest";
-import { at } from "../../../src/base/at.ts";
 import { HandshakeTurns } from "../../../src/security/tls/handshake-turns.ts";
 import { protocolOf } from "../../../src/security/tls/protocol-detection.ts";
+import { manualScheduler } from "../../flow/manual-scheduler.ts";
 import { clientHello } from "./lab.ts";
 
-const limits = { turnMsMax: 4, underWayMax: 8, contendedMs: 500 };
-
-/** Turns in virtual time, in which each handshake takes `costMs` after it was begun. */
-class Played {
-  nowMs = 0;
-  readonly begun: string[] = [];
-  readonly cut: string[] = [];
-  readonly #soon: (() => void)[] = [];
-  readonly #next: (() => void)[] = [];
-  readonly #timers: { readonly atMs: number; readonly task: () => void }[] = [];
-  readonly #turns: HandshakeTurns;
-  readonly #costMs: number;
-
-  constructor(costMs: number) {
-    this.#costMs = costMs;
-    this.#turns = new HandshakeTurns(limits, {
-      nowMs: () => this.nowMs,
-      soon: (task) => this.#soon.push(task),
-      next: (task) => this.#next.push(task),
-      after: (ms, task) => this.#timers.push({ atMs: this.nowMs + ms, task }),
-    });
-  }
-
-  /** Returns how to end it. */
-  add(name: string, address = "a"): () => void {
+function setUp(costMs: number) {
+  const manual = manualScheduler();
+  const limiter = new HandshakeTurns(manual);
+  const [begun, aborted]: string[][] = [[], []];
+  const add = (name: string, address = "a") => {
     const begin = () => {
-      this.begun.push(name);
-      this.#next.push(() => {
-        this.nowMs += this.#costMs;
-      });
+      begun.push(name);
+      // Node.js does most of the work after `begin` has returned.
+      process.nextTick(() => (manual.world.nowMs += costMs));
     };
-    return this.#turns.add({ address, begin, cut: () => this.cut.push(name) });
-  }
-
-  /** One turn of the event loop. */
-  turn(): void {
-    for (const task of this.#soon.splice(0)) task();
-    for (let task = this.#next.shift(); task !== undefined; task = this.#next.shift()) task();
-  }
-
-  /** Lets timers run that are due after `ms` more. */
-  wait(ms: number): void {
-    this.nowMs += ms;
-    const due = this.#timers.filter(({ atMs }) => atMs <= this.nowMs);
-    for (const timer of due) this.#timers.splice(this.#timers.indexOf(timer), 1);
-    for (const { task } of due) task();
-  }
+    return limiter.add({ address, begin, abort: () => aborted.push(name) });
+  };
+  const addMany = (count: number) => Array.from({ length: count }, (_, i) => add(`${i}`));
+  return { ...manual, begun, aborted, add, addMany };
 }
 
 describe("handshakes", () => {
-  test("take a few milliseconds of a turn, however many arrive together and whatever one costs", () => {
-    const cheap = new Played(1);
-    const dear = new Played(10);
-    for (const played of [cheap, dear]) {
-      for (let i = 0; i < 1_000; i++) played.add(`${i}`);
-      expect(played.begun).toEqual([]);
-      played.turn();
-    }
-    expect(cheap.begun).toEqual(["0", "1", "2", "3"]);
-    expect(dear.begun).toEqual(["0"]);
-    cheap.turn();
-    expect(cheap.begun).toHaveLength(8);
+  test.each([
+    [2, 4],
+    [10, 1],
+  ])("that cost %d ms start %d per iteration, however many arrive together", async (costMs, count) => {
+    const { addMany, begun, iterate } = setUp(costMs);
+    addMany(1_000);
+    expect(begun).toEqual([]);
+    await iterate();
+    expect(begun).toHaveLength(count);
   });
 
-  test("of one address wait behind the first of each other", () => {
-    const played = new Played(1);
-    for (const name of ["a1", "a2", "a3", "a4", "a5"]) played.add(name, "a");
-    played.add("b1", "b");
-    played.turn();
-    expect(played.begun).toEqual(["a1", "b1", "a2", "a3"]);
+  test("wait while 32 are in progress, and then start round-robin by address", async () => {
+    const { add, addMany, begun, aborted, iterate } = setUp(0);
+    const finishes = addMany(40);
+    add("b1", "b");
+    await iterate();
+    expect(begun).toHaveLength(32);
+    for (const finish of finishes.slice(0, 3)) finish();
+    await iterate();
+    expect([begun.slice(32), aborted]).toEqual([["32", "b1", "33"], []]);
   });
 
-  test("that were given up while they waited are never begun", () => {
-    const played = new Played(1);
-    const end = played.add("left");
-    played.add("stays");
-    end();
-    played.turn();
-    expect(played.begun).toEqual(["stays"]);
+  test("never start once their connection has closed", async () => {
+    const { add, begun, iterate } = setUp(1);
+    const finish = add("left");
+    add("stays");
+    finish();
+    await iterate();
+    expect(begun).toEqual(["stays"]);
   });
 
-  test("wait while too many have begun and not ended", () => {
-    const played = new Played(0);
-    const ends = Array.from({ length: 10 }, (_, i) => played.add(`${i}`));
-    played.turn();
-    expect(played.begun).toHaveLength(8);
-    at(ends, 3)();
-    played.turn();
-    expect(played.begun).toHaveLength(9);
-    expect(played.cut).toEqual([]);
-  });
-
-  test("that come to no end give way when others wait, the oldest first", () => {
-    const played = new Played(0);
-    for (let i = 0; i < 8; i++) played.add(`${i}`);
-    played.turn();
-    // Nobody waits, so they may take their time.
-    played.wait(400);
-    played.add("8");
-    played.turn();
-    expect(played.cut).toEqual([]);
-    played.wait(100);
-    played.turn();
-    expect(played.cut).toEqual(["0"]);
-    expect(played.begun.at(-1)).toBe("8");
+  test("that stall are aborted, oldest first, only when another one waits", async () => {
+    const { add, addMany, begun, aborted, iterate, world } = setUp(0);
+    addMany(32);
+    await iterate();
+    world.nowMs = 400;
+    add("early");
+    await iterate();
+    expect(aborted).toEqual([]);
+    world.nowMs = 500;
+    await iterate();
+    await iterate();
+    expect([aborted, begun.at(-1)]).toEqual([["0"], "early"]);
+    add("late");
+    await iterate();
+    expect([aborted, begun.at(-1)]).toEqual([["0", "1"], "late"]);
   });
 });
 

@@ -7,13 +7,13 @@ import { type Contract, createContract } from "../../../api/contract/contract.ts
 import type { ApiLimits } from "../../../api/limits/defaults.ts";
 import type { Metrics } from "../../../api/metrics/registry.ts";
 import type { ApiPorts } from "../../../api/ports.ts";
-import { InboundBacklog } from "../../../api/watch/inbound-backlog.ts";
 import { createWatchClients, type WatchClients } from "../../../api/watch/watch-clients.ts";
 import { document } from "../../../openapi/generated/document.ts";
+import { ByteBudget } from "../../../src/flow/byte-budget.ts";
 import type { KeyholdService } from "../../../src/service/service.ts";
 import { testLimits } from "../../api/limits.ts";
 import { exchange, resetConnection } from "./memory-exchange.ts";
-import { type SimSocket, type SocketOptions, SocketPair } from "./sim-socket.ts";
+import { type Backlog, type SimSocket, type SocketOptions, SocketPair } from "./sim-socket.ts";
 
 /** What the API of a process uses of its machine. */
 export type SimApiWorld = {
@@ -64,7 +64,7 @@ const noLogger = { debug: nothing, info: nothing, warn: nothing, error: nothing 
 /** The document, compiled once for all nodes of all runs. */
 let compiled: Contract | undefined;
 
-type Opened = { readonly app: App; readonly clients: WatchClients; readonly backlog: InboundBacklog };
+type Opened = { readonly app: App; readonly clients: WatchClients; readonly backlog: Backlog };
 
 /** The API of one process. */
 export class SimApi {
@@ -189,7 +189,7 @@ export class SimApi {
     this.#opened = {
       app,
       clients: createWatchClients(context),
-      backlog: new InboundBacklog(context.limits.watch.backlogBytesMax, ports.turns.soon),
+      backlog: { budget: new ByteBudget(context.limits.watch.backlogBytesMax), soon: ports.turns.soon },
     };
     return this.#opened;
   }

@@ -3,9 +3,10 @@
  * and back. Until the client reads, what it is sent lies in buffers, first in the kernel's, and then in the node's.
  */
 
-import type { InboundBacklog, InboundShare } from "../../../api/watch/inbound-backlog.ts";
+import { InboundShare } from "../../../api/watch/inbound-backlog.ts";
 import type { Channel } from "../../../api/watch/socket-outlet.ts";
 import type { WatchClient, WatchClients } from "../../../api/watch/watch-clients.ts";
+import type { ByteBudget } from "../../../src/flow/byte-budget.ts";
 import { anyone } from "../../../src/machine/caller.ts";
 import { Lane } from "./lane.ts";
 
@@ -47,7 +48,8 @@ type World = {
 };
 
 /** What a node leads a new connection to. */
-type Entry = { readonly clients: WatchClients; readonly backlog: InboundBacklog };
+export type Backlog = { readonly budget: ByteBudget<InboundShare>; readonly soon: (task: () => void) => void };
+type Entry = { readonly clients: WatchClients; readonly backlog: Backlog };
 
 /** Both ends of one connection. */
 export class SocketPair {
@@ -59,7 +61,6 @@ export class SocketPair {
   readonly #closeHandlers: ((reason: string) => void)[] = [];
   readonly #onSent: () => void;
   #session: WatchClient | null = null;
-  #backlog: InboundBacklog | null = null;
   #share: InboundShare | null = null;
   readonly #nodeLane: Lane;
   readonly #clientLane: Lane;
@@ -101,11 +102,7 @@ export class SocketPair {
         this.break("transport error");
         return;
       }
-      this.#backlog = entry.backlog;
-      this.#share = entry.backlog.open(
-        () => 0,
-        () => this.break("transport close"),
-      );
+      this.#share = new InboundShare({ ...entry.backlog, unfinishedBytes: () => 0, evict: () => this.break("transport close") });
       this.#session = entry.clients.connect({
         caller: anyone,
         channel: this.#channel(),
@@ -144,7 +141,7 @@ export class SocketPair {
     if (this.#clientEnded) return;
     const json = JSON.stringify(payload);
     this.#toNode(() => {
-      this.#share?.arrived(json.length);
+      this.#share?.received(json.length);
       const reply = (answer: string): void =>
         this.#send(answer.length, () => {
           ack?.(JSON.parse(answer));
@@ -238,7 +235,7 @@ export class SocketPair {
   #endNode(): void {
     if (this.#nodeEnded) return;
     this.#nodeEnded = true;
-    if (this.#share !== null) this.#backlog?.close(this.#share);
+    this.#share?.close();
     if (this.#world.isAlive()) this.#session?.gone();
     this.#world.onEnd();
   }

@@ -1,0 +1,61 @@
+// Each test fails if an upgrade changes a private member that docs/internals/flow-control.md lists.
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { Server } from "socket.io";
+import { io } from "socket.io-client";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { startApi } from "./harness.ts";
+
+async function listen(server: ReturnType<typeof createServer>): Promise<number> {
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+test("a net.Socket with a data listener feeds the HTTP parser through push, and asks for more through _read", async () => {
+  const server = createServer();
+  const client = connect(await listen(server), "127.0.0.1");
+  onTestFinished(() => void client.destroy());
+  const [socket] = await once(server, "connection");
+  const [push, read] = [vi.spyOn(socket, "push"), vi.spyOn(socket, "_read")];
+  socket.on("data", () => undefined);
+  client.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+  await once(server, "request");
+  expect(String(push.mock.calls[0]?.[0])).toMatch(/^GET \//);
+  await expect.poll(() => read.mock.calls.length).toBeGreaterThan(0);
+});
+
+test("Engine.IO's transport has a WebSocket that can be paused, and emits ready after a write", async () => {
+  const http = createServer();
+  const server = new Server(http, { transports: ["websocket"] });
+  const client = io(`http://127.0.0.1:${await listen(http)}`, { transports: ["websocket"], reconnection: false });
+  onTestFinished(() => {
+    client.disconnect();
+    server.engine.close();
+  });
+  const [socket] = await once(server, "connection");
+  const { transport } = socket.conn;
+  transport.socket.pause();
+  expect(socket.request.socket.isPaused()).toBe(true);
+  transport.socket.resume();
+  socket.emit("event");
+  await once(transport, "ready");
+});
+
+test("the receiver of ws reports the bytes of an incomplete message", async () => {
+  const api = await startApi({ watch: { unknownCallerMs: 60_000 } });
+  const socket = connect(api.api.port, "127.0.0.1").on("error", () => undefined);
+  onTestFinished(() => {
+    socket.destroy();
+    return api.stop();
+  });
+  socket.write(
+    `GET /v1/socket.io/?EIO=4&transport=websocket HTTP/1.1\r\nHost: 127.0.0.1:${api.api.port}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n`,
+  );
+  await once(socket, "data");
+  // A whole fragment of 100 bytes, and 20 of the next one's 100. The frame headers are not kept.
+  const fragment = (opcode: number, sent: number) => Buffer.from([opcode, 0x80 | 100, 0, 0, 0, 0, ...Buffer.alloc(sent, "x")]);
+  socket.write(Buffer.concat([fragment(1, 100), fragment(0, 20)]));
+  await expect.poll(async () => (await api.api.metrics.render()).text).toContain("\nkeyhold_watch_backlog_bytes 120\n");
+});
