@@ -1,7 +1,3 @@
-/**
- * This file says what callers may do now, by the newest state of this node, and finds out who a token belongs to.
- */
-
 import { Buffer } from "node:buffer";
 import { hash, timingSafeEqual } from "node:crypto";
 import { err, ok, type Result } from "../base/result.ts";
@@ -28,54 +24,61 @@ import { contained } from "./contained.ts";
 import { type Overloaded, overloaded, releasing } from "./pending-limits.ts";
 import type { CallOptions, Proof, ServiceError, Unavailable } from "./types.ts";
 
-/** `khk_`, the id of the token, and 256 random bits as base64url. */
-const tokenForm = /^khk_([0-9a-z]{1,64})_([\w-]{43})$/;
-/** Compared with when there is no such token, so that an unknown id takes as long as a wrong secret. */
-const noDigest = digestOf("");
+/** `khk_`, the token ID, and 256 random bits in base64url. */
+const tokenPattern = /^khk_([0-9a-z]{1,64})_([\w-]{43})$/;
+/** Compared against when the token does not exist, so that an unknown ID takes as long as a wrong secret. */
+const dummyDigest = digestOf("");
 
-/** The text of a token, which only its owner keeps. */
 export function tokenText(id: string, secret: string): string {
   return `khk_${id}_${secret}`;
 }
 
-/** The parts of a token; undefined when it is none. */
+/** Returns undefined if the token is malformed. */
 export function partsOfToken(token: string): { readonly id: string; readonly secret: string } | undefined {
-  const [, id, secret] = tokenForm.exec(token) ?? [];
+  const [, id, secret] = tokenPattern.exec(token) ?? [];
   return id === undefined || secret === undefined ? undefined : { id, secret };
 }
 
-/** What is kept of the secret in a token. It has 256 random bits, so a fast digest is as good as a slow one. */
+/** The stored form of a token's secret. With 256 random bits, a fast hash is as safe as a slow one. */
 export function digestOf(secret: string): string {
   return hash("sha256", secret, "base64url");
 }
 
-/** How long a look at the rights of a caller counts: until identity changes, or its token expires. */
-export type Checked = { readonly identityIndex: number; readonly untilMs: number };
+/** A permission check stays valid until identity data changes or the credential expires. */
+export type Validity = { readonly identityIndex: number; readonly untilMs: number };
 
-/** Callers that are remembered, with their tokens: some 10 MB. Beyond it they are looked up anew. */
-const knownMax = 20_000;
+/** The size of the token cache, about 10 MB. It is cleared when it is full. */
+const cachedCallersMax = 20_000;
 
-/** Refusals that wait at a time until they are certain. */
-const doubtsMax = overloaded("refusalsAtOnceMax", 256);
+/** Limits the denials that are waiting for confirmation. */
+const confirmationsMax = overloaded("refusalsAtOnceMax", 256);
 
-/** Why it could not be found out whether a refusal counts. */
-type Doubt = Extract<Unavailable, { readonly kind: "noLeader" | "shuttingDown" | "overloaded" }>;
-/** Why this node does not begin to change the cluster for a caller. */
-type NotBegun = AccessRefusal | { readonly kind: "shuttingDown" } | { readonly kind: "notLeader"; readonly leaderId: null };
+/** Why a denial could not be confirmed. */
+type Unconfirmed = Extract<Unavailable, { readonly kind: "noLeader" | "shuttingDown" | "overloaded" }>;
+type ClusterChangeDenied =
+  | AccessRefusal
+  | { readonly kind: "shuttingDown" }
+  | { readonly kind: "notLeader"; readonly leaderId: null };
 
-/** The rights of callers on one node. */
+/**
+ * Authenticates callers and checks their permissions against this node's applied state.
+ *
+ * That state can lag: a token or role may just have been created through another node. So a denial is final only after a
+ * ReadIndex has confirmed that the node is up to date. A grant needs no confirmation, because apply authorizes every command
+ * again.
+ */
 export class Authorizer {
-  /** By their tokens, as they were at `#callersIndex`, so that a request of somebody known costs next to nothing. */
+  /** Callers by token, as of identity index `#callersIndex`. */
   readonly #callers = new Map<string, PrincipalCaller>();
   #callersIndex = 0;
-  readonly #known = new WeakMap<Caller, Checked & { readonly rights: Rights }>();
+  readonly #known = new WeakMap<Caller, Validity & { readonly rights: Rights }>();
   readonly #tables: TableReader;
   readonly #driver: Pick<Driver, "readIndex">;
   readonly #clock: Clock;
-  /** Its own: whoever sends tokens that nobody knows takes no room from the reads of others. */
-  readonly #doubts = new Semaphore({ count: doubtsMax });
-  /** And whoever is beyond its budget takes none from those. */
-  readonly #catchingUp = new Semaphore({ count: doubtsMax });
+  /** Separate from the limit on reads, so that a flood of unknown tokens cannot crowd out reads. */
+  readonly #confirmations = new Semaphore({ count: confirmationsMax });
+  /** Separate again, so that rate-limited callers cannot crowd out those confirmations. */
+  readonly #catchingUp = new Semaphore({ count: confirmationsMax });
 
   constructor(driver: Pick<Driver, "tables" | "readIndex">, clock: Clock) {
     this.#tables = driver.tables;
@@ -83,62 +86,62 @@ export class Authorizer {
     this.#clock = clock;
   }
 
-  /** The rights of the caller, if they cover all that is touched. */
-  rights(caller: Caller, touches: readonly Permission[]): Result<Rights, AccessRefusal> {
+  /** Returns the caller's permissions if they include all the required ones. */
+  rights(caller: Caller, required: readonly Permission[]): Result<Rights, AccessRefusal> {
     const known = this.#known.get(caller);
-    if (known !== undefined && this.stillCounts(known)) return checkPermissions(known.rights, touches);
-    const checked = this.checkedNow(caller);
+    if (known !== undefined && this.isValid(known)) return checkPermissions(known.rights, required);
+    const validity = this.validityOf(caller);
     const found = authorize(this.#tables, { caller, required: [], wallTimeMs: this.#clock.wallTimeMs() });
     if (!found.ok) return found;
-    this.#known.set(caller, { ...checked, rights: found.value });
-    return checkPermissions(found.value, touches);
+    this.#known.set(caller, { ...validity, rights: found.value });
+    return checkPermissions(found.value, required);
   }
 
-  /** Whether the caller may ask for a command, by this node's state. */
+  /** Checks against this node's state only. */
   allows(caller: Caller, command: CommandBody): boolean {
     return isTrusted(caller) || this.rights(caller, commandPermissions(command)).ok;
   }
 
-  /** Goes on with a command that the caller may ask for, in the time that is left. Apply checks it again. */
+  /** Calls `proceed` with the remaining time if the caller may run the command. */
   whenAllowed<Value, Options extends CallOptions>(
     command: CommandBody,
     options: Options,
-    goOn: (options: Options) => Promise<Result<Value, ServiceError>>,
+    proceed: (options: Options) => Promise<Result<Value, ServiceError>>,
   ): Promise<Result<Value, ServiceError>> {
-    if (isTrusted(options.caller)) return goOn(options);
-    const touches = commandPermissions(command);
-    const look = () => this.rights(options.caller, touches);
-    if (look().ok) return goOn(options);
+    if (isTrusted(options.caller)) return proceed(options);
+    const required = commandPermissions(command);
+    const check = () => this.rights(options.caller, required);
+    if (check().ok) return proceed(options);
     const deadlineMs = this.#clock.monotonicMs() + options.timeoutMs;
-    return this.caughtUp(options, look).then((rights) => {
+    return this.confirmed(options, check).then((rights) => {
       if (!rights.ok) return rights;
       const timeoutMs = deadlineMs - this.#clock.monotonicMs();
-      return timeoutMs > 0 ? goOn({ ...options, timeoutMs }) : err({ kind: "noLeader" });
+      return timeoutMs > 0 ? proceed({ ...options, timeoutMs }) : err({ kind: "noLeader" });
     });
   }
 
-  /** As `whenAllowed`, for a command that is never applied: it is judged again by the state that it was answered from. */
+  /**
+   * Like `whenAllowed`, for a command that is never applied. Checks again afterwards, against the state that the result came
+   * from.
+   */
   async whileAllowed<Value>(
     command: CommandBody,
     options: CallOptions,
-    goOn: (options: CallOptions) => Promise<Result<Value, ServiceError>>,
+    proceed: (options: CallOptions) => Promise<Result<Value, ServiceError>>,
   ): Promise<Result<Value, ServiceError>> {
-    const answer = await this.whenAllowed(command, options, goOn);
+    const result = await this.whenAllowed(command, options, proceed);
     const rights = this.rights(options.caller, commandPermissions(command));
-    // A refusal that is not certain yet must not take the place of the reason why it is not.
-    return rights.ok || (!answer.ok && answer.error.kind !== "schemaViolation") ? answer : rights;
+    // An unconfirmed denial must not replace the error that says why it could not be confirmed.
+    return rights.ok || (!result.ok && result.error.kind !== "schemaViolation") ? result : rights;
   }
 
-  /**
-   * What `look` finds in the state of this node. A refusal counts only once the node has everything that was committed before: the token or
-   * the role may have been made a moment ago, through another node.
-   */
-  caughtUp<Value>(
+  /** Runs `check`. If that fails, runs it again after this node has applied everything that was committed before. */
+  confirmed<Value>(
     options: { readonly timeoutMs: number },
-    look: () => Result<Value, AccessRefusal>,
-  ): Promise<Result<Value, AccessRefusal | Doubt>> {
-    const found = look();
-    return found.ok ? Promise.resolve(found) : this.#afterReadIndex(this.#doubts, options, look);
+    check: () => Result<Value, AccessRefusal>,
+  ): Promise<Result<Value, AccessRefusal | Unconfirmed>> {
+    const found = check();
+    return found.ok ? Promise.resolve(found) : this.#afterReadIndex(this.#confirmations, options, check);
   }
 
   /** See `KeyholdService.catchUp`. */
@@ -155,31 +158,31 @@ export class Authorizer {
   #afterReadIndex<Value>(
     semaphore: Semaphore<Overloaded>,
     { timeoutMs }: { readonly timeoutMs: number },
-    look: () => Result<Value, AccessRefusal>,
-  ): Promise<Result<Value, AccessRefusal | Doubt>> {
+    check: () => Result<Value, AccessRefusal>,
+  ): Promise<Result<Value, AccessRefusal | Unconfirmed>> {
     const permit = semaphore.tryAcquire();
     if (!permit.ok) return Promise.resolve(permit);
     return new Promise((settled, failed) => {
       const [resolve, reject] = [releasing(permit.value, settled), releasing(permit.value, failed)];
-      const settle = contained((end: ReadIndexResult) => resolve(end.kind === "ready" ? look() : err(end)), reject);
+      const settle = contained((end: ReadIndexResult) => resolve(end.kind === "ready" ? check() : err(end)), reject);
       this.#driver.readIndex({ deadlineMs: this.#clock.monotonicMs() + timeoutMs, settle });
     });
   }
 
-  /** Whether the caller may change the cluster. Where that cannot be found out there is no leader to change it either. */
-  async mayChangeCluster(options: CallOptions): Promise<Result<Rights, NotBegun>> {
-    const found = await this.caughtUp(options, () => this.rights(options.caller, clusterPermissions("change")));
+  /** A denial that cannot be confirmed is reported as `notLeader`, because no leader could make the change either. */
+  async mayChangeCluster(options: CallOptions): Promise<Result<Rights, ClusterChangeDenied>> {
+    const found = await this.confirmed(options, () => this.rights(options.caller, clusterPermissions("change")));
     if (found.ok) return found;
     const { error } = found;
     return err(error.kind === "noLeader" || error.kind === "overloaded" ? { kind: "notLeader", leaderId: null } : error);
   }
 
-  /** Whose proof it is, once that is certain. */
+  /** See `KeyholdService.identify`. */
   identify(proof: Proof, options: { readonly timeoutMs: number }): Promise<Result<Caller, ServiceError>> {
-    if (typeof proof !== "string") return this.caughtUp(options, () => this.#verified(proof));
-    const look = () => this.callerOf(proof);
-    const found = look();
-    return found.ok || !this.#mayBeNew(proof) ? Promise.resolve(found) : this.caughtUp(options, look);
+    if (typeof proof !== "string") return this.confirmed(options, () => this.#verified(proof));
+    const check = () => this.callerOf(proof);
+    const found = check();
+    return found.ok || !this.#mayBeNew(proof) ? Promise.resolve(found) : this.confirmed(options, check);
   }
 
   #verified(proof: Exclude<Proof, string>): Result<Caller, AccessRefusal> {
@@ -191,16 +194,16 @@ export class Authorizer {
     return rights.ok ? ok(caller) : rights;
   }
 
-  /** Whether this node knows nothing of a token that could have been created a moment ago. */
+  /** Whether the token is well-formed but unknown, and so may just have been created. */
   #mayBeNew(token: string): boolean {
     const id = partsOfToken(token)?.id;
     return id !== undefined && this.#tables.get("tokens", id) === undefined;
   }
 
-  /** Whose token it is. */
+  /** Authenticates a token against this node's state only. */
   callerOf(token: string): Result<Caller, AccessRefusal> {
     const { identityIndex } = readMeta(this.#tables);
-    if (identityIndex !== this.#callersIndex || this.#callers.size >= knownMax) this.#callers.clear();
+    if (identityIndex !== this.#callersIndex || this.#callers.size >= cachedCallersMax) this.#callers.clear();
     this.#callersIndex = identityIndex;
     const known = this.#callers.get(token);
     const found = known === undefined ? this.#lookUp(token) : ok(known);
@@ -211,23 +214,22 @@ export class Authorizer {
   #lookUp(token: string): Result<PrincipalCaller, AccessRefusal> {
     const { id, secret } = partsOfToken(token) ?? { id: "", secret: "" };
     const record = id === "" ? undefined : this.#tables.get("tokens", id);
-    const isRight = timingSafeEqual(Buffer.from(digestOf(secret)), Buffer.from(record?.digest ?? noDigest));
-    if (record === undefined || !isRight) return err({ kind: "unauthenticated" });
+    const matches = timingSafeEqual(Buffer.from(digestOf(secret)), Buffer.from(record?.digest ?? dummyDigest));
+    if (record === undefined || !matches) return err({ kind: "unauthenticated" });
     const caller: PrincipalCaller = { kind: "principal", name: record.principal, credential: { kind: "token", id } };
     this.#callers.set(token, caller);
     return ok(caller);
   }
 
-  /** To be called with a look at rights, before it. */
-  checkedNow(caller: Caller): Checked {
+  /** Call it before checking permissions, to record how long the result stays valid. */
+  validityOf(caller: Caller): Validity {
     const credential = caller.kind === "principal" ? caller.credential : undefined;
     const token = credential?.kind === "token" ? this.#tables.get("tokens", credential.id) : undefined;
     const expiresAtMs = credential?.kind === "jwt" ? credential.expiresAtMs : token?.expiresAtMs;
     return { identityIndex: readMeta(this.#tables).identityIndex, untilMs: expiresAtMs ?? Number.POSITIVE_INFINITY };
   }
 
-  /** Whether an earlier look still counts. */
-  stillCounts({ identityIndex, untilMs }: Checked): boolean {
+  isValid({ identityIndex, untilMs }: Validity): boolean {
     return identityIndex === readMeta(this.#tables).identityIndex && this.#clock.wallTimeMs() < untilMs;
   }
 }

@@ -1,9 +1,7 @@
 /**
- * This file keeps an error that one client's request causes away from the turn that answers it. A turn that fails stops
- * the node, because the state may be wrong then; a request that cannot be answered says nothing about the state.
+ * Wraps `call` so that an exception goes to `failed`. Use it for a client's callbacks that run inside a driver step. An exception
+ * in a step stops the node, because the state may be inconsistent, but one failed request says nothing about the state.
  */
-
-/** Wraps `call` so that it never throws: an error goes to `failed` instead. */
 export function contained<Arguments extends readonly unknown[]>(
   call: (...values: Arguments) => void,
   failed: (error: unknown) => void,

@@ -1,8 +1,3 @@
-/**
- * This file answers clients that wait in a lock's queue through this node when their wait ends, and renews the leases that
- * began with their waits, as long as the client waits here.
- */
-
 import { err, ok } from "../base/result.ts";
 import type { Change, ChangeBatch } from "../machine/change.ts";
 import type { Answers, OutcomeOf } from "../machine/command.ts";
@@ -10,36 +5,38 @@ import { leaseTtlMsMin, renewalsMax } from "../machine/limits.ts";
 import type { LeaseId, Ticket } from "../machine/types.ts";
 import type { Timers } from "../replica/ports.ts";
 
-/** A place in a lock's queue for which a client waits here. */
+/** A client's position in a lock's queue. */
 export type Wait = {
   readonly name: string;
   readonly ticket: Ticket;
   readonly leaseId: LeaseId;
-  /** The TTL of a lease that began with the wait; null for a lease that its owner renews. */
+  /** The TTL if the acquire created the lease. Null if the client renews the lease itself. */
   readonly ownTtlMs: number | null;
-  /** Whether its caller may still acquire the lock. Default: always. */
+  /** Whether the caller is still allowed to acquire the lock. Default: always. */
   readonly isAllowed?: () => boolean;
 };
-/** How a wait ended. */
 export type LockWaitResult = OutcomeOf<"lockAcquire">;
 type Settle = (result: LockWaitResult) => void;
 type Waiter = {
   readonly wait: Wait;
   readonly settle: Settle;
   readonly lost: () => void;
-  /** Monotonic; undefined until the first call of `renewDue`. */
+  /** Undefined until the first `renewDue`. */
   renewAtMs: number | undefined;
 };
 
-/** Renewals within one TTL: all but one may be lost. */
+/** All but one of the renewals in a TTL may be lost. */
 const renewalsPerTtl = 4;
-/** Milliseconds between two looks at all waiters, of which there may be tens of thousands: a small part of the shortest TTL. */
+/** There can be tens of thousands of waiters, so they are scanned only this often: a small fraction of the shortest TTL. */
 const scanIntervalMs = leaseTtlMsMin / 16;
 
-/** Renews leases, as many as one command holds; that is of no use after `deadlineMs`, on the monotonic clock. */
+/** Renews at most one command's worth of leases. A failed renewal is followed by another within the TTL. */
 type Renew = (leaseIds: readonly LeaseId[], deadlineMs: number) => void;
 
-/** The clients that wait in queues through this node. */
+/**
+ * The clients that wait for a lock through this node. The queue itself is replicated state. This class notifies a client when its
+ * wait ends, and until then renews a lease that its acquire created.
+ */
 export class LockWaits {
   readonly #waits = new Map<string, Set<Waiter>>();
   #nextScanMs = Number.NEGATIVE_INFINITY;
@@ -49,8 +46,8 @@ export class LockWaits {
   }
 
   /**
-   * Calls `settle` when the wait ends, or `lost` when its end may have been missed, or may not be told any more. Must be called before the changes that
-   * follow the enqueueing are published.
+   * Calls `settle` when the wait ends, or `lost` if the result may have been missed or the caller may no longer see it. Must be
+   * called before any change that follows the enqueueing is published.
    */
   add(wait: Wait, settle: Settle, lost: () => void = () => undefined): { cancel(): void } {
     const key = keyOf(wait.name, wait.ticket);
@@ -94,7 +91,7 @@ export class LockWaits {
     else signal.addEventListener("abort", giveUp, { once: true });
   }
 
-  /** Renews the leases that are due for it at `nowMs`. To be called once a tick. */
+  /** Call once per tick. */
   renewDue(nowMs: number, renew: Renew): void {
     if (this.#waits.size === 0 || nowMs < this.#nextScanMs) return;
     this.#nextScanMs = nowMs + scanIntervalMs;
@@ -121,12 +118,12 @@ export class LockWaits {
     for (const { changes } of batches) for (const change of changes) this.#notify(change);
   }
 
-  /** A snapshot replaced the state, so grants may have been missed: all waits end as `lost`. */
+  /** A snapshot may have skipped grants, so every wait is lost. */
   stateReplaced(): void {
     this.#loseAll();
   }
 
-  /** The node stops: clients that wait here may go on waiting at another node. */
+  /** Clients can resume their waits on another node. */
   close(): void {
     this.#loseAll();
   }

@@ -1,7 +1,3 @@
-/**
- * This file is a running node: the driver with its clocks and timers, behind the service that the API calls.
- */
-
 import { own } from "../base/own.ts";
 import { err, ok, type Result } from "../base/result.ts";
 import type { Scheduler } from "../flow/scheduler.ts";
@@ -56,22 +52,21 @@ import { openSnapshot } from "./watches/watch-snapshot.ts";
 import type { SchemaChecks } from "./writes/schema-checks.ts";
 import { ValidatingProposer } from "./writes/validating-proposer.ts";
 
-/** Often enough that an upgrade goes on at once, rarely enough to cost nothing. */
+/** Frequent enough that a rolling upgrade continues promptly, and rare enough to cost nothing. */
 const ticksPerPublication = 10;
 
-/** The settings of one node. `tickMs` is the real length of a tick. */
 export type NodeOptions = {
   readonly driver: StoreOptions & PendingLimits;
   readonly clusterId: string;
   readonly recentBatchesMax: number;
   readonly recentBytesMax: number;
-  /** The instance that the node publishes; null publishes nothing. */
+  /** The ID of the data directory, which the node publishes. Null disables publication. */
   readonly instanceId: string | null;
-  /** Bytes of state that its map can hold. */
+  /** How much state the node's LMDB map can hold. */
   readonly stateBytesMax: number;
 };
 
-/** A node's world. `realTime` is the clock, turns and timers of a process; the simulator has its own. */
+/** `server/real-time.ts` implements the time-related ports for production. The simulator has its own. */
 export type NodePorts = Omit<DriverPorts, "snapshots"> & {
   readonly timers: Timers;
   readonly scheduler: Scheduler;
@@ -89,7 +84,15 @@ export type NodeEvents = DriverEvents & {
 type Acquire = Extract<CommandBody, { readonly kind: "lockAcquire" }>;
 type AcquireOptions = Parameters<KeyholdService["acquire"]>[1];
 
-/** Owns its timers, which `stop` ends. Disk and network are closed by their opener. */
+/**
+ * A running node: the replicated store behind the `KeyholdService` interface.
+ *
+ * A write is authorized, admitted against the limits on pending writes, validated against its schemas, and proposed. A read waits
+ * for its revision and its read index, and then runs against the applied state. Applied changes go to the entry cache, the lock
+ * waits and the watches.
+ *
+ * The node owns its timers. The code that opened the disk and the network must close them.
+ */
 export class KeyholdNode implements KeyholdService {
   readonly #options: NodeOptions;
   readonly #events: NodeEvents;
@@ -103,7 +106,7 @@ export class KeyholdNode implements KeyholdService {
   readonly #authorizer: Authorizer;
   readonly #proposer: ValidatingProposer;
   readonly #watches: AuthorizedWatches;
-  /** Writes without an end, and reads without an answer, whatever each waits for. */
+  /** Count each request from its arrival until it settles. */
   readonly #writes: PendingWrites;
   readonly #reads: Semaphore<Overloaded>;
   readonly #publication: SelfPublication | undefined;
@@ -155,8 +158,8 @@ export class KeyholdNode implements KeyholdService {
   }
 
   /**
-   * Everything that waits ends with `shuttingDown`, or `outcomeUnknown` where that is the truth; a client in the queue of
-   * a lock is told so, and can go on waiting at another node.
+   * Fails pending requests with `shuttingDown`, or with `outcomeUnknown` if they may have been executed. A client that waits for
+   * a lock receives its queue position, and can resume on another node.
    */
   stop(): void {
     this.#stopTicking();
@@ -165,12 +168,12 @@ export class KeyholdNode implements KeyholdService {
     this.#driver.stop();
   }
 
-  /** Takes a message. Returns null, or why it is malformed, without its values: its sender is faulty. */
+  /** See `Driver.receive`. */
   receive(message: Message): string | null {
     return this.#driver.receive(message);
   }
 
-  /** Committed entries that held no readable command and were skipped. Should always be 0. */
+  /** See `Store.skippedEntries`. */
   get skippedEntries(): number {
     return this.#store.skippedEntries;
   }
@@ -243,7 +246,7 @@ export class KeyholdNode implements KeyholdService {
     query: Extract<Query, { readonly kind: Kind }>,
     options: ReadOptions,
   ): Promise<Result<QueryAnswers[Kind], ServiceError>> {
-    // Most stale reads wait for nothing.
+    // Fast path: most stale reads have nothing to wait for.
     const priority = readPriorities[query.kind];
     if (options.consistency === "stale" && options.minRevision === null && this.#readQueue.admit(priority))
       return new Promise((resolve) =>
@@ -254,7 +257,7 @@ export class KeyholdNode implements KeyholdService {
     if (!permit.ok) return Promise.resolve(permit);
     return new Promise((settled, failed) => {
       const [resolve, reject] = [releasing(permit.value, settled), releasing(permit.value, failed)];
-      // An error in one request ends that request, not the node.
+      // These callbacks run inside a driver step, where an uncaught exception would stop the node.
       const { timeoutMs, isWanted } = options;
       const fail = (error: ServiceError) => resolve(err(error));
       const serve = (call: () => void) =>
@@ -263,7 +266,7 @@ export class KeyholdNode implements KeyholdService {
       const serveConsistently = contained(() => {
         const answerStale = () => (this.#isRecovering ? resolve(err({ kind: "recovering" })) : answer());
         if (options.consistency === "stale") return serve(answerStale);
-        // The read may be served from any later state, too.
+        // Any later state is linearizable too, so the read can be queued.
         const settle = (end: ReadIndexResult) => (end.kind === "ready" ? serve(answer) : fail(end));
         this.#driver.readIndex({ deadlineMs, settle });
       }, reject);
@@ -277,21 +280,21 @@ export class KeyholdNode implements KeyholdService {
   }
 
   changeMembership(change: MembershipChange, options: CallOptions): Promise<MembershipResult | AccessRefusal> {
-    return changeMembership(this.#parts, change, options);
+    return changeMembership(this.#clusterParts, change, options);
   }
 
   transferLeadership(to: NodeId | null, options: CallOptions): Promise<LeadershipTransferResult | AccessRefusal> {
-    return transferLeadership(this.#parts, to, options);
+    return transferLeadership(this.#clusterParts, to, options);
   }
 
   openWatch(options: WatchOptions): Result<Watch, WatchRefusal> {
     const { onReady, storeId = null } = options;
-    const present = readMeta(this.#driver.tables).storeId;
+    const currentStoreId = readMeta(this.#driver.tables).storeId;
     if (this.#isRecovering) return err({ kind: "recovering" });
-    if (storeId !== null && storeId !== present) return err({ kind: "storeChanged", storeId: present });
+    if (storeId !== null && storeId !== currentStoreId) return err({ kind: "storeChanged", storeId: currentStoreId });
     const rights = this.#watches.check(options);
     if (!rights.ok) return rights;
-    // Called from a timer: an error would end the process.
+    // It is called from a timer, where an uncaught exception would end the process.
     const guarded = { ...options, onReady: contained(onReady, this.#events.onRequestFailed) };
     const opened = this.#hub.open(guarded);
     return opened.ok ? ok(this.#watches.watch(opened.value, guarded)) : opened;
@@ -305,7 +308,7 @@ export class KeyholdNode implements KeyholdService {
   }
 
   readonly visibleTargets: KeyholdService["visibleTargets"] = (targets, options) =>
-    this.#authorizer.caughtUp(options, () => this.#watches.visible(targets, options));
+    this.#authorizer.confirmed(options, () => this.#watches.visible(targets, options));
 
   readonly identify: KeyholdService["identify"] = (proof, options) => this.#authorizer.identify(proof, options);
 
@@ -332,35 +335,36 @@ export class KeyholdNode implements KeyholdService {
   position(): Position {
     const { revision, storeId, appliedIndex } = this.#reader.meta;
     const { options, status } = this.#driver.raft;
-    const heard = { stalenessMs: stalenessMs(status, this.#nowMs()), leaderUrl: otherLeaderUrl(status) };
-    return { nodeId: options.id, revision, term: status.currentTerm, storeId, appliedIndex, ...heard };
+    const leader = { stalenessMs: stalenessMs(status, this.#nowMs()), leaderUrl: otherLeaderUrl(status) };
+    return { nodeId: options.id, revision, term: status.currentTerm, storeId, appliedIndex, ...leader };
   }
 
-  /** What a joining node is answered; undefined while nothing is applied here. */
+  /** The response to a joining node, or undefined if this node has no state yet. */
   genesis(): GenesisView | undefined {
     const view = genesisOf(this.#driver.tables);
     if (view === undefined) return undefined;
     return { ...view, instances: { ...Object.fromEntries(loggedInstances(this.#driver)), ...view.instances } };
   }
 
-  /** The data folder of `id`, from the applied state or the log after it; undefined when neither has one. */
+  /** The instance ID of a node, from the applied state or from the log after it. */
   instanceOf(id: NodeId): string | undefined {
     return this.#driver.tables.get("nodes", id)?.instanceId ?? loggedInstances(this.#driver).get(id);
   }
 
-  /** The membership in force here. */
+  /** The latest membership in this node's log. */
   membership(): Membership {
     return this.#driver.raft.status.membership;
   }
 
-  /** Voters and learners, by the membership in force here. */
+  /** Both voters and learners. */
   readonly memberIds = (): readonly NodeId[] => membersOf(this.membership());
   readonly isMember = (id: NodeId): boolean => this.memberIds().includes(id);
 
-  /** Whether `id` was a member once. */
   readonly isRemoved = (id: NodeId): boolean => isRemoved(this.#driver.tables, id);
 
-  /** Where others reach this node, by the latest membership that has it; a node whose removal is not committed may still have to campaign. */
+  /**
+   * This node's address in the latest membership that has one. A node whose removal is uncommitted may still have to campaign.
+   */
   ownAddress(): MemberAddress | undefined {
     const { id, memberships } = this.#driver.raft.status;
     return memberships.map(({ membership }) => own(membership.addresses, id)).findLast((address) => address !== undefined);
@@ -372,12 +376,12 @@ export class KeyholdNode implements KeyholdService {
     return statusOf(this.#driver, { clusterId: this.#options.clusterId, ...counts, snapshotsSending, snapshotReceiving });
   }
 
-  /** The inside of this node, read only: the core's state, the newest applied state, and what was written to disk. */
+  /** Read-only access to internals, for metrics and tests. */
   get inside(): Pick<Driver, "raft" | "tables" | "appliedIndex" | "written"> {
     return this.#driver;
   }
 
-  get #parts() {
+  get #clusterParts() {
     return { authorizer: this.#authorizer, driver: this.#driver, clock: this.#ports.clock, service: this };
   }
 
@@ -385,7 +389,7 @@ export class KeyholdNode implements KeyholdService {
     return this.#ports.clock.monotonicMs();
   }
 
-  /** Whether this node may have lost applied state: then only linearizable reads are served. */
+  /** A node that may have lost applied state serves only linearizable reads. */
   get #isRecovering(): boolean {
     return this.#driver.raft.status.lostLog !== null;
   }

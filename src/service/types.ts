@@ -11,23 +11,23 @@ import type { ChangeResult } from "../replica/membership-changes.ts";
 import type { TransferProgress } from "../replica/snapshots/snapshot-transfer.ts";
 import type { OverloadLimit } from "./overload-limit.ts";
 
-/** Why the cluster, not the state machine, could not answer. */
+/** An error caused by the condition of the cluster, as opposed to a decision of the state machine. */
 export type Unavailable =
-  /** Nothing was written. No leader could be reached before the deadline. */
+  /** No leader was reachable before the deadline. Nothing was written. */
   | { readonly kind: "noLeader" }
-  /** The write may or may not happen, or have happened. */
+  /** The write may have been applied, or may still be. */
   | { readonly kind: "outcomeUnknown" }
-  /** Nothing was written: a queue is full, or a schema rests. `retryMs` is how long that will last, where it is known. */
+  /** A limit was reached, and nothing was written. `retryMs` is how long to wait, if that is known. */
   | { readonly kind: "overloaded"; readonly limit: OverloadLimit; readonly max: number; readonly retryMs?: number }
   | { readonly kind: "shuttingDown" }
-  /** Nothing was written: the command takes a cluster version that not every member supports yet. */
+  /** The command needs a cluster version that some member does not support yet. Nothing was written. */
   | { readonly kind: "upgradeInProgress"; readonly needs: number; readonly clusterVersion: number }
-  /** This node lost state and does not have it back yet, so even a stale read would be wrong. Another node can answer. */
+  /** This node has lost state and is still recovering it, so even a stale read would be wrong. Another node can serve it. */
   | { readonly kind: "recovering" }
   /** This node did not reach `minRevision` before the deadline. */
   | { readonly kind: "revisionNotReached"; readonly wanted: Revision; readonly actual: Revision };
 
-/** Every expected failure of the service: refused by apply, by a read, or by the cluster's condition. */
+/** Every expected failure of the service. */
 export type ServiceError = Refusal | QueryRefusal | Unavailable;
 
 /** How a proposed command ended. */
@@ -44,70 +44,68 @@ export type MembershipError =
 
 export type MembershipResult = ChangeResult<MembershipError>;
 
-/** By what a caller proves who it is: a token, or the principal that its verified certificate or JWT names, the latter until a Unix time. */
+/** A caller's credential: a token, or the subject of a certificate or JWT that has already been verified. */
 export type Proof = string | { readonly certified: string } | { readonly vouched: string; readonly expiresAtMs: number };
 
-/** Who asks, and how long it may take in ms; from where it was asked is for the audit trail. */
+/** `origin` is the client's address, for the audit log. */
 export type CallOptions = { readonly caller: Caller; readonly origin?: Origin; readonly timeoutMs: number };
 
-/** The same, and beyond how many targets the caller has no use for them. */
+/** `targetsMax` lets the search stop once it has more targets than the caller can use. */
 export type NarrowingOptions = CallOptions & { readonly targetsMax?: number };
 
-/** How a write is named and how long it may take. */
 export type WriteOptions = {
   readonly caller: Caller;
-  /** For the audit trail. */
+  /** For the audit log. */
   readonly origin?: Origin;
-  /** Names the request, so that a repeat answers the same; null for a request that will not be repeated. */
+  /** Makes the write idempotent: a retry with the same ID receives the first result. Null if the write is never retried. */
   readonly requestId: string | null;
   /**
-   * What the sender had seen before the first attempt under this id. Then it is carried out at most once for ever; default
-   * null: as long as the id is remembered.
+   * The store position that the client had seen before its first attempt. With it, the write runs at most once, however late the
+   * retry. Without it (the default), that holds only while the ID is remembered.
    */
   readonly since?: StorePosition | null;
-  /** Milliseconds of real time from the call; then `noLeader` or `outcomeUnknown`. */
+  /** The write fails with `noLeader` or `outcomeUnknown` after this long. */
   readonly timeoutMs: number;
-  /** A schema is set whatever the values are that are there; default false. */
+  /** Sets a schema even if existing values violate it. Default: false. */
   readonly force?: boolean;
 };
 
-/** How fresh a read must be, and how long it may take in ms. `stale` reads this node's state without asking the leader. */
+/** A `stale` read uses this node's state without contacting the leader. */
 export type ReadOptions = {
   readonly caller: Caller;
   readonly consistency: "linearizable" | "stale";
-  /** Wait until this node has reached it. */
+  /** Delays the read until this node has reached the revision. */
   readonly minRevision: Revision | null;
-  /** After it the read is not made any more, and ends as `noLeader`, `revisionNotReached` or `overloaded`, whatever it waited for. */
+  /** After this long the read fails with `noLeader`, `revisionNotReached` or `overloaded`, depending on what it waited for. */
   readonly timeoutMs: number;
-  /** Whether somebody still waits for the answer; asked before it is made. Default: always. */
+  /** Called before a queued read runs. If it returns false, the read is dropped. */
   readonly isWanted?: () => boolean;
-  /** Told the revision of the state that is read. When the answer arrives, the node may have applied more. */
+  /** Receives the revision that is read. The node may have applied more by the time the promise settles. */
   readonly onMade?: (revision: Revision) => void;
 };
 
-/** How far this node's state is; cheap, read for every response. */
+/** A cheap summary of this node's progress, included in every response. */
 export type Position = {
   readonly nodeId: NodeId;
   readonly revision: Revision;
   readonly term: Term;
   readonly storeId: string;
-  /** The last entry of the log that is in this node's state. */
   readonly appliedIndex: LogIndex;
-  /** How long ago this node last heard a leader, 0 on the leader, null when it heard none since it started. */
+  /** The time since the last contact with a leader. It is 0 on the leader, and null if there has been none since startup. */
   readonly stalenessMs: number | null;
-  /** Where clients reach the leader, when that is another node; null when it is this one, or none is known. */
+  /** The leader's API URL, or null if this node is the leader or knows none. */
   readonly leaderUrl: string | null;
 };
 
-/** What a node knows of itself and its cluster; its view, not the cluster's. */
+/** One node's view of itself and of the cluster. */
 export type NodeStatus = {
   readonly clusterId: string;
   readonly storeId: string;
   readonly nodeId: NodeId;
   readonly role: Role;
-  /** Its disk lost part of the log: it votes for nobody until the leader has brought that back. */
+  /** The node has lost part of its log, and does not vote until a leader has restored it. */
   readonly quarantined: boolean;
-  /** Why this node does not vote at the moment, as text for an operator; null when it votes. */
+  /** An explanation for operators if the node currently does not vote. */
   readonly voteWithheld: string | null;
   readonly term: Term;
   readonly leaderId: NodeId | null;
@@ -117,118 +115,116 @@ export type NodeStatus = {
   readonly lastIndex: LogIndex;
   readonly revision: Revision;
   readonly compactRevision: Revision;
-  /** The last revision that was written in storage format 2; absent in a store that was not migrated. */
+  /** The last revision written in storage format 2. Absent unless the store was migrated. */
   readonly migratedRevision?: Revision;
   readonly clusterTimeMs: number;
-  /** Commands up to this version may be proposed. */
+  /** The cluster accepts commands up to this version. */
   readonly clusterVersion: number;
-  /** Bytes that the state counts for, and the quota: the least that any member can hold. */
+  /** The accounted size of the state, and its quota, which is the smallest capacity of any member. */
   readonly stateBytes: number;
   readonly stateBytesMax: number;
   readonly members: readonly MemberStatus[];
-  /** A change of voters is not over: decisions take a majority of the old voters and one of the new. */
+  /** Whether a joint configuration is in effect, which needs a quorum of both the old and the new voters. */
   readonly joint: boolean;
-  /** Ids that were members once. */
+  /** The IDs of former members. */
   readonly removed: readonly NodeId[];
-  /** How many wait: proposals without an end, reads without an answer, open watches. */
+  /** The numbers of writes and reads in flight, and of open watches. */
   readonly pendingProposals: number;
   readonly pendingReads: number;
   readonly watches: number;
-  /** Snapshots being sent to other nodes, and the one being received. */
   readonly snapshotsSending: readonly TransferProgress[];
   readonly snapshotReceiving: TransferProgress | null;
 };
-/** One member as this node sees it; `leaving` votes only in the outgoing half of a joint membership. */
+/** A `leaving` member votes only in the outgoing half of a joint configuration. */
 export type MemberStatus = {
   readonly id: NodeId;
   readonly address: MemberAddress;
   readonly kind: "voter" | "learner" | "leaving";
-  /** Known to the leader only. */
+  /** Null except on the leader. */
   readonly matchIndex: LogIndex | null;
-  /** Entries of the leader's log that the member is not known to hold; known to the leader only. */
+  /** The number of entries that the member has not acknowledged. Null except on the leader. */
   readonly lagEntries: number | null;
-  /** The newest cluster version that it supports; null until it has published one. */
+  /** The newest cluster version that the member supports, or null until it has published one. */
   readonly version: number | null;
 };
 
-/** One open watch. It remembers how far it has read; reading again goes on from there, with no gap and no repeat. */
+/** A cursor over the changes that match some targets. Successive reads have no gaps and no duplicates. */
 export interface Watch {
-  /** Up to this revision all matching changes were returned by `next`. */
+  /** `next` has returned every matching change up to this revision. */
   readonly revision: Revision;
   /**
-   * The next batches that hold a matching change, oldest first, at most `batchesMax`, stopping after the one that takes
-   * their values to `bytesMax`. Empty when there is nothing new. Fails when compaction overtook the watch, which cannot be used any more then.
+   * Returns the next matching batches, oldest first, or none if there is nothing new. Stops at `batchesMax`, or after the batch
+   * that reaches `bytesMax`. Fails permanently if compaction has overtaken the watch.
    */
   next(limits: { readonly batchesMax: number; readonly bytesMax: number }): Result<readonly ChangeBatch[], QueryRefusal>;
   close(): void;
 }
 
-/** Why a watch cannot be opened here. */
 export type WatchRefusal =
   | QueryRefusal
-  /** What this node holds may be nothing, which a snapshot would show as everything deleted. Another node can serve the watch. */
+  /** This node's state may be empty, which a snapshot would report as everything deleted. Another node can serve the watch. */
   | { readonly kind: "recovering" }
-  /** `from` was counted in another store: its revisions mean nothing in this one. */
+  /** `from` is a revision of another store, so it has no meaning in this one. */
   | { readonly kind: "storeChanged"; readonly storeId: string };
 
-/** What a watch selects, and where it begins. */
 export type WatchOptions = WatchSelection & { readonly caller: Caller };
 
-/** What a watch selects, whoever reads it. */
 export type WatchSelection = {
   readonly targets: readonly WatchTarget[];
-  /** The store that `from` was counted in. Default null: it is not compared. */
+  /** The store that `from` refers to. Default: not checked. */
   readonly storeId?: string | null;
-  /** The first revision of interest, at most one beyond the present; null starts with the next change. */
+  /** The first revision to deliver, at most one past the current revision. Null starts with the next change. */
   readonly from: Revision | null;
-  /** Called when `next` may have something; at most once between two calls of `next`. */
+  /** Called when `next` may return something, at most once between two calls of `next`. */
   readonly onReady: () => void;
 };
 
-/** What targets select, all at the revision of its opening, read in pages while apply goes on. */
+/** Everything that matches some targets at one revision. It is read in pages while apply continues. */
 export interface WatchSnapshot {
   readonly revision: Revision;
   /**
-   * Names what `next` will read: at one revision, equal targets at equal places have equal pages. Null while locks or
-   * leases are read, whose remaining time is not part of the revision.
+   * A cursor for sharing pages: snapshots with the same revision, targets and cursor return the same page next. Null while locks
+   * or leases are being read, because the revision does not determine their remaining time.
    */
   readonly place: string | null;
   /**
-   * The next items, each once, stopping after the one that takes the page to `bytesMax`. A page may be empty before the
-   * last one. Fails when compaction overtook the snapshot, or too many locks and leases changed; it is closed then.
+   * Returns the next page, stopping after the item that reaches `bytesMax`. Fails, and closes the snapshot, if compaction has
+   * overtaken it or too many locks and leases have changed.
    */
   next(limits: { readonly bytesMax: number }): Result<SnapshotPage, QueryRefusal>;
-  /** Goes on at a place of the same targets and revision, as if all before it had been read. */
+  /** Continues from the cursor of another snapshot with the same revision and targets. */
   skip(place: string): void;
-  /** To be called by a reader that does not read it to its end. */
+  /** Must be called unless the snapshot was read to the end. */
   close(): void;
 }
 
-/** The next items of a snapshot; it may be empty although more follow. */
+/** A page can be empty even if it is not the last. */
 export type SnapshotPage = {
   readonly config: readonly ConfigEntry[];
   readonly locks: readonly LockView[];
   readonly leases: readonly LeaseView[];
-  /** Nothing more follows. */
   readonly done: boolean;
 };
 
 /**
- * One node's service. Expected failures are results; a rejected promise is an error of ours. After `stop` calls end as
+ * What the API, or a program that embeds a node, can request from it.
+ *
+ * Expected failures are returned as results, so a rejected promise indicates a bug. After the node has stopped, calls fail with
  * `shuttingDown`.
  */
 export interface KeyholdService {
-  /** Settles once the command is applied on this node (so it was fsynced on a majority), or with why not. */
+  /** Replicates a command. Succeeds once it is durable on a quorum and applied on this node. */
   execute<Kind extends CommandBody["kind"]>(
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
   ): Promise<Result<Answers[Kind], ServiceError>>;
-  /** Whether the values of a write are what their schemas take, and what is there already what those take that it sets. Writes nothing. */
+  /** Runs the schema validation of a write without executing it. */
   check(command: CommandBody, options: CallOptions): Promise<Result<null, ServiceError>>;
   /**
-   * Acquire, and then wait in the queue for up to `holdMs` of real time; "queued" comes back only past that. Settles within
-   * `timeoutMs` and `holdMs` of the call, also when the process stood still meanwhile. Until then this node
-   * keeps a lease of the waiter's own alive. A dropped `signal` stops waiting here; the queue is left with the lease.
+   * Acquires a lock, waiting in its queue for up to `holdMs`. Returns `queued` if the lock has not been granted by then.
+   *
+   * Settles within `timeoutMs + holdMs`, even if the process is paused in between. If the command creates a lease, this node
+   * renews it during the wait. Aborting `signal` ends the call, but the waiter stays queued until its lease expires.
    */
   acquire(
     command: Extract<CommandBody, { readonly kind: "lockAcquire" }>,
@@ -239,53 +235,53 @@ export interface KeyholdService {
     options: ReadOptions,
   ): Promise<Result<QueryAnswers[Kind], ServiceError>>;
   /**
-   * Changes the membership. Settles when the change and its joint phase are applied here; with `unchanged` when there is nothing to
-   * change, and a majority has agreed on that since, so that the same request twice has the same end. Only a leader makes one: another
-   * node refuses it with `notLeader`, and says who may be asked; nothing was changed then.
+   * Changes the membership, and settles once the change and the end of its joint configuration are applied on this node. Returns
+   * `unchanged` if a quorum confirms that there is nothing to change, so a retry is safe. A follower changes nothing and returns
+   * `notLeader` with the leader's ID.
    */
   changeMembership(change: MembershipChange, options: CallOptions): Promise<MembershipResult | AccessRefusal>;
-  /**
-   * Hands leadership to `to`, or when null to the voter with the longest log of those heard lately. Only a leader can; others say who
-   * leads.
-   */
+  /** Transfers leadership to `to`, or if that is null, to the responsive voter with the longest log. Only the leader can. */
   transferLeadership(to: NodeId | null, options: CallOptions): Promise<LeadershipTransferResult | AccessRefusal>;
-  /** The caller must be allowed to read whole targets (`visibleTargets`). The watch fails once it is not any more. */
+  /** The caller must be allowed to read each target in full (see `visibleTargets`). The watch fails when that changes. */
   openWatch(options: WatchOptions): Result<Watch, WatchRefusal>;
-  /** The present of `targets` on this node. A watch from the revision after it, opened in the same call, has no gap to it. */
+  /**
+   * Opens a snapshot at this node's current revision. A watch from the next revision, opened synchronously, continues it without
+   * a gap.
+   */
   openSnapshot(targets: readonly WatchTarget[], options: { readonly caller: Caller }): Result<WatchSnapshot, WatchRefusal>;
-  /** What of `targets` the caller may read. Refused when one of them leaves nothing. A result beyond `targetsMax` is incomplete. */
+  /**
+   * Narrows `targets` to what the caller may read. Fails if nothing is left of one. A result longer than `targetsMax` is
+   * incomplete.
+   */
   visibleTargets(
     targets: readonly WatchTarget[],
     options: NarrowingOptions,
   ): Promise<Result<readonly WatchTarget[], ServiceError>>;
-  /**
-   * Whose token it is, or the principal that a verified certificate or JWT names; `unauthenticated` when it is nobody's, or does not count any
-   * more.
-   */
+  /** Authenticates a caller. Fails with `unauthenticated` if the credential is unknown, revoked or expired. */
   identify(proof: Proof, options: { readonly timeoutMs: number }): Promise<Result<Caller, ServiceError>>;
-  /** What a caller may do by this node's state, for connections that stay open. */
+  /** The caller's permissions according to this node's state. Long-lived connections use it to check again. */
   permissionsOf(caller: Caller): Result<Rights, AccessRefusal>;
   /**
-   * Whether a command names no lease, hold or wait that the caller may use, by this node's state. False for a caller whose credential has ended:
-   * it is refused before the log.
+   * Whether a command names no lease, hold or ticket that the caller may use, according to this node's state. Returns false if
+   * the caller's credential is no longer valid, because such a command never reaches the log.
    */
   isNoOp(command: HolderCommand, caller: Caller): boolean;
-  /** Settles once this node has everything that was committed before the call. Few may wait at a time. */
+  /** Settles once this node has applied everything that was committed before the call. Only a few calls can be pending. */
   catchUp(options: { readonly timeoutMs: number }): Promise<Result<null, ServiceError>>;
-  /** What the node knows of itself and its cluster, for a caller that asks. */
+  /** Like `status`, but checks the caller's permission. */
   statusFor(options: { readonly caller: Caller }): Result<NodeStatus, AccessRefusal>;
   /**
-   * Settles with true once this node has reached `revision`: at once, or as soon as it catches up, for example after a client came here
-   * from a node that is ahead. With false after `timeoutMs`, when the node stops, or when too many reads wait already.
+   * Waits until this node has reached `revision`, for example after a client has switched from a node that is ahead. Returns
+   * false on timeout, at shutdown, or if too many reads are pending.
    */
   whenReached(revision: Revision, options: { readonly timeoutMs: number }): Promise<boolean>;
-  /** How far the node is: part of every answer, and nothing of what it holds. */
+  /** Needs no permission, because it reveals no stored data. */
   position(): Position;
   /**
-   * Whole milliseconds that a lease has left by this node's state; 0 when it has ended, or one of `holds` has. No right is asked for: it is for the
-   * answer to a command that has just named that lease.
+   * The remaining TTL of a lease according to this node's state, or 0 if the lease or one of `holds` has ended. Checks no
+   * permission, so use it only in the response to a command that named the lease.
    */
   remainingMs(leaseId: LeaseId, holds?: readonly Guard[]): number;
-  /** As `statusFor`, for the API's own decisions. What of it is shown to a caller comes from `statusFor`. */
+  /** For the API's own decisions. Use `statusFor` for anything that is shown to a caller. */
   status(): NodeStatus;
 }

@@ -19,7 +19,7 @@ test("each list of a transaction has its own schema for what is there", async ()
   const { writes: otherwise } = make.transaction([], { "_schemas/p/": numbers });
   const body = { ...make.transaction([], { "_schemas/p/": '{"type":"string"}' }), otherwise };
   const examination = new SchemaValidator(machine.tables, checks);
-  const examined = await examination.examine(body, { force: false, isWanted: () => true });
+  const examined = await examination.validate(body, { force: false, isWanted: () => true });
   expect(examined).toMatchObject({ violations: [{ key: "p/a", message: "must be number" }] });
 });
 
@@ -36,7 +36,7 @@ test("values that were not checked break nothing, and one that took too long is 
   };
   const examination = new SchemaValidator(machine.tables, resting);
   const examine = (writes: Record<string, string>) =>
-    examination.examine(make.transaction([], writes), { force: false, isWanted: () => true });
+    examination.validate(make.transaction([], writes), { force: false, isWanted: () => true });
   expect(await examine({ "p/a": "1", "p/b": slow, "p/c": "1" })).toMatchObject({
     checked: { finding: "broken" },
     violations: [{ key: "p/b", message: "cannot be validated: too slow" }],
@@ -56,6 +56,6 @@ test("a schema is not held for ever against values that change, once its client 
     },
   };
   const examination = new SchemaValidator(machine.tables, busy);
-  await examination.examine(make.put("_schemas/p/", numbers), { force: false, isWanted: () => begun < 5 });
+  await examination.validate(make.put("_schemas/p/", numbers), { force: false, isWanted: () => begun < 5 });
   expect(begun).toBe(5);
 });

@@ -1,29 +1,25 @@
-/**
- * This file decides whether a node should get traffic: what is checked, and what a failed check means for the operator.
- */
 import type { NodeStatus } from "../types.ts";
 
-/** Entries by which apply may lag behind commit on a node that is ready: less than it applies in a second. */
+/** A ready node's apply lags behind commit by at most this many entries, which it applies in under a second. */
 export const readyLagMax = 1_000;
 
-/** One thing that a ready node needs; `detail` says how it is, also when it is as it should be. */
+/** `detail` describes the condition whether or not the check passes. */
 export type ReadinessCheck = {
   readonly name: "leader" | "applied" | "state" | "open";
   readonly ok: boolean;
   readonly detail: string;
 };
 
-/** What the status of a node does not show. */
 export type ReadinessOptions = {
-  /** The node began to shut down. */
+  /** Whether shutdown has started. */
   readonly closing: boolean;
-  /** Advice when this node may never find a leader; undefined when there is none. Called only without a leader. */
+  /** Advice for a node that may never find a leader. Called only if there is no leader. */
   readonly noLeaderAdvice: () => string | undefined;
 };
 
 const notBackYet = "part of the log was lost, and no leader has brought it back yet";
 
-/** All checks, always in the same order. The node is ready when each of them is `ok`. */
+/** Returns all checks in a fixed order. The node should receive traffic only if all of them pass. */
 export function readinessOf(
   status: Pick<
     NodeStatus,
@@ -55,8 +51,8 @@ function withAdvice(detail: string, advice: string | undefined): string {
 }
 
 /**
- * Advice for the operator: what it means, and the way out. Undefined as long as another member may bring back what was lost. A node that
- * lost its log knows the members that its cluster began with; of later ones it learns when it hears one as leader.
+ * Advice for an operator if no other node can restore this node's lost log: it waits for a leader that only it could elect. A
+ * node that has lost its log knows only the initial members, and learns of a later member when that one leads.
  */
 export function unrecoverableLogAdvice({
   nodeId,
@@ -65,7 +61,7 @@ export function unrecoverableLogAdvice({
   members,
 }: Pick<NodeStatus, "nodeId" | "quarantined" | "leaderId" | "members">): string | undefined {
   const voters = members.filter(({ kind }) => kind !== "learner");
-  // A node that joined begins without any member: the cluster that added it calls it again.
+  // A node that joined later starts with no members. The cluster that added it will contact it again.
   const isOnlyVoter = voters.length > 0 && voters.every(({ id }) => id === nodeId);
   if (!quarantined || leaderId !== null || !isOnlyVoter) return undefined;
   return (

@@ -1,6 +1,3 @@
-/**
- * This file makes the status of a node.
- */
 import { own } from "../../base/own.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
@@ -9,7 +6,7 @@ import { type LogIndex, type Membership, type NodeId, toLogIndex, type VoteWithh
 import type { Driver } from "../../replica/driver.ts";
 import type { MemberStatus, NodeStatus } from "../types.ts";
 
-/** Why a running node does not vote, and what ends that, as the log, `/readyz` and `keyhold doctor` show it. */
+/** Shown in the log, in `/readyz` and by `keyhold doctor`. */
 const withheldVoteText: Readonly<Record<VoteWithheld, string>> = {
   quarantined:
     "it is quarantined after losing part of its log, until a leader elected by a quorum of the other voters has restored it",
@@ -20,7 +17,7 @@ const withheldVoteText: Readonly<Record<VoteWithheld, string>> = {
 type Waiting = "pendingProposals" | "pendingReads" | "watches";
 type Rest = Pick<NodeStatus, "clusterId" | Waiting | "snapshotsSending" | "snapshotReceiving">;
 
-/** The status, from the driver and from `rest`, which the node's other parts know. */
+/** Combines the driver's state with the counters in `rest`. */
 export function statusOf(driver: Pick<Driver, "raft" | "tables" | "appliedIndex">, rest: Rest): NodeStatus {
   const { raft, tables } = driver;
   const { status } = raft;
@@ -53,13 +50,13 @@ export function statusOf(driver: Pick<Driver, "raft" | "tables" | "appliedIndex"
   };
 }
 
-/** Milliseconds since a leader was last heard; the applied state may be older than that. Null when none was heard since the start. */
+/** See `Position.stalenessMs`. The applied state can be older than this. */
 export function stalenessMs(status: Pick<RaftStatus, "role" | "leaderHeardMs">, monotonicMs: number): number | null {
   if (status.role === "leader") return 0;
   return status.leaderHeardMs === null ? null : Math.max(0, Math.round(monotonicMs - status.leaderHeardMs));
 }
 
-/** Where clients reach the leader, when that is another node. */
+/** See `Position.leaderUrl`. */
 export function otherLeaderUrl({
   role,
   leaderId,
@@ -81,7 +78,7 @@ function memberStatus(
     kind: kindOf(membership, id),
     matchIndex,
     lagEntries: matchIndex === null ? null : lastIndex - matchIndex,
-    // 0 is stored for a first member that has not published it yet.
+    // An initial member's version is 0 until it publishes one.
     version: tables.get("nodes", id)?.version || null,
   };
 }

@@ -1,68 +1,63 @@
-/**
- * This file keeps entries of config as they were last read, until they change: a key that many clients read costs no look into the state,
- * and the same entry is the same object, so that whoever makes text of it can keep that, too.
- */
-
 import type { ChangeBatch } from "../../machine/change.ts";
 import type { ConfigEntry } from "../../machine/query.ts";
 import { valueBytesOf } from "../../machine/types.ts";
 
-/** Bytes of all kept entries, with the text that is made of each. */
+/** Includes the serialized form that the API caches for each entry. */
 const bytesMax = 16 * 1024 * 1024;
-/** Bytes of one entry: of a larger one the value costs more than the look. */
+/** For a larger entry, sending the value costs more than looking it up. */
 const entryBytesMax = 64 * 1024;
 /**
- * While there is no room, one newcomer in so many takes the place of the oldest entry. If all did, a walk over more keys than fit would push
- * each out just before it is asked for again.
+ * A full cache admits only one in this many new entries. Otherwise a scan over more keys than fit would evict each entry just
+ * before its next read.
  */
-const newcomersForAPlace = 16;
-/** Bytes for the parts of an entry besides its value, and for the objects around them. */
+const admissionInterval = 16;
+/** The approximate size of an entry without its value. */
 const overheadBytes = 1024;
 
-/** The entries of one node that were read lately, as they are now. */
+/** Caches recently read config entries until they change. A hit returns the same object, so the API can cache its JSON too. */
 export class EntryCache {
-  /** The oldest first. */
+  /** In insertion order. */
   readonly #entries = new Map<string, ConfigEntry>();
   #bytes = 0;
-  /** Since the store was full first. */
-  #newcomers = 0;
+  /** Counts the entries offered while the cache was full. */
+  #candidates = 0;
 
-  /** The present entry of `key`; undefined when it is not known here, which says nothing about the state. */
   get(key: string): ConfigEntry | undefined {
     return this.#entries.get(key);
   }
 
-  /** Keeps an entry that was just read from the newest state. One that hangs on a lease is not kept: it may end without a change. */
+  /**
+   * `entry` must come from the newest state. An entry with a lease is not cached, because it can expire before a change says so.
+   */
   keep(entry: ConfigEntry): void {
     const bytes = bytesOf(entry);
     if (entry.record.leaseId !== null || bytes > entryBytesMax) return;
-    if (this.#bytes + bytes > bytesMax && ++this.#newcomers % newcomersForAPlace !== 0) return;
-    this.#forget(entry.key);
+    if (this.#bytes + bytes > bytesMax && ++this.#candidates % admissionInterval !== 0) return;
+    this.#evict(entry.key);
     this.#entries.set(entry.key, entry);
     this.#bytes += bytes;
-    // To find the first key of a Map takes a step for each one that was deleted before it.
+    // Avoid iterating unless necessary: finding the first key of a Map steps over every deleted key before it.
     if (this.#bytes <= bytesMax) return;
     for (const key of this.#entries.keys()) {
       if (this.#bytes <= bytesMax) return;
-      this.#forget(key);
+      this.#evict(key);
     }
   }
 
-  /** To be called with all changes, before anything is read from the state that they led to. */
+  /** Must receive every change before the resulting state is read. */
   publish(batches: readonly ChangeBatch[]): void {
     if (this.#entries.size === 0) return;
     for (const { changes } of batches) {
-      for (const change of changes) if (change.kind === "configPut" || change.kind === "configDeleted") this.#forget(change.key);
+      for (const change of changes) if (change.kind === "configPut" || change.kind === "configDeleted") this.#evict(change.key);
     }
   }
 
-  /** Another state took the place of this one. */
   stateReplaced(): void {
     this.#entries.clear();
     this.#bytes = 0;
   }
 
-  #forget(key: string): void {
+  #evict(key: string): void {
     const entry = this.#entries.get(key);
     if (entry === undefined) return;
     this.#entries.delete(key);
@@ -70,7 +65,7 @@ export class EntryCache {
   }
 }
 
-/** The value, twice as much for its text, and the rest. */
+/** The value, twice as much for its JSON, and the overhead. */
 function bytesOf({ record }: ConfigEntry): number {
   return overheadBytes + 3 * valueBytesOf(record);
 }

@@ -1,17 +1,13 @@
-/**
- * This file makes readers wait until this node has reached a revision that they have seen elsewhere.
- */
 import type { Revision } from "../../machine/types.ts";
 
-/** One wait. `deadlineMs` is monotonic. */
 export type RevisionWait = {
   readonly revision: Revision;
   readonly deadlineMs: number;
-  /** Called once; with false when the deadline passed first, or the node stops. */
+  /** Called once. `reached` is false at the deadline and at shutdown. */
   readonly settle: (reached: boolean) => void;
 };
 
-/** Readers that wait for a revision. */
+/** Reads that wait for this node to reach a revision that their client has seen on another node. */
 export class RevisionWaits {
   #waits: RevisionWait[] = [];
 
@@ -20,21 +16,21 @@ export class RevisionWaits {
   }
 
   reached(revision: Revision): void {
-    this.#end((wait) => wait.revision <= revision, true);
+    this.#settleWhere((wait) => wait.revision <= revision, true);
   }
 
   expire(nowMs: number): void {
-    this.#end((wait) => wait.deadlineMs <= nowMs, false);
+    this.#settleWhere((wait) => wait.deadlineMs <= nowMs, false);
   }
 
   close(): void {
-    this.#end(() => true, false);
+    this.#settleWhere(() => true, false);
   }
 
-  #end(isOver: (wait: RevisionWait) => boolean, reached: boolean): void {
-    if (!this.#waits.some(isOver)) return;
-    const over = this.#waits.filter(isOver);
-    this.#waits = this.#waits.filter((wait) => !isOver(wait));
-    for (const wait of over) wait.settle(reached);
+  #settleWhere(matches: (wait: RevisionWait) => boolean, reached: boolean): void {
+    if (!this.#waits.some(matches)) return;
+    const settled = this.#waits.filter(matches);
+    this.#waits = this.#waits.filter((wait) => !matches(wait));
+    for (const wait of settled) wait.settle(reached);
   }
 }

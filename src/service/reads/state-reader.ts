@@ -1,7 +1,3 @@
-/**
- * This file answers queries from the newest state of a node, and tells the scheduler what each cost.
- */
-
 import { ok, type Result } from "../../base/result.ts";
 import type { Scheduler } from "../../flow/scheduler.ts";
 import { isTrusted } from "../../machine/caller.ts";
@@ -25,71 +21,69 @@ import { EntryCache } from "./entry-cache.ts";
 const msPerRow = 0.008;
 const msPerByte = 8e-6;
 
-/** The newest state, its last entry, and when that was applied, on the monotonic clock. */
-type Newest = { readonly tables: TableReader; readonly appliedIndex: LogIndex; readonly appliedAtMs: number };
+type AppliedState = { readonly tables: TableReader; readonly appliedIndex: LogIndex; readonly appliedAtMs: number };
 
-type PresentPorts = {
+type Ports = {
   readonly clock: Clock;
   readonly scheduler: Pick<Scheduler, "charge">;
   readonly authorizer: Pick<Authorizer, "rights">;
 };
 
-/** What is asked of the present of one node. It must be told of every change. */
+/** Runs queries against the newest applied state. It must be notified of every change. */
 export class StateReader {
-  readonly #newest: Newest;
-  readonly #ports: PresentPorts;
-  readonly #hot = new EntryCache();
-  /** The counters at `appliedIndex`: every answer shows some of them. */
-  #counters: { readonly appliedIndex: LogIndex; readonly meta: MetaRecord } | undefined;
+  readonly #state: AppliedState;
+  readonly #ports: Ports;
+  readonly #cache = new EntryCache();
+  /** Cached, because every response includes some of it. */
+  #cachedMeta: { readonly appliedIndex: LogIndex; readonly meta: MetaRecord } | undefined;
 
-  constructor(newest: Newest, ports: PresentPorts) {
-    this.#newest = newest;
+  constructor(state: AppliedState, ports: Ports) {
+    this.#state = state;
     this.#ports = ports;
   }
 
-  /** The counters of the state. */
   get meta(): MetaRecord {
-    const { tables, appliedIndex } = this.#newest;
-    if (this.#counters?.appliedIndex !== appliedIndex) this.#counters = { appliedIndex, meta: readMeta(tables) };
-    return this.#counters.meta;
+    const { tables, appliedIndex } = this.#state;
+    if (this.#cachedMeta?.appliedIndex !== appliedIndex) this.#cachedMeta = { appliedIndex, meta: readMeta(tables) };
+    return this.#cachedMeta.meta;
   }
 
-  /** Answers, and charges the scheduler for the work that will follow. */
+  /** Runs a query, and charges the scheduler for the work of sending the result. */
   answer<Kind extends Query["kind"]>(
     query: Extract<Query, { readonly kind: Kind }>,
     { caller, onMade }: Pick<ReadOptions, "caller" | "onMade">,
   ): Result<QueryAnswers[Kind], QueryRefusal> {
     onMade?.(this.meta.revision);
-    const asked: Query = query;
-    const key = asked.kind === "config" && asked.revision === null ? asked.key : null;
-    const hot = key === null ? undefined : this.#hot.get(key);
+    const anyQuery: Query = query;
+    const key = anyQuery.kind === "config" && anyQuery.revision === null ? anyQuery.key : null;
+    const cached = key === null ? undefined : this.#cache.get(key);
     const { clock, scheduler, authorizer } = this.#ports;
-    // What is remembered may have been read for others. A query with a key asks for an entry; tsc cannot carry that through.
-    if (hot !== undefined && (isTrusted(caller) || authorizer.rights(caller, queryPermissions(asked)).ok))
-      return ok(hot as QueryAnswers[Kind]);
-    const elapsedMs = Math.max(0, clock.monotonicMs() - this.#newest.appliedAtMs);
-    const { result, cost } = measuredAnswer<Kind>(this.#newest.tables, query, {
+    // Another caller may have cached the entry, so check permissions. TypeScript cannot infer that `key` implies a config query.
+    if (cached !== undefined && (isTrusted(caller) || authorizer.rights(caller, queryPermissions(anyQuery)).ok))
+      return ok(cached as QueryAnswers[Kind]);
+    const elapsedMs = Math.max(0, clock.monotonicMs() - this.#state.appliedAtMs);
+    const { result, cost } = measuredAnswer<Kind>(this.#state.tables, query, {
       caller,
       elapsedMs,
       wallTimeMs: clock.wallTimeMs(),
     });
     scheduler.charge(cost.rows * msPerRow + cost.bytes * msPerByte);
-    if (key !== null && result.ok && result.value !== null) this.#hot.keep(result.value as ConfigEntry);
+    if (key !== null && result.ok && result.value !== null) this.#cache.keep(result.value as ConfigEntry);
     return result;
   }
 
   /** See `KeyholdService.remainingMs`. */
   remainingMs(leaseId: LeaseId, holds: readonly Guard[]): number {
-    const { tables, appliedAtMs } = this.#newest;
+    const { tables, appliedAtMs } = this.#state;
     return Math.max(0, Math.floor(leaseLeftMs(tables, leaseId, holds) - (this.#ports.clock.monotonicMs() - appliedAtMs)));
   }
 
   publish(batches: readonly ChangeBatch[]): void {
-    this.#hot.publish(batches);
+    this.#cache.publish(batches);
   }
 
   stateReplaced(): void {
-    this.#hot.stateReplaced();
-    this.#counters = undefined;
+    this.#cache.stateReplaced();
+    this.#cachedMeta = undefined;
   }
 }

@@ -1,58 +1,56 @@
-/**
- * This file opens watches and snapshots for callers that may read what they select, and ends them when a right has gone, or the token has
- * expired: before anything more is read, and also when there is nothing to read.
- */
 import { ok, type Result } from "../../base/result.ts";
 import { type AccessRefusal, allRights, type Caller, isTrusted, type Rights, thisNode } from "../../machine/caller.ts";
 import type { WatchTarget } from "../../machine/change.ts";
 import { visibleTargets } from "../../machine/identity/authorize.ts";
 import { watchPermissions } from "../../machine/identity/permissions.ts";
-import type { Authorizer, Checked } from "../authorization.ts";
+import type { Authorizer, Validity } from "../authorization.ts";
 import type { NarrowingOptions, Watch, WatchSnapshot } from "../types.ts";
 
-/** What a caller reads for as long as it may. */
 type Guarded = { readonly caller: Caller; readonly targets: readonly WatchTarget[]; readonly onReady: () => void };
 
-/** Comparisons of a target with a grant after which a tick looks at no further watch: some milliseconds. */
+/** A tick stops after this many comparisons of a target with a grant, which take a few milliseconds. */
 const comparisonsPerTick = 100_000;
-/** So many comparisons take as long as finding the rights of a caller. */
-const lookComparisons = 50;
+/** Loading a caller's permissions costs as much as this many comparisons. */
+const loadComparisons = 50;
 
-/** The open watches of principals. */
+/**
+ * Fails watches and snapshots once their caller loses a permission or its credential expires. The check runs before every read,
+ * and periodically for watches that have nothing to read.
+ */
 export class AuthorizedWatches {
-  readonly #access: Authorizer;
+  readonly #authorizer: Authorizer;
   readonly #open = new Set<Guard>();
-  /** Those that the next ticks look at, in this order. */
+  /** The watches to check in the next ticks, in order. */
   readonly #due = new Set<Guard>();
-  /** While it counts, so does the last look at each one that is not due. */
-  #checked: Checked = { identityIndex: -1, untilMs: 0 };
+  /** While this is valid, so is the last check of every watch that is not due. */
+  #validity: Validity = { identityIndex: -1, untilMs: 0 };
 
-  constructor(access: Authorizer) {
-    this.#access = access;
+  constructor(authorizer: Authorizer) {
+    this.#authorizer = authorizer;
   }
 
-  /** The rights of the caller, if they cover whole targets. */
+  /** Returns the caller's permissions if they cover every target in full. */
   check({ caller, targets }: Pick<Guarded, "caller" | "targets">): Result<Rights, AccessRefusal> {
-    return isTrusted(caller) ? ok(allRights) : this.#access.rights(caller, targets.flatMap(watchPermissions));
+    return isTrusted(caller) ? ok(allRights) : this.#authorizer.rights(caller, targets.flatMap(watchPermissions));
   }
 
-  /** What of `targets` the caller may read. */
+  /** Narrows `targets` to what the caller may read. */
   visible(targets: readonly WatchTarget[], options: NarrowingOptions): Result<readonly WatchTarget[], AccessRefusal> {
-    const rights = this.#access.rights(options.caller, []);
+    const rights = this.#authorizer.rights(options.caller, []);
     return rights.ok ? visibleTargets(rights.value, targets, options) : rights;
   }
 
-  /** `watch`, for as long as the caller may read its targets. */
+  /** Wraps `watch` with permission checks. */
   watch(watch: Watch, guarded: Guarded): Watch {
     if (isTrusted(guarded.caller)) return watch;
-    const guard = new Guard(this, this.#access, guarded);
+    const guard = new Guard(this, this.#authorizer, guarded);
     this.#open.add(guard);
-    this.#checked = { ...this.#checked, untilMs: Math.min(this.#checked.untilMs, guard.untilMs) };
+    this.#validity = { ...this.#validity, untilMs: Math.min(this.#validity.untilMs, guard.untilMs) };
     return {
       get revision() {
         return watch.revision;
       },
-      next: (limits) => guard.refusal() ?? watch.next(limits),
+      next: (limits) => guard.denial() ?? watch.next(limits),
       close: () => {
         this.#open.delete(guard);
         this.#due.delete(guard);
@@ -61,84 +59,86 @@ export class AuthorizedWatches {
     };
   }
 
-  /** `snapshot`, for as long as the caller may read its targets. */
+  /** Wraps `snapshot` with permission checks. */
   snapshot(snapshot: WatchSnapshot, guarded: Pick<Guarded, "caller" | "targets">): WatchSnapshot {
     if (isTrusted(guarded.caller)) return snapshot;
-    const guard = new Guard(this, this.#access, { ...guarded, onReady: () => undefined });
+    const guard = new Guard(this, this.#authorizer, { ...guarded, onReady: () => undefined });
     return {
       revision: snapshot.revision,
       get place() {
-        // With a place its reader would take pages that were read for others, and never call `next`.
-        return guard.refusal() === undefined ? snapshot.place : null;
+        // With a cursor, the reader could use pages that were read for other callers, and never call `next`.
+        return guard.denial() === undefined ? snapshot.place : null;
       },
       next: (limits) => {
-        const refusal = guard.refusal();
-        if (refusal !== undefined) snapshot.close();
-        return refusal ?? snapshot.next(limits);
+        const denial = guard.denial();
+        if (denial !== undefined) snapshot.close();
+        return denial ?? snapshot.next(limits);
       },
       skip: (place) => snapshot.skip(place),
       close: () => snapshot.close(),
     };
   }
 
-  /** To be called often: calls those that have lost a right, so that they ask and learn of it. Each call looks at a portion of them. */
+  /**
+   * Checks some of the watches, and wakes those that have lost a permission so that their next read fails. Call once per tick.
+   */
   tick(): void {
     if (this.#open.size === 0) return;
-    if (!this.#access.stillCounts(this.#checked)) {
-      this.#checked = this.#access.checkedNow(thisNode);
-      // Those that are due already keep their places, so that each has its turn however often identity changes.
+    if (!this.#authorizer.isValid(this.#validity)) {
+      this.#validity = this.#authorizer.validityOf(thisNode);
+      // Watches that are already due keep their position, so frequent identity changes cannot starve them.
       for (const guard of this.#open) this.#due.add(guard);
     }
     let comparisons = 0;
     for (const guard of this.#due) {
       if (comparisons >= comparisonsPerTick) return;
       this.#due.delete(guard);
-      comparisons += guard.comparisonsOfLook();
-      guard.wakeIfOver();
-      if (guard.untilMs < this.#checked.untilMs) this.#checked = { ...this.#checked, untilMs: guard.untilMs };
+      comparisons += guard.checkCost();
+      guard.wakeIfDenied();
+      if (guard.untilMs < this.#validity.untilMs) this.#validity = { ...this.#validity, untilMs: guard.untilMs };
     }
   }
 }
 
 class Guard {
   readonly #watches: AuthorizedWatches;
-  readonly #access: Authorizer;
+  readonly #authorizer: Authorizer;
   readonly #guarded: Guarded;
-  #checked: Checked;
-  #isTold = false;
+  #validity: Validity;
+  #isNotified = false;
 
-  constructor(watches: AuthorizedWatches, access: Authorizer, guarded: Guarded) {
+  constructor(watches: AuthorizedWatches, authorizer: Authorizer, guarded: Guarded) {
     this.#watches = watches;
-    this.#access = access;
+    this.#authorizer = authorizer;
     this.#guarded = guarded;
-    this.#checked = access.checkedNow(guarded.caller);
+    this.#validity = authorizer.validityOf(guarded.caller);
   }
 
-  /** The Unix time up to which it needs no look, unless identity changes. */
+  /** The Unix time until which no check is needed, unless identity data changes. */
   get untilMs(): number {
-    return this.#isTold ? Number.POSITIVE_INFINITY : this.#checked.untilMs;
+    return this.#isNotified ? Number.POSITIVE_INFINITY : this.#validity.untilMs;
   }
 
-  /** Why nothing more may be read. */
-  refusal(): Result<never, AccessRefusal> | undefined {
-    if (this.#access.stillCounts(this.#checked)) return undefined;
-    const checked = this.#access.checkedNow(this.#guarded.caller);
+  /** The error if the caller may no longer read the targets. */
+  denial(): Result<never, AccessRefusal> | undefined {
+    if (this.#authorizer.isValid(this.#validity)) return undefined;
+    const validity = this.#authorizer.validityOf(this.#guarded.caller);
     const rights = this.#watches.check(this.#guarded);
     if (!rights.ok) return rights;
-    this.#checked = checked;
+    this.#validity = validity;
     return undefined;
   }
 
-  /** What `wakeIfOver` costs now, at most. */
-  comparisonsOfLook(): number {
-    if (this.#isTold || this.#access.stillCounts(this.#checked)) return 1;
-    const rights = this.#access.rights(this.#guarded.caller, []);
-    return lookComparisons + (rights.ok ? this.#guarded.targets.length * rights.value.grants.length : 0);
+  /** An upper limit on the cost of the next `wakeIfDenied`. */
+  checkCost(): number {
+    if (this.#isNotified || this.#authorizer.isValid(this.#validity)) return 1;
+    const rights = this.#authorizer.rights(this.#guarded.caller, []);
+    return loadComparisons + (rights.ok ? this.#guarded.targets.length * rights.value.grants.length : 0);
   }
 
-  wakeIfOver(): void {
-    if (this.#isTold || this.refusal() === undefined) return;
-    this.#isTold = true;
+  wakeIfDenied(): void {
+    if (this.#isNotified || this.denial() === undefined) return;
+    this.#isNotified = true;
     this.#guarded.onReady();
   }
 }

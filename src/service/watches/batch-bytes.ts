@@ -1,22 +1,17 @@
-/**
- * This file counts the bytes of change batches, for the limits on them.
- */
-
 import { unreachable } from "../../base/assert.ts";
 import type { Change, ChangeBatch } from "../../machine/change.ts";
 import { valueBytesOf } from "../../machine/types.ts";
 
-/** Bytes of a change without its value and its longest texts. */
+/** The approximate size of a change without its value, name and comment. */
 const changeBytes = 256;
 
-/** About the bytes that a batch takes: those of its values, and of names and comments, which can be longer than a value. */
+/** The approximate size of a batch. Names and comments are included, because they can be longer than the value. */
 export function batchBytes(batch: ChangeBatch): number {
   let bytes = 0;
   for (const change of batch.changes) bytes += bytesOfChange(change);
   return bytes;
 }
 
-/** As `batchBytes`, of one change. */
 export function bytesOfChange(change: Change): number {
   const previous = "previous" in change && change.previous !== "omitted" ? change.previous : null;
   return changeBytes + variableBytes(change) + (previous === null ? 0 : changeBytes + valueBytesOf(previous));

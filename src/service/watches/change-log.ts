@@ -1,6 +1,3 @@
-/**
- * This file is the state as the hub reads it: its changes, and the versions that they ended.
- */
 import { err, ok } from "../../base/result.ts";
 import type { Change } from "../../machine/change.ts";
 import { readChanges } from "../../machine/config/change-log.ts";
@@ -11,14 +8,13 @@ import type { TableReader } from "../../machine/state/tables.ts";
 import { valueBytesOf } from "../../machine/types.ts";
 import type { ChangeLog } from "./watch-hub.ts";
 
-/** The change log in `tables`. */
 export function changeLogOf(tables: TableReader): ChangeLog {
   return {
     revision: () => readMeta(tables).revision,
     read: (after, limits) => readChanges(tables, { after, ...limits }),
     withPrevious(batch, wants) {
       const { compactRevision } = readMeta(tables);
-      // Recent batches may stay in memory for longer than the versions that they ended are kept.
+      // A recent batch can outlive the previous versions that it refers to.
       if (batch.revision <= compactRevision) return err({ kind: "compacted", compactRevision });
       let bytes = 0;
       const changes = batch.changes.map((change): Change => {

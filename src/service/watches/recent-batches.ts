@@ -1,19 +1,16 @@
-/**
- * This file keeps the newest change batches in memory, so that watches that keep up never touch the disk.
- */
 import { at } from "../../base/at.ts";
 import type { ChangeBatch } from "../../machine/change.ts";
 import type { Revision } from "../../machine/types.ts";
 import { batchBytes } from "./batch-bytes.ts";
 
-/** Batches that are kept while there is no watch: so few that they are dropped before the garbage collector has to move them. */
+/** Without watches, keep so few batches that they are dropped before the garbage collector has to move them. */
 const unwatchedBatchesMax = 512;
 
-/** The newest batches of consecutive revisions, bounded by number and by bytes. */
+/** Keeps the newest change batches in memory, so that a watch that keeps up never reads from disk. */
 export class RecentBatches {
   readonly #batchesMax: number;
   readonly #bytesMax: number;
-  /** Of consecutive revisions, oldest first. */
+  /** Consecutive revisions, oldest first. */
   #batches: ChangeBatch[] = [];
   #bytes = 0;
 
@@ -22,11 +19,11 @@ export class RecentBatches {
     this.#bytesMax = options.recentBytesMax;
   }
 
-  /** Revisions are dense, so the next batch always follows the last one. */
+  /** `batch` must have the next revision. */
   add(batch: ChangeBatch, { isWatched }: { readonly isWatched: boolean }): void {
     this.#batches.push(batch);
     this.#bytes += batchBytes(batch);
-    // Cut in halves: dropping one by one would move the whole array each time.
+    // Drop half at a time, because each removal from the front copies the array.
     const batchesMax = isWatched ? this.#batchesMax : Math.min(this.#batchesMax, unwatchedBatchesMax);
     if (this.#batches.length <= batchesMax && this.#bytes <= this.#bytesMax) return;
     this.#batches = this.#batches.slice(Math.ceil(this.#batches.length / 2));
@@ -38,13 +35,13 @@ export class RecentBatches {
     this.#bytes = 0;
   }
 
-  /** Whether all batches after the revision `after` are kept. */
+  /** Whether every batch after revision `after` is in memory. */
   reachBackTo(after: Revision): boolean {
     const first = this.#batches[0];
     return first !== undefined && after + 1 >= first.revision;
   }
 
-  /** Batches after the revision `after`, within limits, at least one; undefined when the first of them is no longer kept. */
+  /** Returns the batches after revision `after`, up to the limits, or undefined if the first has been dropped. */
   after(after: Revision, limits: { readonly batchesMax: number; readonly bytesMax: number }): readonly ChangeBatch[] | undefined {
     const first = this.#batches[0];
     if (first === undefined || !this.reachBackTo(after)) return undefined;

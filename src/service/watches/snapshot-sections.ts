@@ -1,26 +1,25 @@
-/**
- * This file puts the targets of a watch in the order in which a snapshot reads them: disjoint, so that nothing comes
- * twice, and locks and leases first, because only config keeps its past.
- */
 import type { WatchTarget } from "../../machine/change.ts";
 import { compareKeys } from "../../machine/state/tables.ts";
 
 /** One part of a snapshot, read from one table. */
 export type SnapshotSection =
   | { readonly kind: "lease"; readonly leaseId: string }
-  /** Ids of a prefix are not neighbours in the table, so all are looked at, once. */
+  /** Lease IDs with a common prefix are not adjacent in the table, so this scans the whole table once. */
   | { readonly kind: "leases"; readonly wants: (leaseId: string) => boolean }
   | { readonly kind: "lock"; readonly name: string }
-  /** `named` are those that are asked for by name as well. */
+  /** `named` holds the locks that a target also selects by name. */
   | { readonly kind: "locks"; readonly prefix: string; readonly named: ReadonlySet<string> }
   | { readonly kind: "configKey"; readonly key: string }
   | { readonly kind: "configPrefix"; readonly prefix: string };
 
 type NamedKind = "config" | "lock" | "lease";
-/** Names and prefixes of which none covers another. */
+/** No key or prefix here is covered by another prefix. */
 type Selected = { readonly keys: readonly string[]; readonly prefixes: readonly string[]; readonly named: ReadonlySet<string> };
 
-/** The sections of `targets`, in reading order; members have no snapshot. */
+/**
+ * Splits `targets` into disjoint sections, so that no item is returned twice. Leases and locks come first, because only config
+ * has history. Members have no snapshot.
+ */
 export function sectionsOf(targets: readonly WatchTarget[]): readonly SnapshotSection[] {
   const leases = selectedOf(targets, "lease");
   const locks = selectedOf(targets, "lock");
@@ -47,7 +46,7 @@ function selectedOf(targets: readonly WatchTarget[], kind: NamedKind): Selected 
     if ("key" in target) named.add(target.key);
     else prefixes.push(target.prefix);
   }
-  // A prefix that covers others comes before them.
+  // A prefix sorts before those that it covers.
   const disjoint: string[] = [];
   for (const prefix of prefixes.sort(compareKeys)) {
     if (!disjoint.some((shorter) => prefix.startsWith(shorter))) disjoint.push(prefix);

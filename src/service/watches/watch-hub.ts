@@ -1,8 +1,3 @@
-/**
- * This file serves watches. Each has a cursor, the revision it has read up to, and pulls from there: recent batches out
- * of memory, older ones from the change log. So a slow watch costs reads, never memory, and none can see a gap. A watch
- * that has read everything is live: it costs nothing until a change that it selects is published, which an index finds.
- */
 import { assert } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Change, ChangeBatch, WatchTarget } from "../../machine/change.ts";
@@ -16,57 +11,59 @@ import { type Selection, Selections } from "./selections.ts";
 import { WatchIndex } from "./watch-index.ts";
 import { subjectOf } from "./watch-targets.ts";
 
-/** The most that one read returns: batches, and bytes of their values. */
+/** Limits for one read. */
 export type ReadLimits = { readonly batchesMax: number; readonly bytesMax: number };
 
-/** Selects the changes of a batch. The others need not be read, but a batch without any is returned all the same. */
+/** Other changes may be omitted, but a batch with no wanted change is still returned. */
 export type Wanted = { readonly wants: (change: Change | StoredChange) => boolean };
 
-/** The change log of the state: batches after a revision, oldest first. */
+/** The stored changes. `read` returns the batches after a revision, oldest first. */
 export type ChangeLog = {
   readonly revision: () => Revision;
   readonly read: (after: Revision, limits: ReadLimits & Wanted) => Result<readonly ChangeBatch[], QueryRefusal>;
-  /** The batch, in which the changes that `wants` selects have the version that they ended. */
+  /** Adds the previous version to each change that `wants` selects. */
   readonly withPrevious: (batch: ChangeBatch, wants: (change: Change) => boolean) => Result<ChangeBatch, QueryRefusal>;
 };
 
-/** What a hub reads from, and how much it keeps in memory. */
 export type WatchHubOptions = {
   readonly changeLog: ChangeLog;
   readonly recentBatchesMax: number;
   readonly recentBytesMax: number;
-  /** Runs a task after the present call is over. */
+  /** Runs a task after the current call has returned. */
   readonly soon: (task: () => void) => void;
 };
 
-/**
- * How many batches one `next` looks at when few of them match, before others get their turn: read from disk and unpacked,
- * they are some milliseconds.
- */
+/** One `next` scans at most this many batches, however few match. Reading them from disk takes a few milliseconds. */
 const scanBatchesMax = 512;
-/** Each change is compared with each target, so a watch with a multiple of so many looks at that part of the batches. */
+/** Each change is compared with each target, so a watch with n times this many targets scans 1/n of the batches. */
 const scanTargets = 100;
-/** Targets of closed watches that are taken out of the index at a time: some milliseconds. */
+/** Limits the targets of closed watches that one task removes from the index, to a few milliseconds of work. */
 const sweptTargetsMax = 5_000;
 
-/** All watches of a node. */
+/**
+ * Serves a node's watches.
+ *
+ * Each watch has a cursor and pulls from there: recent batches from memory, older ones from the change log. So a slow watch costs
+ * reads but no memory, and no watch can see a gap. A watch that has read everything is "live", and costs nothing until the index
+ * finds a published change that matches it.
+ */
 export class WatchHub {
   readonly #options: WatchHubOptions;
   readonly #recent: RecentBatches;
   readonly #watches = new Set<HubWatch>();
-  /** Watches that share their targets are one item of the index, so that thousands can be closed at once. */
-  readonly #alike = new Map<readonly WatchTarget[], Set<HubWatch>>();
+  /** Watches with the same targets form one item in the index, which makes closing thousands of them cheap. */
+  readonly #groups = new Map<readonly WatchTarget[], Set<HubWatch>>();
   readonly #index = new WatchIndex<ReadonlySet<HubWatch>>();
-  /** Items of the index that have no watch any more, with their targets. */
+  /** Index items whose watches have all closed, waiting to be removed. */
   readonly #unused = new Map<ReadonlySet<HubWatch>, readonly WatchTarget[]>();
   readonly #selections = new Selections();
   /** Watches whose `onReady` is about to be called. */
   #woken: HubWatch[] = [];
   /** The newest revision that was published to live watches. */
   #published: Revision;
-  /** Of shared reads with previous versions, which nothing else keeps in memory. */
+  /** The size of the shared reads that include previous versions, which nothing else keeps in memory. */
   #previousBytes = 0;
-  /** How many times a published change was compared with a watch, for tests of what a revision costs. */
+  /** Counts the watches that published changes have visited. Tests use it to check the cost of a revision. */
   watchesVisited = 0;
 
   constructor(options: WatchHubOptions) {
@@ -83,19 +80,19 @@ export class WatchHub {
     return this.#published;
   }
 
-  /** The lowest revision that a watch has read up to; the newest one when all keep up. */
+  /** The lowest cursor of any watch, or the newest revision if none lags. */
   slowest(): Revision {
     let slowest = this.#published;
     for (const { revision } of this.#watches) if (revision < slowest) slowest = revision;
     return slowest;
   }
 
-  /** A batch as the watches of a selection get it. */
+  /** Adds the previous versions that the selection requests. */
   completed(batch: ChangeBatch, { wantsPrevious }: Selection): Result<ChangeBatch, QueryRefusal> {
     return wantsPrevious === null ? ok(batch) : this.#options.changeLog.withPrevious(batch, wantsPrevious);
   }
 
-  /** Takes the batches of an applied entry, in revision order. */
+  /** Publishes the batches of an applied entry, in revision order. */
   publish(batches: readonly ChangeBatch[]): void {
     if (batches.length > 0) this.#forgetReads();
     for (const batch of batches) {
@@ -103,36 +100,37 @@ export class WatchHub {
       assert(revision === this.#published + 1, `revision ${revision} is published after ${this.#published}`);
       this.#recent.add(batch, { isWatched: this.#watches.size > 0 });
       for (const change of changes) {
-        this.#index.visit(subjectOf(change), (alike) => {
-          this.watchesVisited += alike.size;
-          for (const watch of alike) watch.concerned(revision);
+        this.#index.visit(subjectOf(change), (group) => {
+          this.watchesVisited += group.size;
+          for (const watch of group) watch.notify(revision);
         });
       }
       this.#published = revision;
     }
   }
 
-  /** The state was replaced as a whole; watches go on from the change log, or learn that it does not reach back. */
+  /** After a snapshot, watches continue from the change log, or fail if it does not reach back far enough. */
   stateReplaced(): void {
     this.#recent.clear();
     this.#forgetReads();
-    for (const watch of this.#watches) watch.uncertain();
+    for (const watch of this.#watches) watch.resync();
     this.#published = this.#options.changeLog.revision();
   }
 
-  /** Opens a watch. Fails for a revision that is compacted, or more than one ahead. */
+  /** Fails if the start revision is compacted, or more than one past the current revision. */
   open(options: WatchSelection): Result<Watch, QueryRefusal> {
     const present = this.#options.changeLog.revision();
     const after = toRevision(options.from === null ? present : Math.max(options.from - 1, 0));
     if (after > present) return err({ kind: "futureRevision", revision: present });
     if (after < present) {
-      // Not of the recent batches: they may reach below what is compacted, and hold a value that was to be dropped.
+      // Do not use the recent batches here. They can reach below the compaction point and hold a value that was meant to be
+      // erased.
       const readable = this.#options.changeLog.read(after, { batchesMax: 1, bytesMax: 1, wants: () => false });
       if (!readable.ok) return readable;
     }
     const watch = new HubWatch(this, after, { options, selection: this.#selections.of(options.targets) });
     this.#watches.add(watch);
-    this.#alikeOf(options.targets).add(watch);
+    this.#groupOf(options.targets).add(watch);
     this.noteLive();
     if (after < present) watch.wake();
     return ok(watch);
@@ -140,11 +138,11 @@ export class WatchHub {
 
   close(watch: HubWatch, { targets }: WatchSelection): void {
     this.#watches.delete(watch);
-    const alike = this.#alikeOf(targets);
-    alike.delete(watch);
-    if (alike.size > 0) return;
-    this.#alike.delete(targets);
-    this.#unused.set(alike, targets);
+    const group = this.#groupOf(targets);
+    group.delete(watch);
+    if (group.size > 0) return;
+    this.#groups.delete(targets);
+    this.#unused.set(group, targets);
     if (this.#unused.size === 1) this.#options.soon(() => this.#sweep());
   }
 
@@ -153,7 +151,7 @@ export class WatchHub {
     return recent === undefined ? this.#options.changeLog.read(after, limits) : ok(recent);
   }
 
-  /** Keeps what a watch read to the end for the others that select the same, as long as its changes are in memory anyway. */
+  /** Shares a completed read with the selection's other watches, provided that its changes are in memory anyway. */
   share(selection: Selection, read: ReadLimits & { readonly after: Revision; readonly batches: readonly ChangeBatch[] }): void {
     if (read.batches.length === 0 || !this.#recent.reachBackTo(read.after)) return;
     if (selection.wantsPrevious !== null) {
@@ -163,32 +161,32 @@ export class WatchHub {
     this.#selections.keep(selection, { ...read, upTo: this.#published });
   }
 
-  /** A watch is live, and must be told of the next change that it selects. */
+  /** A watch has become live, so the index must report the next matching change. */
   noteLive(): void {
     this.#index.visitAgain();
   }
 
-  /** Calls `watch` after the present call: its opener must have it before `onReady` is called. */
+  /** Defers `onReady`, because `open` must return the watch first. */
   callSoon(watch: HubWatch): void {
     this.#woken.push(watch);
     if (this.#woken.length === 1) this.#options.soon(() => this.#callWoken());
   }
 
-  #alikeOf(targets: readonly WatchTarget[]): Set<HubWatch> {
-    const known = this.#alike.get(targets);
+  #groupOf(targets: readonly WatchTarget[]): Set<HubWatch> {
+    const known = this.#groups.get(targets);
     if (known !== undefined) return known;
-    const alike = new Set<HubWatch>();
-    this.#alike.set(targets, alike);
-    this.#index.add(alike, targets);
-    return alike;
+    const group = new Set<HubWatch>();
+    this.#groups.set(targets, group);
+    this.#index.add(group, targets);
+    return group;
   }
 
   #sweep(): void {
     let swept = 0;
-    for (const [alike, targets] of this.#unused) {
+    for (const [group, targets] of this.#unused) {
       if (swept >= sweptTargetsMax) break;
-      this.#unused.delete(alike);
-      this.#index.delete(alike, targets);
+      this.#unused.delete(group);
+      this.#index.delete(group, targets);
       swept += targets.length;
     }
     if (this.#unused.size > 0) this.#options.soon(() => this.#sweep());
@@ -209,7 +207,7 @@ export class WatchHub {
         watch.call();
       }
     } finally {
-      // One of them threw: the others are called all the same.
+      // If one callback throws, the others must still be called.
       for (const watch of woken.slice(called)) this.callSoon(watch);
     }
   }
@@ -219,12 +217,12 @@ class HubWatch implements Watch {
   readonly #hub: WatchHub;
   readonly #options: WatchSelection;
   readonly #selection: Selection;
-  /** The revision it has read up to. While it is live, no change published since is for it. */
+  /** The cursor. While the watch is live, no change published after it matches. */
   #read: Revision;
-  /** It has read everything, and `onReady` neither was called since nor is about to be. */
+  /** The watch has read everything, and no `onReady` has been called or scheduled since. */
   #live = true;
   /** `onReady` is about to be called. */
-  #callComing = false;
+  #isCallScheduled = false;
   #closed = false;
 
   constructor(
@@ -242,10 +240,10 @@ class HubWatch implements Watch {
     return this.#live ? toRevision(Math.max(this.#read, this.#hub.published)) : this.#read;
   }
 
-  /** A change that it selects is published at `revision`. */
-  concerned(revision: Revision): void {
+  /** A matching change is being published at `revision`. */
+  notify(revision: Revision): void {
     if (!this.#live) return;
-    // A watch that is opened during a publication may have read ahead of it.
+    // A watch that was opened during a publication may be ahead of it.
     if (revision <= this.#read) {
       this.#becomeLive();
       return;
@@ -254,8 +252,8 @@ class HubWatch implements Watch {
     this.wake();
   }
 
-  /** The revisions it has not read may concern it: it has to read the change log. */
-  uncertain(): void {
+  /** Some revisions were never published, so the watch must read them from the change log. */
+  resync(): void {
     if (!this.#live) return;
     this.#read = this.revision;
     this.wake();
@@ -263,15 +261,14 @@ class HubWatch implements Watch {
 
   wake(): void {
     this.#live = false;
-    if (this.#callComing) return;
-    this.#callComing = true;
+    if (this.#isCallScheduled) return;
+    this.#isCallScheduled = true;
     this.#hub.callSoon(this);
   }
 
-  /** Tells its owner that there is something to read. */
   call(): void {
-    this.#callComing = false;
-    // It may have been read to the end meanwhile.
+    this.#isCallScheduled = false;
+    // The watch may have been read to the end in the meantime.
     if (!this.#closed && !this.#live) this.#options.onReady();
   }
 
@@ -300,7 +297,7 @@ class HubWatch implements Watch {
     this.#hub.noteLive();
   }
 
-  /** Reads on from where it is, as far as the limits allow. */
+  /** Reads from the cursor, up to the limits. */
   #collect(limits: ReadLimits): Result<readonly ChangeBatch[], QueryRefusal> {
     const found: ChangeBatch[] = [];
     let bytes = 0;
@@ -336,7 +333,7 @@ class HubWatch implements Watch {
     this.#hub.close(this, this.#options);
   }
 
-  /** The batch itself when all of it matches, so that equal watches share one object. */
+  /** Returns the same object if every change matches, so that equal watches share it. */
   #select(batch: ChangeBatch): ChangeBatch | undefined {
     const changes = batch.changes.filter(this.#selection.wants);
     if (changes.length === 0) return undefined;

@@ -1,21 +1,19 @@
-/**
- * This file finds the watches that select a change without looking at all of them: by kind and exact name, and by the
- * prefixes of the name that are watched. So a revision costs what it matches, however many watches are open; and further ones cost
- * nothing for watches that have not read the first.
- */
 import type { WatchTarget } from "../../machine/change.ts";
 import type { Subject } from "./watch-targets.ts";
 
-/** Watches under a key or a prefix; never an empty set. */
-type Places<Item> = Map<string, Set<Item>>;
+/** Items by key or prefix. No set is empty. */
+type Buckets<Item> = Map<string, Set<Item>>;
 
 type KindIndex<Item> = {
-  readonly keys: Places<Item>;
-  /** By length of the prefix: a name has one prefix of each length, so each length that is watched is one lookup. */
-  readonly prefixes: Map<number, Places<Item>>;
+  readonly keys: Buckets<Item>;
+  /** Grouped by length. A name has one prefix of each length, so each watched length costs one lookup. */
+  readonly prefixes: Map<number, Buckets<Item>>;
 };
 
-/** Which of its items have a target that selects a subject. */
+/**
+ * Finds the items whose targets match a change, by exact name and by prefix. The cost depends on the number of matches and not on
+ * the number of items. Further changes cost nothing for items that have not read the first.
+ */
 export class WatchIndex<Item> {
   readonly #kinds: { readonly [Kind in "config" | "lock" | "lease"]: KindIndex<Item> } = {
     config: { keys: new Map(), prefixes: new Map() },
@@ -23,10 +21,10 @@ export class WatchIndex<Item> {
     lease: { keys: new Map(), prefixes: new Map() },
   };
   readonly #ofMembers = new Set<Item>();
-  /** Places whose items were all visited since the last `visitAgain`. */
+  /** The sets that have been visited since the last `visitAgain`. */
   readonly #visited = new Set<ReadonlySet<Item>>();
 
-  /** An item may have targets that overlap or are equal. Each item is added once, and deleted with the same targets. */
+  /** Targets may overlap. Add an item once, and delete it with the same targets. */
   add(item: Item, targets: readonly WatchTarget[]): void {
     this.visitAgain();
     for (const target of targets) {
@@ -64,8 +62,8 @@ export class WatchIndex<Item> {
   }
 
   /**
-   * Calls `visit` for every item with a target that selects `subject`; more than once when several targets do. Keys and prefixes that have
-   * selected something since the last `visitAgain` are left out.
+   * Calls `visit` for each item that matches `subject`, once per matching target. Skips the keys and prefixes that have matched
+   * since the last `visitAgain`.
    */
   visit({ kind, name }: Subject, visit: (item: Item) => void): void {
     if (kind === "member") {
@@ -74,13 +72,13 @@ export class WatchIndex<Item> {
     }
     const { keys, prefixes } = this.#kinds[kind];
     this.#visitOnce(keys.get(name), visit);
-    for (const [length, places] of prefixes) {
+    for (const [length, buckets] of prefixes) {
       if (length > name.length) continue;
-      this.#visitOnce(places.get(name.slice(0, length)), visit);
+      this.#visitOnce(buckets.get(name.slice(0, length)), visit);
     }
   }
 
-  /** An item needs to hear of the next subject that it selects. May be called by `visit`. */
+  /** Re-arms all keys and prefixes. May be called from within `visit`. */
   visitAgain(): void {
     if (this.#visited.size > 0) this.#visited.clear();
   }
@@ -92,14 +90,14 @@ export class WatchIndex<Item> {
   }
 }
 
-function addTo<Item>(places: Places<Item>, at: string, item: Item): void {
-  const items = places.get(at);
-  if (items === undefined) places.set(at, new Set([item]));
+function addTo<Item>(buckets: Buckets<Item>, at: string, item: Item): void {
+  const items = buckets.get(at);
+  if (items === undefined) buckets.set(at, new Set([item]));
   else items.add(item);
 }
 
-function deleteFrom<Item>(places: Places<Item>, at: string, item: Item): void {
-  const items = places.get(at);
+function deleteFrom<Item>(buckets: Buckets<Item>, at: string, item: Item): void {
+  const items = buckets.get(at);
   items?.delete(item);
-  if (items?.size === 0) places.delete(at);
+  if (items?.size === 0) buckets.delete(at);
 }

@@ -1,9 +1,3 @@
-/**
- * This file reads what a watch selects as it is at one revision, the start of a watch "from snapshot", in pages, while
- * apply goes on. Config is read from its history, locks and leases from a view of the past; nothing is copied ahead. A
- * snapshot that is read too slowly ends as `compacted`; its client opens another one.
- */
-
 import { assert, unreachable } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Rights } from "../../machine/caller.ts";
@@ -21,15 +15,17 @@ import { parseLeaseId, type Revision, valueBytesOf } from "../../machine/types.t
 import type { SnapshotPage, WatchSnapshot } from "../types.ts";
 import { type SnapshotSection, sectionsOf } from "./snapshot-sections.ts";
 
-/** Rows that one page looks at, whether or not they are part of it: one or two milliseconds. */
+/** A page scans at most this many rows, matching or not, which takes 1 to 2 ms. */
 const rowsPerPageMax = 256;
-/** About the bytes that a lock, a lease, or one thing attached to it takes as text. */
+/** The approximate serialized size of a lock, a lease, or one of their holders, waiters or attachments. */
 const itemBytes = 256;
 
-/** Tables whose locks and leases can be read as they were at one moment. */
 export type SnapshotTables = TableReader & { openView(): PastView };
 
-/** A snapshot at the present revision. It must be closed unless it was read to its end. */
+/**
+ * Opens a snapshot at the current revision. Nothing is copied: config is read from its history, and locks and leases from a view
+ * that preserves overwritten rows. A snapshot that is read too slowly fails as `compacted`, and its client must open another.
+ */
 export function openSnapshot(
   tables: SnapshotTables,
   { targets, rights }: { readonly targets: readonly WatchTarget[]; readonly rights: Rights },
@@ -43,10 +39,10 @@ class SnapshotReader implements WatchSnapshot {
   readonly #sections: readonly SnapshotSection[];
   readonly #rights: Rights;
   readonly #now: Moment;
-  /** The view of locks and leases, until their sections are read; they come first. */
+  /** Open until the lock and lease sections, which come first, have been read. */
   #view: PastView | null;
   #section = 0;
-  /** The key in the present section that was read last; null before the first. */
+  /** The last key read in the current section. */
   #after: string | null = null;
 
   constructor(
@@ -113,7 +109,7 @@ class SnapshotReader implements WatchSnapshot {
     this.#view = null;
   }
 
-  /** Reads on in the section until the page is full; false when it is before the section ended. */
+  /** Continues the section until the page is full. Returns whether the section is finished. */
   #readInto(page: Page, section: SnapshotSection): boolean {
     switch (section.kind) {
       case "lease":
@@ -198,7 +194,7 @@ class SnapshotReader implements WatchSnapshot {
   }
 }
 
-/** The items of one page. It is full with the item or the row that reaches a bound. */
+/** A page is full once it has reached its limit on bytes or on scanned rows. */
 class Page {
   readonly config: ConfigEntry[] = [];
   readonly locks: LockView[] = [];

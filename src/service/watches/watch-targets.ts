@@ -1,13 +1,9 @@
-/**
- * This file decides which changes the targets of a watch select.
- */
 import type { Change, WatchTarget } from "../../machine/change.ts";
 import type { StoredChange } from "../../machine/state/records.ts";
 
-/** What a change is about: the kind of a target, and the name that keys and prefixes are compared with. */
+/** What a change concerns. Keys and prefixes are matched against `name`. */
 export type Subject = { readonly kind: WatchTarget["kind"]; readonly name: string };
 
-/** The subject of a change, in either of its two forms. */
 export function subjectOf(change: Change | StoredChange): Subject {
   switch (change.kind) {
     case "configPut":
@@ -30,7 +26,7 @@ export function subjectOf(change: Change | StoredChange): Subject {
   }
 }
 
-/** Returns a function that says whether `targets` select a change; it looks keys up in a set instead of comparing them one by one. */
+/** Compiles `targets` into a predicate. Exact keys are looked up in a set. */
 export function selectorOf(targets: readonly WatchTarget[]): (change: Change | StoredChange) => boolean {
   const keys = new Set(
     targets.flatMap((target) => ("key" in target && target.events === undefined ? [`${target.kind} ${target.key}`] : [])),

@@ -1,8 +1,3 @@
-/**
- * This file holds the values that are there against a schema that is about to be set: page by page, then those that were written meanwhile, until there
- * is nothing new.
- */
-
 import type { CommandBody, SchemaViolation } from "../../machine/command.ts";
 import { keysChangedSince } from "../../machine/config/change-log.ts";
 import { mustFit } from "../../machine/rule-keys.ts";
@@ -13,67 +8,69 @@ import type { Revision } from "../../machine/types.ts";
 import { type ConfigRecord, valueBytesOf } from "../../machine/types.ts";
 import { type Schema, type SchemaChecks, type Value, violationsOf } from "./schema-checks.ts";
 
-/** Values that are checked at a time. */
+/** Limits the values in one check. */
 const pageLengthMax = 64;
 const pageBytesMax = 1024 * 1024;
 
-/** What broke schemas, by the state of a revision. */
-export type Found = { readonly violations: readonly SchemaViolation[]; readonly revision: Revision };
+/** The violations in the state at `revision`. */
+export type Findings = { readonly violations: readonly SchemaViolation[]; readonly revision: Revision };
 
-/** A schema with the command that sets it. */
-type Asked = {
+type Request = {
   readonly body: CommandBody;
-  /** Which of its lists of writes sets it: another one may set another schema under the same key. */
+  /** The transaction branch that sets the schema. The other branch may set a different schema under the same key. */
   readonly list: number;
   readonly schema: Schema;
   /** Keys that the command writes itself. */
   readonly replaced: ReadonlySet<string>;
-  /** Once nobody waits for the command any more, they refuse everything: so it ends soon. */
+  /** They fail every check after the command has timed out, which ends the scan. */
   readonly checks: SchemaChecks;
 };
 
-/** The values of one node. */
+/**
+ * Validates the existing values against a schema that is about to be set. It scans them page by page, and then checks the values
+ * written in the meantime until there are no new ones.
+ */
 export class ExistingValues {
   readonly #tables: TableReader;
-  /** What passed last, and up to when: a command that must be examined again goes on from there. */
-  #passed: (Pick<Asked, "body" | "list" | "schema"> & { readonly revision: Revision }) | undefined;
+  /** The last successful scan. If its command has to be validated again, the scan resumes at `revision`. */
+  #passed: (Pick<Request, "body" | "list" | "schema"> & { readonly revision: Revision }) | undefined;
 
   constructor(tables: TableReader) {
     this.#tables = tables;
   }
 
-  /** The first violations, or none up to the revision. */
-  async examine(asked: Asked): Promise<Found> {
-    const { body, list, schema } = asked;
+  /** Returns the first violations, or the revision up to which there are none. */
+  async validate(request: Request): Promise<Findings> {
+    const { body, list, schema } = request;
     const passed = this.#passed;
     const isKnown = passed?.body === body && passed.list === list && passed.schema.prefix === schema.prefix;
-    const first = isKnown ? { violations: [], revision: passed.revision } : await this.#examineAll(asked);
-    const found = first.violations.length > 0 ? first : await this.#examineNews(asked, first.revision);
+    const first = isKnown ? { violations: [], revision: passed.revision } : await this.#scanAll(request);
+    const found = first.violations.length > 0 ? first : await this.#scanChanges(request, first.revision);
     this.#passed = found.violations.length > 0 ? undefined : { body, list, schema, revision: found.revision };
     return found;
   }
 
-  async #examineAll({ schema, ...asked }: Asked): Promise<Found> {
+  async #scanAll({ schema, ...request }: Request): Promise<Findings> {
     const { revision } = readMeta(this.#tables);
     let last: string | null = null;
     do {
       const page: readonly Value[] = this.#pageAfter(last, schema.prefix);
-      const violations = await violationsOf(asked.checks, schema, page.filter(isFor(schema, asked)));
+      const violations = await violationsOf(request.checks, schema, page.filter(isFor(schema, request)));
       if (violations.length > 0) return { violations, revision };
       last = page.at(-1)?.key ?? null;
     } while (last !== null);
     return { violations: [], revision };
   }
 
-  async #examineNews({ schema, ...asked }: Asked, from: Revision): Promise<Found> {
+  async #scanChanges({ schema, ...request }: Request, from: Revision): Promise<Findings> {
     for (let revision = from; ; ) {
       const { revision: newest, compactRevision } = readMeta(this.#tables);
       if (newest === revision) return { violations: [], revision };
       const keys = keysChangedSince(this.#tables, revision, { newest, compactRevision });
-      // Too many to tell: all are looked at once more.
-      if (keys === undefined) return this.#examineAll({ schema, ...asked });
-      const news = [...new Set(keys)].flatMap((key) => this.#valueOf(key)).filter(isFor(schema, asked));
-      const violations = await violationsOf(asked.checks, schema, news);
+      // Too much has changed to list the keys, so scan everything again.
+      if (keys === undefined) return this.#scanAll({ schema, ...request });
+      const changed = [...new Set(keys)].flatMap((key) => this.#valueOf(key)).filter(isFor(schema, request));
+      const violations = await violationsOf(request.checks, schema, changed);
       if (violations.length > 0) return { violations, revision: newest };
       revision = newest;
     }
@@ -96,11 +93,11 @@ export class ExistingValues {
   }
 }
 
-/** Clients use the value of a rollout as well, and it becomes that of the key without another check. */
+/** A rollout's value is checked too, because clients read it and it later becomes the key's value without another check. */
 function valuesIn(key: string, { value, rollout }: ConfigRecord): readonly Value[] {
   return [{ key, value }, ...(rollout === undefined ? [] : [{ key, value: rollout.value }])];
 }
 
-function isFor({ prefix }: Schema, { replaced }: Pick<Asked, "replaced">): (value: Value) => boolean {
+function isFor({ prefix }: Schema, { replaced }: Pick<Request, "replaced">): (value: Value) => boolean {
   return ({ key }) => mustFit(key, prefix) && !replaced.has(key);
 }

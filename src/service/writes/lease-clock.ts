@@ -1,17 +1,15 @@
-/**
- * This file decides when a leader without proposals must append a clock entry, so that leases end in time.
- */
+// Leases expire only when an entry advances cluster time, so an idle leader has to append clock entries.
 import { hasBacklog, nextDeadline } from "../../machine/reads/lookups.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
 import type { RaftView } from "../../raft/index.ts";
 
-/** While something has a deadline, the log's time lags by no more than this: a failover can prolong a lease by so much. */
+/** While any deadline exists, the log's time lags by at most this much. A failover can extend a lease by this amount. */
 const silenceMsMax = 1000;
 
 /**
- * Whether a clock entry is due: a deadline has passed that no entry in the log has reached, or all entries are applied and
- * have left something that is due, or the log was silent too long.
+ * A clock entry is due if a deadline has passed that no entry has reached, if the applied log has left expired items behind, or
+ * if nothing has been appended for too long.
  */
 export function wantsClockEntry(raft: RaftView, tables: TableReader, monotonicMs: number): boolean {
   const nowMs = raft.clusterTimeMs(monotonicMs);
@@ -19,11 +17,11 @@ export function wantsClockEntry(raft: RaftView, tables: TableReader, monotonicMs
   const loggedMs = raft.lastClusterTimeMs();
   const deadlineMs = nextDeadline(tables, loggedMs > nowMs ? loggedMs : nowMs);
   if (deadlineMs === undefined) return nowMs - loggedMs >= silenceMsMax && nextDeadline(tables) !== undefined;
-  // An entry under way ends its share of what is due; after it the next one is appended.
+  // An unapplied entry will expire its share of the backlog. Wait for it before appending the next.
   return loggedMs < deadlineMs || readMeta(tables).appliedIndex === raft.status.lastIndex;
 }
 
-/** Whether the last applied entry left something due, so that a clock entry should end more of it. Costs little if not. */
+/** Whether the last applied entry left expired items for another clock entry to remove. Cheap if it did not. */
 export function leavesBacklog(raft: RaftView, tables: TableReader): boolean {
   return raft.status.role === "leader" && hasBacklog(tables) && wantsClockEntry(raft, tables, raft.status.monotonicMs);
 }

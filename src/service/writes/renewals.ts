@@ -1,7 +1,3 @@
-/**
- * This file collects the lease renewals of one turn into one command: a thousand keepalives cost one log entry. Only a
- * few such commands are under way at a time, so that a flood of keepalives waits here, where it costs nothing, and not in the log.
- */
 import { assert } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
 import { err, ok } from "../../base/result.ts";
@@ -11,33 +7,38 @@ import type { LeaseId } from "../../machine/types.ts";
 import type { CommandResult } from "../types.ts";
 
 type Renewal = {
-  /** Whose rights it takes; null: everybody's. */
+  /** Null for a trusted caller. */
   readonly caller: PrincipalCaller | null;
   readonly leaseIds: readonly LeaseId[];
   readonly deadlineMs: number;
-  readonly settle: (end: CommandResult) => void;
+  readonly settle: (result: CommandResult) => void;
 };
 
-/** What `take` returns: the leases of one command, and a callback for its end. */
+/** The contents of one command. `settle` distributes its result. */
 export type RenewalBatch = {
   readonly caller: PrincipalCaller | null;
   readonly leaseIds: readonly LeaseId[];
   readonly deadlineMs: number;
-  readonly settle: (end: CommandResult) => void;
+  readonly settle: (result: CommandResult) => void;
 };
 
-/** Renewal commands under way: enough to keep the round trip to the leader filled; each delays the others while it is applied. */
-const commandsUnderWayMax = 4;
-/** Renewals of the same leases share a command. This bounds how many are looked at for one command, as a multiple of what it holds. */
-const repeatsMax = 8;
+/** Enough to fill the round trip to the leader. More would only delay each other in apply. */
+const commandsInFlightMax = 4;
+/**
+ * Duplicate lease IDs take no space in a command. This limits how many IDs are scanned for one, as a multiple of its capacity.
+ */
+const scanFactorMax = 8;
 
-/** The renewals of this node that wait for a command. */
+/**
+ * Merges lease renewals, so that a thousand keepalives cost one log entry. Only a few commands are in flight at a time, so a
+ * flood of keepalives queues here, where it is cheap, and not in the log.
+ */
 export class Renewals {
   readonly #leaseIdsMax: number;
-  /** By caller: a command has one. The caller whose turn is next comes first; each has at least one. */
+  /** By caller, because a command has one caller. The order is round-robin, and no queue is empty. */
   readonly #waiting = new Map<string, Renewal[]>();
   #closed = false;
-  #underWay = 0;
+  #inFlight = 0;
 
   constructor(options: { readonly leaseIdsMax: number }) {
     this.#leaseIdsMax = options.leaseIdsMax;
@@ -50,15 +51,12 @@ export class Renewals {
     else waiting.push(renewal);
   }
 
-  /** Whether `take` would return any now. */
+  /** Whether `take` would return a batch. */
   get ready(): boolean {
-    return this.#waiting.size > 0 && this.#underWay < commandsUnderWayMax;
+    return this.#waiting.size > 0 && this.#inFlight < commandsInFlightMax;
   }
 
-  /**
-   * The waiting renewals, oldest first, in as few batches as the limit on one command allows, and no more batches than may be under
-   * way. Renewals past their deadline end: nothing was written.
-   */
+  /** Packs queued renewals into as few commands as possible, oldest first, up to the in-flight limit. */
   take(nowMs: number): readonly RenewalBatch[] {
     if (this.#waiting.size === 0) return [];
     const due = this.#takeDue(nowMs);
@@ -68,12 +66,12 @@ export class Renewals {
     return batches;
   }
 
-  /** Ends what waited past its deadline: nothing was written. What is under way ends as its command does. */
+  /** Fails the queued renewals whose deadline has passed. Those in flight settle with their command. */
   expire(nowMs: number): void {
     for (const { settle } of this.#takeDue(nowMs)) settle({ kind: "noLeader" });
   }
 
-  /** Ends the waiting renewals; those under way end with their command. */
+  /** Fails all queued renewals. Those in flight settle with their command. */
   close(): void {
     this.#closed = true;
     const waiting = [...this.#waiting.values()];
@@ -97,7 +95,7 @@ export class Renewals {
     else this.#waiting.set(key, renewals);
   }
 
-  /** The oldest renewals of the next caller that fit into one command, at least one. */
+  /** Takes the next caller's oldest renewals that fit into one command, and at least one. */
   #nextGroup(): Group {
     const [next] = this.#waiting;
     assert(next !== undefined, "no renewal waits");
@@ -108,40 +106,40 @@ export class Renewals {
     for (const renewal of waiting) {
       seen += renewal.leaseIds.length;
       const fresh = renewal.leaseIds.filter((leaseId) => !leaseIds.has(leaseId));
-      const isFull = leaseIds.size + fresh.length > this.#leaseIdsMax || seen > repeatsMax * this.#leaseIdsMax;
+      const isFull = leaseIds.size + fresh.length > this.#leaseIdsMax || seen > scanFactorMax * this.#leaseIdsMax;
       if (size > 0 && isFull) break;
       for (const leaseId of fresh) leaseIds.add(leaseId);
       size += 1;
     }
-    // The others have their turns before it comes again.
+    // Move this caller to the back.
     this.#waiting.delete(key);
     this.#keep(key, waiting.slice(size));
     return { caller: at(waiting, 0).caller, leaseIds: [...leaseIds], renewals: waiting.slice(0, size) };
   }
 
   #begin(group: Group): RenewalBatch {
-    this.#underWay += 1;
-    // The command has the earliest deadline, so no caller is answered too late. Callers with more time go into another command, too: a
-    // second renewal does no harm.
+    this.#inFlight += 1;
+    // The command gets the earliest deadline, so no request is settled late. If it times out, requests with more time are queued
+    // again, which is safe because a duplicate renewal is harmless.
     const deadlineMs = Math.min(...group.renewals.map((renewal) => renewal.deadlineMs));
     return {
       caller: group.caller,
       leaseIds: group.leaseIds,
       deadlineMs,
-      settle: (end) => {
-        this.#underWay -= 1;
-        const renewed = renewalsIn(end);
+      settle: (result) => {
+        this.#inFlight -= 1;
+        const renewed = renewalsIn(result);
         for (const renewal of group.renewals) {
-          const goesOn = !this.#closed && renewal.deadlineMs > deadlineMs && isEndOfTime(end);
-          if (goesOn) this.add(end.kind === "outcomeUnknown" ? asUnknown(renewal) : renewal);
-          else renewal.settle(shareOf(end, renewal.leaseIds, renewed));
+          const isRetried = !this.#closed && renewal.deadlineMs > deadlineMs && isTimeout(result);
+          if (isRetried) this.add(result.kind === "outcomeUnknown" ? asUnknown(renewal) : renewal);
+          else renewal.settle(shareOf(result, renewal.leaseIds, renewed));
         }
       },
     };
   }
 }
 
-/** Callers with the same key share commands. */
+/** Callers with the same key can share a command. */
 function keyOf(caller: PrincipalCaller | null): string {
   if (caller === null) return "";
   const { name, credential } = caller;
@@ -154,29 +152,28 @@ type Group = {
   readonly renewals: readonly Renewal[];
 };
 
-/** Whether a command ended without an answer, as at its deadline. */
-function isEndOfTime(end: CommandResult): boolean {
-  return end.kind === "noLeader" || end.kind === "outcomeUnknown";
+function isTimeout(result: CommandResult): boolean {
+  return result.kind === "noLeader" || result.kind === "outcomeUnknown";
 }
 
-/** A renewal that may have been carried out: from here on it ends as unknown unless there is an answer. */
+/** The first attempt may have been applied, so any later failure must be reported as `outcomeUnknown`. */
 function asUnknown(renewal: Renewal): Renewal {
-  return { ...renewal, settle: (end) => renewal.settle(end.kind === "applied" ? end : { kind: "outcomeUnknown" }) };
+  return { ...renewal, settle: (result) => renewal.settle(result.kind === "applied" ? result : { kind: "outcomeUnknown" }) };
 }
 
 type Renewed = ReadonlyMap<LeaseId, LeaseRenewal>;
 
-/** The answer for each lease of a batch, computed once for all callers. */
-function renewalsIn(end: CommandResult): Renewed {
-  if (end.kind !== "applied") return new Map();
-  const outcome = end.outcome as OutcomeOf<"leaseRenew">;
+/** Indexes a command's result once for all of its requests. */
+function renewalsIn(result: CommandResult): Renewed {
+  if (result.kind !== "applied") return new Map();
+  const outcome = result.outcome as OutcomeOf<"leaseRenew">;
   return new Map(outcome.ok ? outcome.value.renewals.map((renewal) => [renewal.leaseId, renewal]) : []);
 }
 
-/** The part of a batch's end that belongs to one request. */
-function shareOf(end: CommandResult, leaseIds: readonly LeaseId[], renewed: Renewed): CommandResult {
-  if (end.kind !== "applied") return end;
-  if (!end.outcome.ok) return { kind: "applied", outcome: err(end.outcome.error) };
+/** Extracts one request's part of a command's result. */
+function shareOf(result: CommandResult, leaseIds: readonly LeaseId[], renewed: Renewed): CommandResult {
+  if (result.kind !== "applied") return result;
+  if (!result.outcome.ok) return { kind: "applied", outcome: err(result.outcome.error) };
   const renewals = leaseIds.map((leaseId) => {
     const renewal = renewed.get(leaseId);
     assert(renewal !== undefined, `lease ${leaseId} is missing in the answer to its renewal`);

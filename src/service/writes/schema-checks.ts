@@ -1,59 +1,51 @@
-/**
- * This file checks values against one schema.
- */
 import type { Result } from "../../base/result.ts";
 import type { SchemaViolation } from "../../machine/command.ts";
 
-/** What is wrong with a value; `path` leads to the place in it, as a JSON pointer. */
-type SchemaFault = { readonly path: string; readonly message: string };
+/** `path` is a JSON Pointer into the value. */
+type SchemaError = { readonly path: string; readonly message: string };
 
-/** Why values were not checked against a schema. */
 export type Unchecked =
-  /** The schema cannot be used, or not for these values. */
+  /** The schema is invalid, or cannot be evaluated for these values. */
   | { readonly kind: "unusable"; readonly why: string }
-  /** Nothing was tried, so nothing is known of the values; it can be tried again after so many milliseconds. */
+  /** The check did not run, and can be retried after `retryMs`. */
   | { readonly kind: "putOff"; readonly retryMs: number };
 
-/** Holds values against JSON Schemas. */
+/** The port that validates values against JSON Schemas. */
 export interface SchemaChecks {
-  /**
-   * For each value what is wrong with it, null when nothing is; or why they were not checked. A check that is not wanted any more when its turn
-   * comes is put off. Never rejects.
-   */
+  /** Returns an error or null for each value. A queued check is put off if `isWanted` returns false. Never rejects. */
   check(
     schema: string,
     values: readonly Uint8Array[],
     isWanted?: () => boolean,
-  ): Promise<Result<readonly (SchemaFault | null)[], Unchecked>>;
+  ): Promise<Result<readonly (SchemaError | null)[], Unchecked>>;
 }
 
-/** The text of a schema, and what the keys begin with that it is for. */
+/** A schema and the key prefix that it applies to. */
 export type Schema = { readonly prefix: string; readonly text: string };
-/** A key and what it has, or is to have. */
 export type Value = { readonly key: string; readonly value: Uint8Array };
 
-/** What is wrong with the values; all of them are when they were not checked. */
+/** If the values cannot be checked, each of them is reported as a violation. */
 export async function violationsOf(
   checks: SchemaChecks,
   { prefix, text }: Schema,
   values: readonly Value[],
 ): Promise<readonly SchemaViolation[]> {
   if (values.length === 0) return [];
-  const answer = await checks.check(
+  const result = await checks.check(
     text,
     values.map(({ value }) => value),
   );
-  if (!answer.ok) {
-    const message = `cannot be validated: ${whyUnchecked(answer.error)}`;
+  if (!result.ok) {
+    const message = `cannot be validated: ${whyUnchecked(result.error)}`;
     return values.map(({ key }) => ({ key, prefix, path: "", message }));
   }
   return values.flatMap(({ key }, i) => {
-    const fault = answer.value[i] ?? null;
-    return fault === null ? [] : [{ key, prefix, ...fault }];
+    const error = result.value[i] ?? null;
+    return error === null ? [] : [{ key, prefix, ...error }];
   });
 }
 
-/** As the end of a sentence. */
+/** Returns the end of a sentence. */
 export function whyUnchecked(unchecked: Unchecked): string {
   return unchecked.kind === "unusable" ? unchecked.why : "the validator is temporarily unavailable";
 }

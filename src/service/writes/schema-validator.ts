@@ -1,8 +1,3 @@
-/**
- * This file examines what is about to be written: values by the schemas of their keys, and schemas and policies by what they must be. It reads the
- * newest state of this node, and says by which revision the answer counts: apply compares that (`machine/config/schemas.ts`).
- */
-
 import type { Checked, CommandBody, SchemaViolation } from "../../machine/command.ts";
 import { changesRules, definitionOf, writesOf } from "../../machine/commands/table.ts";
 import { numberValue, sumOf } from "../../machine/config/counters.ts";
@@ -14,26 +9,29 @@ import { scanSelected } from "../../machine/state/scan.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
 import type { Revision } from "../../machine/types.ts";
 import type { Unavailable } from "../types.ts";
-import { ExistingValues, type Found } from "./existing-values.ts";
+import { ExistingValues, type Findings } from "./existing-values.ts";
 import { type Schema, type SchemaChecks, type Value, violationsOf, whyUnchecked } from "./schema-checks.ts";
 
-/** Violations that are told. */
+/** Limits the violations in one error. */
 const violationsMax = 16;
 
-/** What came out; there are violations when the finding is `broken`. */
-export type Examined = { readonly checked: Checked; readonly violations: readonly SchemaViolation[] };
-/** Nothing came out, and later something may. */
-export type Late = Extract<Unavailable, { readonly kind: "overloaded" }>;
+/** `violations` is non-empty exactly if the finding is `broken`. */
+export type Validated = { readonly checked: Checked; readonly violations: readonly SchemaViolation[] };
+/** Validation did not run, and can be retried later. */
+export type Deferred = Extract<Unavailable, { readonly kind: "overloaded" }>;
 
-/** By what the keys under them begin with. */
+/** The text of each schema, by key prefix. */
 type Schemas = ReadonlyMap<string, string>;
 
-/** The schemas of one node. */
+/**
+ * Validates a command against this node's newest state: values against the schemas of their keys, and new schemas and policies
+ * against their own rules. Apply (`machine/config/schemas.ts`) checks that the result's revision is still recent enough.
+ */
 export class SchemaValidator {
   readonly #tables: TableReader;
   readonly #checks: SchemaChecks;
   readonly #present: ExistingValues;
-  /** As they were when one changed last. */
+  /** Cached until a schema changes. */
   #known: { readonly revision: Revision; readonly schemas: Schemas } | undefined;
 
   constructor(tables: TableReader, checks: SchemaChecks) {
@@ -42,58 +40,57 @@ export class SchemaValidator {
     this.#present = new ExistingValues(tables);
   }
 
-  /** Whether a command must be examined: it writes values, and there are schemas, or will be. */
-  concerns(body: CommandBody): boolean {
+  /** Whether a command needs validation: it writes values, and a schema exists or is being set. */
+  appliesTo(body: CommandBody): boolean {
     if (!definitionOf(body).validated) return false;
     return readMeta(this.#tables).schemasRevision !== undefined || changesRules(body);
   }
 
-  /** Whether there is a schema for the value of a key. */
   hasSchemaFor(key: string): boolean {
     return [...this.#schemas.keys()].some((prefix) => mustFit(key, prefix));
   }
 
   /**
-   * With `force` it does not matter whether what is there already breaks the schemas that the command sets. When nobody wants it any more, no
-   * check is begun. A check that is put off ends it: what was broken before stays broken, and else nothing is known.
+   * With `force`, existing values are not checked against the schemas that the command sets. No check starts once `isWanted`
+   * returns false. If a check is deferred, the result is the violations found so far, or else `overloaded`.
    */
-  async examine(
+  async validate(
     body: CommandBody,
     { force, isWanted }: { readonly force: boolean; readonly isWanted: () => boolean },
-  ): Promise<Examined | Late> {
+  ): Promise<Validated | Deferred> {
     const { revision, schemasRevision } = readMeta(this.#tables);
-    let late: Late | undefined;
+    let deferred: Deferred | undefined;
     const check: SchemaChecks["check"] = (schema, values) => {
-      const answer = this.#checks.check(schema, values, isWanted);
-      // The answer is returned without another await: the check of a new schema must keep up with those who write under it.
-      void answer.then((end) => {
+      const result = this.#checks.check(schema, values, isWanted);
+      // Do not add an await here. The check of a new schema must keep up with the clients that write under it.
+      void result.then((end) => {
         if (end.ok || end.error.kind !== "putOff") return;
         const retryMs = Math.ceil(end.error.retryMs);
-        late = { kind: "overloaded", limit: "schemaRestMs", max: retryMs, retryMs };
+        deferred = { kind: "overloaded", limit: "schemaRestMs", max: retryMs, retryMs };
       });
-      return answer;
+      return result;
     };
-    const found: Found[] = [];
+    const found: Findings[] = [];
     for await (const one of this.#findings(body, { force, checks: { check } })) {
-      if (late !== undefined) break;
+      if (deferred !== undefined) break;
       found.push(one);
     }
     const violations = found.flatMap((one) => one.violations).slice(0, violationsMax);
-    if (late !== undefined && violations.length === 0) return late;
-    // What was found by schemas that have changed since does not count any more.
+    if (deferred !== undefined && violations.length === 0) return deferred;
+    // If the schemas have changed during validation, report the starting revision, so that apply rejects the result.
     const isSame = readMeta(this.#tables).schemasRevision === schemasRevision;
     const counts = found.reduce((least, one) => (one.revision < least ? one.revision : least), readMeta(this.#tables).revision);
-    // Without a schema for it, any sum will do.
-    const looksAround = !force && (body.kind !== "configAdd" || found.length > 0);
-    const finding = violations.length > 0 ? "broken" : looksAround ? "kept" : "forced";
+    // Without a schema for the key, an addition does not depend on the current value.
+    const dependsOnValues = !force && (body.kind !== "configAdd" || found.length > 0);
+    const finding = violations.length > 0 ? "broken" : dependsOnValues ? "kept" : "forced";
     return { checked: { revision: isSame ? counts : revision, finding }, violations };
   }
 
-  /** One check after the other, each made when it is asked for. */
+  /** Runs the checks lazily, one at a time. */
   async *#findings(
     body: CommandBody,
     { force, checks }: { readonly force: boolean; readonly checks: SchemaChecks },
-  ): AsyncGenerator<Found> {
+  ): AsyncGenerator<Findings> {
     const { revision } = readMeta(this.#tables);
     for (const [list, writes] of this.#writesOf(body).entries()) {
       const schemas = after(this.#schemas, writes);
@@ -103,21 +100,21 @@ export class SchemaValidator {
           if (mustFit(key, prefix))
             yield { violations: await violationsOf(checks, { prefix, text }, [{ key, value }]), revision };
         if (policyScope(key) !== undefined)
-          yield { violations: await this.#faultsOfPolicy({ key, value }, { writes, checks }), revision };
+          yield { violations: await this.#policyViolations({ key, value }, { writes, checks }), revision };
         const prefix = schemaScope(key);
         if (prefix === undefined) continue;
         const set = { prefix, text: textOf(value) };
-        const fault = await faultOf(set, schemas.size, checks);
+        const fault = await schemaErrorOf(set, schemas.size, checks);
         if (fault !== undefined) yield { violations: [{ key, prefix: schemaRoot, path: "", message: fault }], revision };
         else if (!force) {
           const replaced = new Set(writes.map((write) => write.key));
-          yield await this.#present.examine({ body, list, schema: set, replaced, checks });
+          yield await this.#present.validate({ body, list, schema: set, replaced, checks });
         }
       }
     }
   }
 
-  /** An addition as the put that it is now. What cannot be added leaves the value as it is. */
+  /** Treats an addition as a put of the current sum. An addition that would fail leaves the value as it is. */
   #writesOf(body: CommandBody): ReturnType<typeof writesOf> {
     if (body.kind !== "configAdd") return writesOf(body);
     const { key } = body;
@@ -126,7 +123,7 @@ export class SchemaValidator {
     return [[{ key, value: sum.ok ? numberValue(sum.value) : (present ?? numberValue(0)) }]];
   }
 
-  async #faultsOfPolicy(
+  async #policyViolations(
     { key, value }: Value,
     { writes, checks }: { readonly writes: readonly KeyWrite[]; readonly checks: SchemaChecks },
   ): Promise<readonly SchemaViolation[]> {
@@ -139,7 +136,7 @@ export class SchemaValidator {
     return violationsOf(checks, { prefix: policyRoot, text: policySchema }, [{ key, value }]);
   }
 
-  /** How many policies there are once these writes are made. */
+  /** The number of policies after `writes`. */
   #policiesAfter(writes: readonly KeyWrite[]): number {
     const prefixes = new Set((readMeta(this.#tables).policies ?? []).map(({ prefix }) => prefix));
     for (const { key, value } of writes) {
@@ -164,15 +161,15 @@ export class SchemaValidator {
   }
 }
 
-/** Why a text cannot be a schema, as what follows the name of its key. */
-async function faultOf({ text }: Schema, count: number, checks: SchemaChecks): Promise<string | undefined> {
+/** Why `text` is not a valid schema, as the rest of a sentence that starts with its key. */
+async function schemaErrorOf({ text }: Schema, count: number, checks: SchemaChecks): Promise<string | undefined> {
   if (Buffer.byteLength(text) > schemaBytesMax) return `is not a valid schema: it is larger than ${schemaBytesMax} bytes`;
   if (count > schemasMax) return `exceeds the limit of ${schemasMax} schemas`;
-  const answer = await checks.check(text, []);
-  return answer.ok ? undefined : `is not a valid schema: ${whyUnchecked(answer.error)}`;
+  const result = await checks.check(text, []);
+  return result.ok ? undefined : `is not a valid schema: ${whyUnchecked(result.error)}`;
 }
 
-/** The schemas as they are after some writes: what is set together with values is for these, too. */
+/** The schemas after `writes`. A schema applies to the values that are written together with it. */
 function after(schemas: Schemas, writes: readonly KeyWrite[]): Schemas {
   if (!writes.some(({ key }) => key.startsWith(schemaRoot))) return schemas;
   const left = new Map(schemas);
