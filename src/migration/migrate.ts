@@ -48,9 +48,9 @@ export async function migrateDataDirectory(options: MigrationOptions): Promise<v
       if (!existsSync(join(directory, birthName))) return await removeIfUnused(state);
       log.info({ dataDir: directory }, "migrating the data directory from storage format 2");
       await stage(state, options);
-      commit(directory);
+      await commit(directory);
     }
-    finish(directory);
+    await finish(directory);
     log.info({ dataDir: directory }, "migrated the data directory");
   } finally {
     await ownership.release();
@@ -145,15 +145,15 @@ function explained(cause: unknown, directory: string): unknown {
   return new StorageError("beyondRepair", `${failed}: ${cause.message}. ${advice}`, { cause });
 }
 
-function commit(directory: string): void {
+async function commit(directory: string): Promise<void> {
   const next = beginState(directory);
   const staged = join(directory, stagingName, "state-00000001");
   for (const name of readdirSync(staged)) renameSync(join(staged, name), join(next.path, name));
-  publishState(directory, next);
+  await publishState(directory, next);
 }
 
 /** Every step can be repeated. BIRTH goes last, because it marks the migration as unfinished. */
-function finish(directory: string): void {
+async function finish(directory: string): Promise<void> {
   const staging = join(directory, stagingName);
   for (const name of ["KEYS", "IDENTITY"]) {
     if (existsSync(join(staging, name))) renameSync(join(staging, name), join(directory, name));
@@ -164,7 +164,7 @@ function finish(directory: string): void {
     const isObsolete = [stagingName, "DAMAGED", `${birthName}.new`].includes(name) || /^damaged-\d{8}$/.test(name);
     if (isObsolete) rmSync(join(directory, name), { recursive: true });
   }
-  removeOldStates(directory);
+  await removeOldStates(directory);
   rmSync(join(directory, birthName), { force: true });
   syncFolder(directory);
 }

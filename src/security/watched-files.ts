@@ -7,7 +7,7 @@ export type WatchedOptions<Value> = {
   /** Receives the contents in the order of `paths`. */
   readonly parse: (texts: readonly string[]) => Result<Value, string> | Promise<Result<Value, string>>;
   /** Returns an error if a reloaded value must not replace the current one. It is not called for the initial value. */
-  readonly validate?: (value: Value) => string | undefined;
+  readonly validate?: (value: Value) => string | undefined | Promise<string | undefined>;
   readonly onReplaced: (value: Value) => void;
   /** The new contents are invalid, and the old value stays in use. Polling reports the same contents only once. */
   readonly onRejected: (why: string) => void;
@@ -93,7 +93,7 @@ export class WatchedFiles<Value> {
 
   async #acceptable(texts: readonly string[]): Promise<Result<Value, string>> {
     const parsed = await this.#options.parse(texts);
-    const why = parsed.ok ? this.#options.validate?.(parsed.value) : undefined;
+    const why = parsed.ok ? await this.#options.validate?.(parsed.value) : undefined;
     return why === undefined ? parsed : err(why);
   }
 }

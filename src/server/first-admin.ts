@@ -4,11 +4,12 @@
  * token.
  */
 import { randomBytes } from "node:crypto";
-import { existsSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
+import { readFile, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { digestOf, type KeyholdService, labelFault, partsOfToken, thisNode, tokenText } from "../service/service.ts";
-import { syncFolder, writePrivate } from "../storage/directory.ts";
+import { syncPath, writePrivateAsync } from "../storage/directory.ts";
 import { newSecret } from "./api-ports.ts";
 
 /** In the data directory. */
@@ -46,14 +47,14 @@ async function tryOnce({ service, nodeId, dataDir, logger }: FirstAdminOptions):
     if (!found.ok) return false;
     if (found.value !== null) return true;
     // Persist before proposing. If the proposal committed and a crash lost the file, no one could ever authenticate.
-    writePrivate(proposedPath, `${newToken()}\n`);
-    syncFolder(dataDir);
+    await writePrivateAsync(proposedPath, `${newToken()}\n`);
+    await syncPath(dataDir);
   }
-  const token = readFileSync(proposedPath, "utf8").trim();
+  const token = (await readFile(proposedPath, "utf8")).trim();
   const parts = partsOfToken(token);
   if (parts === undefined) {
     // A crash interrupted the write, so the token was never proposed.
-    rmSync(proposedPath);
+    await rm(proposedPath);
     return false;
   }
   const location = `${nodeId}: ${path}`;
@@ -63,8 +64,8 @@ async function tryOnce({ service, nodeId, dataDir, logger }: FirstAdminOptions):
   if (!begun.ok) return false;
   const identified = await service.identify(token, { timeoutMs });
   if (identified.ok) {
-    renameSync(proposedPath, path);
-    syncFolder(dataDir);
+    await rename(proposedPath, path);
+    await syncPath(dataDir);
     logger.info(
       { path },
       "wrote the first administrator's token to this file; keep it safe, or revoke it once there is another administrator",
@@ -72,7 +73,7 @@ async function tryOnce({ service, nodeId, dataDir, logger }: FirstAdminOptions):
     return true;
   }
   if (identified.error.kind !== "unauthenticated") return false;
-  rmSync(proposedPath);
+  await rm(proposedPath);
   logger.info({ at: begun.value.label }, "an administrator already exists; its token was written to the location in `at`");
   return true;
 }

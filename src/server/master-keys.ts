@@ -13,6 +13,8 @@ export type MasterKeys = Reloadable & {
    * The cipher of a data directory that stays locked until `close`; undefined without keys. Rejects with StorageError `wrongKey`.
    */
   readonly unlock: (directory: string) => Promise<Cipher | undefined>;
+  /** Resolves when no rotation is writing to the data directory. */
+  readonly idle: () => Promise<unknown>;
 };
 
 /**
@@ -21,17 +23,14 @@ export type MasterKeys = Reloadable & {
  */
 export async function openMasterKeys(path: string, logger: NodeLogger): Promise<MasterKeys> {
   let dataKeys: DataKeys | undefined;
+  let rotating: Promise<string | undefined> | undefined;
   const logKey = ({ keyId }: Keyring): void => {
     if (dataKeys !== undefined) logger.info({ keyId }, "encryption key in use; the data directory needs no older key");
   };
   /** Returns the error if rotation fails. The next poll retries it. */
-  const rotate = (keys: Keyring): string | undefined => {
-    try {
-      dataKeys?.rotate(keys);
-      return undefined;
-    } catch (error) {
-      return messageOf(error);
-    }
+  const rotate = (keys: Keyring): Promise<string | undefined> => {
+    rotating = Promise.resolve(dataKeys?.rotate(keys)).then(() => undefined, messageOf);
+    return rotating;
   };
   const opened =
     path === ""
@@ -54,6 +53,7 @@ export async function openMasterKeys(path: string, logger: NodeLogger): Promise<
       return dataKeys;
     },
     reload: async () => file?.reload(),
+    idle: async () => rotating,
     close() {
       dataKeys = undefined;
       file?.close();

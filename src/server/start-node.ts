@@ -114,14 +114,14 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
   if (lostForGood !== undefined) logger.error({ dataDir: config.dataDir }, lostForGood);
   const stopping = new AbortController();
   const start = { service, nodeId: established.nodeId, dataDir: config.dataDir, logger, signal: stopping.signal };
-  proposeApproval(start).catch((error: unknown) =>
+  const approving = proposeApproval(start).catch((error: unknown) =>
     logger.error({ err: error }, "failed to commit the admin recovery approval written by keyhold recover"),
   );
-  if (config.auth === "required") {
+  const creatingAdmin =
+    config.auth === "required" &&
     createFirstAdmin(start).catch((error: unknown) =>
       logger.error({ err: error }, "failed to create the first administrator; no client can authenticate"),
     );
-  }
   return {
     apiUrl: api.url,
     reloadKeys: keys.reload,
@@ -136,6 +136,7 @@ async function startWith(config: Config, host: KeyedHost): Promise<RunningNode> 
       await closed;
       // Stop reloading before the data directory is unlocked, because a key rotation writes to it.
       keys.close();
+      await Promise.all([keys.master.idle(), approving, creatingAdmin]);
       await close();
     },
   };

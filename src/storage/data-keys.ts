@@ -3,7 +3,7 @@
  */
 import { join } from "node:path";
 import { type Cipher, type Keyring, keyBytes, keyIdIn, keyringOf, newKey } from "../security/encryption/keyring.ts";
-import { readChecksummed, writeChecksummed } from "./checksummed-file.ts";
+import { readChecksummed, writeChecksummed, writeChecksummedAsync } from "./checksummed-file.ts";
 import { presentState } from "./directory.ts";
 import { StorageError } from "./errors.ts";
 
@@ -15,9 +15,9 @@ const replaceAdvice = "replace this node with one that has a new id and an empty
 export type DataKeys = Cipher & {
   /**
    * Unless the first of `masterKeys` is in use: makes it the only key that opens the folder, and begins a new data key. Durable when it
-   * returns; when it throws (NoRoom, or `wrongKey` because the key in use is not among them), records are encrypted as before.
+   * resolves; when it rejects (NoRoom, or `wrongKey` because the key in use is not among them), records are encrypted as before.
    */
-  rotate(masterKeys: Keyring): void;
+  rotate(masterKeys: Keyring): Promise<void>;
 };
 
 /** The data keys, newest first and end to end, and the master key that they are stored under. */
@@ -39,7 +39,9 @@ export function openDataKeys(directory: string, masterKeys: Keyring | undefined)
     throw wrongKey(`${why}. Start it without KEYHOLD_ENCRYPTION_KEY_FILE, or ${replaceAdvice}`);
   }
   const found = record === undefined ? { keys: Buffer.alloc(0), masterKeyId: null } : decrypted(path, record, masterKeys);
-  let stored = rotated(path, found, masterKeys);
+  const first = rotation(found, masterKeys);
+  if (first !== undefined) writeChecksummed(path, first.body);
+  let stored = first?.stored ?? found;
   let keyring = keyringIn(stored);
   return {
     encrypt: (plain, at) => keyring.encrypt(plain, at),
@@ -50,14 +52,17 @@ export function openDataKeys(directory: string, masterKeys: Keyring | undefined)
       const why = `${path} lacks data key ${plain.error.keyId}: it is an older copy, or belongs to another data directory`;
       throw wrongKey(`${why}. Restore the correct file, or ${replaceAdvice}`);
     },
-    rotate(next) {
+    async rotate(next) {
       // A file that was overwritten by mistake would make the key that the operator has kept useless.
       if (!next.keyIds.some((id) => id === stored.masterKeyId))
         throw wrongKey(
           `key ${stored.masterKeyId} is in use. Keep it in the key file, below the new key, until the rotation has completed`,
         );
+      const rotated = rotation(stored, next);
+      if (rotated === undefined) return;
       // Stored before it is used: no record may reach the disk ahead of its key.
-      stored = rotated(path, stored, next);
+      await writeChecksummedAsync(path, rotated.body);
+      stored = rotated.stored;
       keyring = keyringIn(stored);
     },
   };
@@ -80,11 +85,11 @@ function decrypted(path: string, record: Buffer, masterKeys: Keyring): Stored {
   throw wrongKey(`${why}. Add that key to the file. If it is lost, ${replaceAdvice}`);
 }
 
-function rotated(path: string, stored: Stored, masterKeys: Keyring): Stored {
-  if (stored.masterKeyId === masterKeys.keyId) return stored;
+/** The keys after a rotation and the file's new body; undefined if the first master key is in use already. */
+function rotation(stored: Stored, masterKeys: Keyring): { readonly stored: Stored; readonly body: object } | undefined {
+  if (stored.masterKeyId === masterKeys.keyId) return undefined;
   const keys = Buffer.concat([newKey(), stored.keys]);
-  writeChecksummed(path, { keys: masterKeys.encrypt(keys, place).toString("base64") });
-  return { keys, masterKeyId: masterKeys.keyId };
+  return { stored: { keys, masterKeyId: masterKeys.keyId }, body: { keys: masterKeys.encrypt(keys, place).toString("base64") } };
 }
 
 function keyringIn({ keys }: Stored): Keyring {

@@ -26,7 +26,7 @@ import {
   writeFileSync,
   writeSync,
 } from "node:fs";
-import { open, rm } from "node:fs/promises";
+import { open, readdir, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "../base/assert.ts";
 import { StorageError } from "./errors.ts";
@@ -91,9 +91,9 @@ export function removeUnfinishedStates(directory: string): void {
 }
 
 /** Removes the states before the present one. */
-export function removeOldStates(directory: string): void {
-  for (const { path } of states(directory).slice(0, -1)) rmSync(path, { recursive: true });
-  syncFolder(directory);
+export async function removeOldStates(directory: string): Promise<void> {
+  for (const { path } of states(directory).slice(0, -1)) await rm(path, { recursive: true });
+  await syncPath(directory);
 }
 
 /** The path of a state after it was set aside. */
@@ -126,8 +126,8 @@ export function beginState(directory: string): StateFolder {
 }
 
 /** Removes a closed state that was not published. */
-export function discardState(state: StateFolder): void {
-  rmSync(state.path, { recursive: true });
+export function discardState(state: StateFolder): Promise<void> {
+  return rm(state.path, { recursive: true });
 }
 
 /** The folder of a state's log. */
@@ -135,14 +135,14 @@ export function logFolder(state: StateFolder): string {
   return join(state.path, "log");
 }
 
-/** Makes a finished, closed state the present one. It is, durably, when this returns; what is in its log must be so before. */
-export function publishState(directory: string, state: StateFolder): StateFolder {
-  for (const entry of readdirSync(state.path, { withFileTypes: true }))
-    if (entry.isFile()) syncFile(join(state.path, entry.name));
-  syncFolder(state.path);
+/** Makes a finished, closed state the present one. It is, durably, when this resolves; what is in its log must be so before. */
+export async function publishState(directory: string, state: StateFolder): Promise<StateFolder> {
+  for (const entry of await readdir(state.path, { withFileTypes: true }))
+    if (entry.isFile()) await syncPath(join(state.path, entry.name), "r+");
+  await syncPath(state.path);
   const path = state.path.slice(0, -".new".length);
-  renameSync(state.path, path);
-  syncFolder(directory);
+  await rename(state.path, path);
+  await syncPath(directory);
   return { number: state.number, path };
 }
 
@@ -159,15 +159,6 @@ function states(directory: string): readonly StateFolder[] {
   return found.sort((a, b) => a.number - b.number);
 }
 
-function syncFile(path: string): void {
-  const fd = openSync(path, "r+");
-  try {
-    fsyncSync(fd);
-  } finally {
-    closeSync(fd);
-  }
-}
-
 /** A new name in a folder is durable only when the folder is synced. */
 export function syncFolder(path: string): void {
   const fd = openSync(path, "r");
@@ -179,8 +170,8 @@ export function syncFolder(path: string): void {
 }
 
 /** Syncs a file or a directory without blocking the event loop. */
-export async function syncPath(path: string): Promise<void> {
-  const handle = await open(path, "r");
+export async function syncPath(path: string, flags: "r" | "r+" = "r"): Promise<void> {
+  const handle = await open(path, flags);
   await handle.sync().finally(() => handle.close());
 }
 

@@ -2,6 +2,7 @@
  * This file is the durable state of one node: its log and vote in segment files, and the tables of the state machine in LMDB.
  */
 
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { assert } from "../base/assert.ts";
 import type { TableReader, TableWrite } from "../machine/state/tables.ts";
@@ -86,7 +87,7 @@ export class LmdbStorage {
     if (opened instanceof LmdbStorage) {
       // A crash may have interrupted an earlier replacement.
       if (marker !== undefined) setAside(directory, marker.state);
-      return opened.#ready(marker);
+      return await opened.#ready(marker);
     }
     const { state, lostLog } = await quarantine(options, { state: present, damage: opened }, held.highWater);
     const fresh = await LmdbStorage.#tryState(options, held, state);
@@ -94,7 +95,7 @@ export class LmdbStorage {
     setAside(directory, present.number);
     const path = damagedPath(directory, present.number);
     options.onEvent({ kind: "quarantineBegan", lostLog, path, damage: opened });
-    return fresh.#ready(opened);
+    return await fresh.#ready(opened);
   }
 
   /** Opens one state; returns the damage if it finds any. */
@@ -141,12 +142,12 @@ export class LmdbStorage {
     this.#tables = opened.tables;
   }
 
-  #ready(marker: Damage | undefined): this {
+  async #ready(marker: Damage | undefined): Promise<this> {
     const { directory, onEvent } = this.#options;
     if (marker !== undefined) removeMarker(directory);
     const { lostLog } = this.hardState;
     if (lostLog !== null && marker === undefined) onEvent({ kind: "quarantineGoesOn", lostLog });
-    removeOldStates(directory);
+    await removeOldStates(directory);
     return this;
   }
 
@@ -238,7 +239,7 @@ export class LmdbStorage {
     try {
       this.#sink = new SnapshotSink({ folder, environment: Environment.open(folder.path, this.#options), clusterId });
     } catch (error) {
-      discardState(folder);
+      rmSync(folder.path, { recursive: true });
       throw error;
     }
     return this.#sink;
@@ -250,7 +251,7 @@ export class LmdbStorage {
     if (sink === undefined) return;
     this.#sink = undefined;
     await sink.environment.close();
-    discardState(sink.folder);
+    await discardState(sink.folder);
   }
 
   /**
@@ -285,7 +286,7 @@ export class LmdbStorage {
     const { sink, ...content } = next;
     await sink.environment.close();
     await createLog(logFolder(sink.folder), { ...content, ...logSettingsOf(this.#options) });
-    const state = publishState(this.#options.directory, sink.folder);
+    const state = await publishState(this.#options.directory, sink.folder);
     await this.#held.highWater.passed(endIn(state, { segment: 0, sector: 0 }));
     return { state, environment: Environment.open(state.path, this.#options) };
   }

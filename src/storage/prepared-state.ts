@@ -39,7 +39,7 @@ export class PreparedState {
   ): Promise<void> {
     await this.#environment.close();
     await createLog(logFolder(this.#folder), { ...logSettingsOf(this.#owner), hardState, base, entries: [] });
-    publishState(this.#owner.directory, this.#folder);
+    await publishState(this.#owner.directory, this.#folder);
   }
 
   /** Closes its file. What was not finished is of no use to anybody. */

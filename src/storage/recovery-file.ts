@@ -1,10 +1,10 @@
 /**
  * This file keeps what `keyhold recover` writes into a data folder (`RECOVERY`), until its node has told the cluster.
  */
-import { rmSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { readChecksummed, writeChecksummed } from "./checksummed-file.ts";
-import { syncFolder } from "./directory.ts";
+import { syncPath } from "./directory.ts";
 
 /** The token that is to be one of an admin; of its secret there is only the digest. */
 export type WantedToken = { readonly principal: string; readonly id: string; readonly digest: string };
@@ -26,8 +26,8 @@ export function writeRecovery(directory: string, wanted: WantedToken): void {
   writeChecksummed(join(directory, fileName), wanted);
 }
 
-/** Durable when it returns; does nothing where nothing is wanted. */
-export function removeRecovery(directory: string): void {
-  rmSync(join(directory, fileName), { force: true });
-  syncFolder(directory);
+/** Durable when it resolves; does nothing where nothing is wanted. */
+export async function removeRecovery(directory: string): Promise<void> {
+  await rm(join(directory, fileName), { force: true });
+  await syncPath(directory);
 }

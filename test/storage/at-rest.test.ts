@@ -50,7 +50,7 @@ test("after a rotation the new key alone opens all that was written, and the old
   {
     const cipher = openDataKeys(folder, old);
     await using storage = await LmdbStorage.open({ ...optionsFor(folder), cipher });
-    cipher?.rotate(both);
+    await cipher?.rotate(both);
     await write(storage, 2);
   }
   await expect(open(folder, old)).rejects.toThrow(`is encrypted with key ${next.keyId}`);
@@ -72,7 +72,7 @@ test("a rotation that cannot be stored changes nothing, and one that a node has 
     const cipher = openDataKeys(folder, old);
     await using storage = await LmdbStorage.open({ ...optionsFor(folder), cipher });
     mkdirSync(join(folder, "KEYS.new"));
-    expect(() => cipher?.rotate(both)).toThrow();
+    await expect(cipher?.rotate(both)).rejects.toThrow();
     rmSync(join(folder, "KEYS.new"), { recursive: true });
     await write(storage, 2);
   }
@@ -83,7 +83,7 @@ test("a rotation that cannot be stored changes nothing, and one that a node has 
 
 test("a key file that has lost the key in use rotates nothing", async () => {
   const folder = await filledFolder(old);
-  expect(() => openDataKeys(folder, old)?.rotate(next)).toThrow("Keep it in the key file");
+  await expect(openDataKeys(folder, old)?.rotate(next)).rejects.toThrow("Keep it in the key file");
   await using storage = await open(folder, old);
   expect(storage.tables.get("requestOrder", "k1")).toBe(privateValue);
 });

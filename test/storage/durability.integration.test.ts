@@ -204,7 +204,7 @@ test.skipIf(mayGoWithout)(
       import { beginState, publishState } from ${source};
       const state = beginState(${JSON.stringify(directory)});
       writeFileSync(state.path + "/data.mdb", "content");
-      publishState(${JSON.stringify(directory)}, state);`;
+      await publishState(${JSON.stringify(directory)}, state);`;
     const story = traceOfNames(process.execPath, "--import", "tsx", "--input-type=module", "-e", script);
     const fresh = join(directory, "state-00000001.new");
     expectInOrder(story, [

@@ -2,8 +2,8 @@
  * This file is the folder of a log: its segments, numbered without a gap. The next one is made while the present one still has room, and
  * those that are not needed any more are removed, oldest first.
  */
-import { mkdirSync, readdirSync, rmSync } from "node:fs";
-import { unlink } from "node:fs/promises";
+import { readdirSync, rmSync } from "node:fs";
+import { mkdir, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { assert } from "../../base/assert.ts";
 import { at } from "../../base/at.ts";
@@ -22,7 +22,7 @@ export async function createSegmentFolder(
   folder: string,
   options: { readonly identity: Identity; readonly segmentBytes: number; readonly sectors: number },
 ): Promise<Segment> {
-  mkdirSync(folder, { mode: 0o700 });
+  await mkdir(folder, { mode: 0o700 });
   const sectors = Math.max(options.sectors, Math.min(options.segmentBytes, firstSegmentBytesMax) / sectorBytes - firstSector);
   const segment = await Segment.create(folder, { number: 1, identity: options.identity, room: () => sectors });
   assert(segment !== undefined, "nobody stopped it");

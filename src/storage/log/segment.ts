@@ -4,8 +4,8 @@
  * checksum of each record: bytes that a client stores can never look like one, nor can a record of another file.
  */
 import { randomBytes } from "node:crypto";
-import { closeSync, constants, fstatSync, openSync, readSync, rmSync, write, writeSync } from "node:fs";
-import { open, rename } from "node:fs/promises";
+import { closeSync, constants, fstatSync, openSync, readSync, write, writeSync } from "node:fs";
+import { open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { assert } from "../../base/assert.ts";
@@ -22,6 +22,7 @@ import {
   takeText,
   writtenBytes,
 } from "../../base/byte-cursor.ts";
+import { syncPath } from "../directory.ts";
 import { flush, flushSync, writeThroughFlag } from "../durable-writes.ts";
 import { CorruptRecord } from "../errors.ts";
 import type { Identity } from "../records.ts";
@@ -67,7 +68,8 @@ export class Segment {
   ): Promise<Segment | undefined> {
     const path = pathOf(folder, options.number);
     const unfinished = `${path}.new`;
-    const fd = openSync(unfinished, constants.O_CREAT | constants.O_TRUNC | constants.O_RDWR | writeThroughFlag(), 0o600);
+    const file = await open(unfinished, constants.O_CREAT | constants.O_TRUNC | constants.O_RDWR | writeThroughFlag(), 0o600);
+    const { fd } = file;
     let made = sectorBytes;
     let room = options.room();
     try {
@@ -82,14 +84,14 @@ export class Segment {
       if (room !== undefined) await writeAll(fd, encodeSegmentHead(head), 0);
       await flush(fd);
     } catch (error) {
-      rmSync(unfinished);
+      await rm(unfinished);
       throw isNoRoom(error) ? new NoRoom(path, { now: made, needed: (firstSector + (room ?? 0)) * sectorBytes }, error) : error;
     } finally {
-      closeSync(fd);
+      await file.close();
     }
     if (room === undefined) return undefined;
     await rename(unfinished, path);
-    await syncNames(folder);
+    await syncPath(folder);
     return new Segment(folder, options.number);
   }
 
@@ -161,12 +163,6 @@ export class Segment {
   close(): void {
     closeSync(this.#fd);
   }
-
-  /** Closes it and removes the file. */
-  remove(): void {
-    this.close();
-    rmSync(this.path);
-  }
 }
 
 /** The first sector of a segment. */
@@ -219,14 +215,4 @@ function writeAll(fd: number, bytes: Buffer, position: number): Promise<void> {
       else writeAll(fd, bytes.subarray(written), position + written).then(resolve, reject);
     });
   });
-}
-
-/** Makes names in a folder durable. Beside the event loop: a disk that others keep busy may take a second for it. */
-async function syncNames(folder: string): Promise<void> {
-  const handle = await open(folder);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
 }
