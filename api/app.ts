@@ -74,7 +74,7 @@ export function createApp(options: AppOptions): App {
   let isClosing = false;
   const closing = () => isClosing;
   const onClosing = new Set<() => void>();
-  const responder = createResponder({ service, ports, metrics, logger, answers: flow.answers, closing });
+  const responder = createResponder({ service, ports, metrics, logger, bodyWriter: flow.bodyWriter, closing });
   const shared = { service, ports, limits, responder, contract, auth, jwts, logger, metrics, onInternalError };
   const context = { ...shared, ...flow, closing, onClosing };
   const { version } = (document as { readonly info: { readonly version: string } }).info;

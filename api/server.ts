@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { Intake } from "../src/intake/intake.ts";
+import { ReadThrottle } from "../src/flow/net/read-throttle.ts";
 import { type App, type AppOptions, createApp } from "./app.ts";
 import type { Problem } from "./contract/problem.ts";
 import { handleConnectionErrors, unknownExpectation } from "./http/connection-errors.ts";
@@ -34,13 +34,13 @@ export type ApiServer = {
 export async function createApiServer(options: ApiServerOptions): Promise<ApiServer> {
   const metrics = createMetrics(options.service);
   const { logger, limits } = options;
-  const intake = new Intake<AppResponse>(limits.intake, options.ports.scheduler);
-  const api = createApp({ ...options, metrics, unread: () => intake.status.heldConnections });
+  const readThrottle = new ReadThrottle<AppResponse>(limits.readThrottle, options.ports.scheduler);
+  const api = createApp({ ...options, metrics, unread: () => readThrottle.status.heldConnections });
   const { context, checkHead } = api;
-  const server = createHttpServer(api, intake);
-  addGauges(intake, context);
+  const server = createHttpServer(api, readThrottle);
+  addGauges(readThrottle, context);
   const gateway = createWatchGateway(context);
-  acceptUpgrades(server, { context, gateway, checkHead, intake });
+  acceptUpgrades(server, { context, gateway, checkHead, readThrottle });
   const endHandshakes = enableTls(server, options.tls, context);
   const address = await listen(server, options.listen).catch((error: unknown) => {
     gateway.close();
@@ -66,13 +66,13 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
   };
 }
 
-function createHttpServer(api: App, intake: Intake<AppResponse>): Server {
+function createHttpServer(api: App, readThrottle: ReadThrottle<AppResponse>): Server {
   const { context, classes } = api;
   const { limits } = context;
   const handle = (request: IncomingMessage, serverResponse: ServerResponse, rejection: Problem | null): void => {
     // The server creates responses from `classes`.
     const response = serverResponse as AppResponse;
-    intake.began(request, response);
+    readThrottle.track(request, response);
     api.handle(request, response, rejection);
   };
   const server = createServer(
@@ -92,20 +92,20 @@ function createHttpServer(api: App, intake: Intake<AppResponse>): Server {
   );
   // Node.js silently drops headers beyond this count, which could lose an If-Match. `checkHead` enforces the limit instead.
   server.maxHeadersCount = 0;
-  server.on("connection", (socket) => intake.attach(socket));
+  server.on("connection", (socket) => readThrottle.attach(socket));
   server.on("checkExpectation", (request, response) => handle(request, response, unknownExpectation()));
-  handleConnectionErrors(server, { context, intake });
+  handleConnectionErrors(server, { context, readThrottle });
   return server;
 }
 
-function addGauges(intake: Intake<AppResponse>, { metrics, answers, bodies, shedding }: App["context"]): void {
+function addGauges(readThrottle: ReadThrottle<AppResponse>, { metrics, bodyWriter, bodies, shedding }: App["context"]): void {
   const { add } = metrics;
-  add({ name: "keyhold_requests_shed", value: () => shedding.refused });
+  add({ name: "keyhold_requests_shed", value: () => shedding.rejected });
   add({ name: "keyhold_bodies_unfinished_bytes", value: () => bodies.status.bytes });
   add({ name: "keyhold_bodies_ended", value: () => bodies.status.evictions });
-  add({ name: "keyhold_intake_connections", value: () => intake.status.heldConnections });
-  add({ name: "keyhold_intake_bytes", value: () => intake.status.heldBytes });
-  add({ name: "keyhold_intake_cut", value: () => intake.status.evictions });
-  add({ name: "keyhold_answers_unsent_bytes", value: () => answers.status.bytes });
-  add({ name: "keyhold_answers_cut", value: () => answers.status.disconnects });
+  add({ name: "keyhold_intake_connections", value: () => readThrottle.status.heldConnections });
+  add({ name: "keyhold_intake_bytes", value: () => readThrottle.status.heldBytes });
+  add({ name: "keyhold_intake_cut", value: () => readThrottle.status.evictions });
+  add({ name: "keyhold_answers_unsent_bytes", value: () => bodyWriter.status.bytes });
+  add({ name: "keyhold_answers_cut", value: () => bodyWriter.status.disconnects });
 }

@@ -1,6 +1,6 @@
 // Logs authentication and authorization failures. They stay out of the replicated audit log, and the lines are rate limited, so
 // that an unauthenticated client can fill neither the store nor the disk.
-import { Repeats } from "../../src/intake/repeats.ts";
+import { LogThrottle } from "../../src/flow/log-throttle.ts";
 import type { Caller, Origin } from "../../src/service/service.ts";
 import type { Logger } from "../ports.ts";
 
@@ -25,12 +25,12 @@ export function createDeniedLog(options: {
   readonly nowMs: () => number;
 }): (refused: DeniedRequest) => void {
   const { logger, nowMs } = options;
-  const repeats = new Repeats({ quietMs, keysMax });
+  const logThrottle = new LogThrottle({ quietMs, keysMax });
   return ({ status, caller, route, address, requestId }) => {
     const principal = caller?.kind === "principal" ? caller.name : null;
     // Only the last address is verified. By forging earlier ones, a single client could use up all keys.
     const seen = address.split(", ").at(-1);
-    const suppressed = repeats.note(JSON.stringify([status, principal, seen, route]), nowMs());
+    const suppressed = logThrottle.note(JSON.stringify([status, principal, seen, route]), nowMs());
     if (suppressed === undefined) return;
     logger.warn({ status, principal, route, address, requestId, suppressed }, "access denied");
   };

@@ -476,26 +476,26 @@ export function storeChanged(wanted: string, actual: string): Problem {
 }
 
 /** A rate limit that a principal has exceeded. `retryAfterMs` is positive. */
-export type UsedUp = {
+export type RateExceeded = {
   readonly limit: "requestsPerSecond" | "bytesPerSecond";
   readonly max: number;
   readonly retryAfterMs: number;
 };
 
-export type RateLimited = UsedUp & { readonly kind: "rateLimited" };
+export type RateLimited = RateExceeded & { readonly kind: "rateLimited" };
 
-export function rateLimited({ limit, max, retryAfterMs }: UsedUp): Problem {
+export function rateLimited({ limit, max, retryAfterMs }: RateExceeded): Problem {
   const detail = `Nothing was done. The principal exceeded the rate limit ${limit} (${max} per node). Retry later.`;
   return { code: "rate_limited", detail, extensions: { limit, max }, retryAfterMs };
 }
 
 /** A limit on concurrent watches or lock waits. */
-export type PlaceLimit = {
+export type ConcurrencyLimit = {
   readonly limit: "watchesPerNode" | "watchesPerPrincipal" | "waitersPerNode" | "waitersPerPrincipal";
   readonly max: number;
 };
 
-export function tooManyOpen({ limit, max }: PlaceLimit): Problem {
+export function tooManyOpen({ limit, max }: ConcurrencyLimit): Problem {
   const detail = `Nothing was done. The limit ${limit} (${max}) has been reached. Close a watch or a wait first, or use another node.`;
   return { code: "limit_reached", detail, extensions: { limit, max }, retryAfterMs: unavailableRetryMs };
 }

@@ -36,10 +36,10 @@ export async function acquire(
 ): Promise<Result<Hold, EtcdError>> {
   const leaseId = lease === "0" ? ok(null) : leaseOf(lease);
   if (!leaseId.ok) return leaseId;
-  const place = call.context.waiters.enter(call.caller);
-  if (!place.ok) return rejectWithProblem(tooManyOpen(place.error));
+  const slot = call.context.waiters.tryAcquire(call.caller);
+  if (!slot.ok) return rejectWithProblem(tooManyOpen(slot.error));
   const hold = await acquireOrResume({ name, leaseId: leaseId.value, owner, signal: signalOf(call.response) }, call).finally(
-    place.value,
+    slot.value,
   );
   return hold.ok ? hold : rejectWithServiceError(hold.error);
 }

@@ -8,9 +8,9 @@ import { parseJson } from "../contract/json-text.ts";
 import { rateLimited, serviceProblem } from "../contract/problem.ts";
 import type { AppResponse } from "../http/native-classes.ts";
 import type { Reply } from "../http/reply.ts";
-import { takeBytes } from "../http/request-body.ts";
+import { readRequestBody } from "../http/request-body.ts";
 import { requestTimeoutOf } from "../http/request-timeout.ts";
-import { plainBytesMax } from "../rest/bulk-turns.ts";
+import { plainBytesMax } from "../limits/bulk-queue.ts";
 import { timeLeft } from "../rest/handler.ts";
 import { unsupportedPrecondition } from "../rest/preconditions.ts";
 import type { EtcdContext } from "./call.ts";
@@ -67,16 +67,16 @@ type EtcdRequest = {
 
 async function serve(endpoint: GatewayCall, etcdRequest: EtcdRequest): Promise<void> {
   const { response, context } = etcdRequest;
-  const { answers, responder } = context;
+  const { bodyWriter, responder } = context;
   const leftMs = timeLeft(requestTimeoutOf(etcdRequest.request, context.limits), context);
-  const mustWait = endpoint.isLarge && !answers.hasRoomForLarge(false);
-  const isCalled = mustWait && (await answers.waitForRoom(response, leftMs()));
+  const mustWait = endpoint.isLarge && !bodyWriter.hasRoomForLarge(false);
+  const isCalled = mustWait && (await bodyWriter.waitForRoom(response, leftMs()));
   try {
-    const full = { kind: "overloaded", limit: "sendingBytes", max: context.limits.answers.sendingBytesMax } as const;
+    const full = { kind: "overloaded", limit: "sendingBytes", max: context.limits.responses.sendingBytesMax } as const;
     const result = mustWait && !isCalled ? rejectWithProblem(serviceProblem(full)) : await handle(endpoint, etcdRequest, leftMs);
     if (result !== null) responder.send(response, result.ok ? result.value : errorReply(result.error));
   } finally {
-    if (isCalled) answers.callNext();
+    if (isCalled) bodyWriter.wakeNext();
   }
 }
 
@@ -89,8 +89,8 @@ async function handle(
   const caller = await authenticate(request, context, leftMs());
   if (!caller.ok) return rejectWithProblem(caller.error);
   response.caller = caller.value;
-  const usedUp = context.budgets.take(caller.value, { response, isAlwaysServed: endpoint.isAlwaysServed });
-  if (usedUp !== undefined) return rejectWithProblem(rateLimited(usedUp));
+  const exceeded = context.rateLimiter.take(caller.value, { response, isAlwaysServed: endpoint.isAlwaysServed });
+  if (exceeded !== undefined) return rejectWithProblem(rateLimited(exceeded));
   const unsupported = unsupportedPrecondition(request.headers, {});
   if (unsupported !== undefined) return rejectWithProblem(unsupported);
   const base64Bytes = endpoint.takesValues ? Math.ceil((context.limits.valueBytesMax * 4) / 3) : 0;
@@ -99,19 +99,19 @@ async function handle(
     what: "The request",
     hint: "Store large data in a blob store, and keep its address here.",
   };
-  const body = await takeBytes({ request, response }, size, context.bodies);
+  const body = await readRequestBody({ request, response }, size, context.bodies);
   if (body === null) return null;
   if (!body.ok) return rejectWithProblem(body.error);
   if (response.route === "/v3/kv/txn" || body.value.length > plainBytesMax) {
-    const turn = await context.bulkTurns({ bytes: body.value.length, timeoutMs: leftMs() });
+    const turn = await context.bulkQueue({ bytes: body.value.length, timeoutMs: leftMs() });
     if (!turn.ok) return rejectWithProblem(turn.error);
   }
   const json = body.value.length === 0 ? ok({}) : parseJson(body.value);
   if (!json.ok) return rejectWithProblem(json.error);
   const { shedding } = context;
-  if (shedding.isFull() && !endpoint.isAlwaysServed) {
-    const rejection = rejectWithProblem(shedding.refuse());
-    await shedding.holdBack({ timeoutMs: leftMs(), bytes: body.value });
+  if (shedding.isShedding() && !endpoint.isAlwaysServed) {
+    const rejection = rejectWithProblem(shedding.reject());
+    await shedding.delayRejection({ timeoutMs: leftMs(), bytes: body.value });
     return rejection;
   }
   const leave = endpoint.waitsForOthers ? undefined : shedding.enter();

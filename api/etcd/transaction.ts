@@ -10,7 +10,7 @@ import {
   type Revision,
   type Write,
 } from "../../src/service/service.ts";
-import { narrowKeysMax } from "../rest/few-at-once.ts";
+import { narrowKeysMax } from "../limits/heavy-requests.ts";
 import {
   before,
   type Call,

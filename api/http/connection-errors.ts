@@ -3,8 +3,8 @@
 import type { IncomingMessage, Server } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import type { ReadThrottle } from "../../src/flow/net/read-throttle.ts";
 import { Semaphore } from "../../src/flow/semaphore.ts";
-import type { Intake } from "../../src/intake/intake.ts";
 import type { KeyholdService, ServiceError } from "../../src/service/service.ts";
 import type { Diagnostics, RouteContext } from "../context.ts";
 import {
@@ -47,9 +47,9 @@ function checkStore({ headers }: IncomingMessage, service: Pick<KeyholdService, 
 /** Enforces the connection limits, and responds to parser errors and CONNECT. */
 export function handleConnectionErrors(
   server: Server,
-  options: { readonly context: Context; readonly intake: Intake<AppResponse> },
+  options: { readonly context: Context; readonly readThrottle: ReadThrottle<AppResponse> },
 ): void {
-  const { context, intake } = options;
+  const { context, readThrottle } = options;
   const { responder, limits, metrics } = context;
   let connections = 0;
   const admit = createConnectionLimiter(limits);
@@ -69,7 +69,7 @@ export function handleConnectionErrors(
     // Rejected connections do not count toward the limit, or clients that retry at once would lock each other out.
     const problem = admit(socket);
     if (problem === null) return;
-    intake.discard(socket);
+    readThrottle.discard(socket);
     // Rejected connections linger while their response is sent. They must not use up the capacity left for other addresses.
     if (rejecting >= rejectedConnectionsMax) {
       dropped += 1;
@@ -90,9 +90,9 @@ export function handleConnectionErrors(
     }
     if (failed.has(socket)) return;
     failed.add(socket);
-    intake.discard(socket);
+    readThrottle.discard(socket);
     const reply = problemReply(problemOf(error, context));
-    const last = intake.lastOpen(socket);
+    const last = readThrottle.lastResponse(socket);
     if (last === undefined) responder.sendRaw(socket, reply, undefined);
     // The body of the current request is malformed or timed out, so this is the response to that request.
     else if (!last.req.complete && !last.headersSent) {
@@ -103,7 +103,7 @@ export function handleConnectionErrors(
     else last.once("close", () => responder.sendRaw(socket, reply, undefined));
   });
   server.on("connect", (request: IncomingMessage, socket: Duplex) => {
-    intake.discard(socket);
+    readThrottle.discard(socket);
     responder.sendRaw(socket, problemReply(methodNotAllowed("CONNECT", [])), request);
   });
 }

@@ -2,7 +2,7 @@ import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest, Agent as TlsAgent } from "node:https";
 import type { SecureContext } from "node:tls";
 import { err, ok } from "../../src/base/result.ts";
-import { answerHeadBytesMax, guardAnswer } from "../../src/intake/answer-guard.ts";
+import { guardResponse, responseHeadBytesMax } from "../../src/flow/net/response-guard.ts";
 import type { ApiPorts, CallNode } from "../ports.ts";
 
 /** Forwarded requests return at most the member list, which is short. */
@@ -21,7 +21,7 @@ export function httpNodeCall(timers: ApiPorts["timers"], tls: CallTls): CallNode
       const call = isTls
         ? httpsRequest(target, { method, headers, agent: new TlsAgent({ secureContext: tls() }) })
         : httpRequest(target, { method, headers, agent: false });
-      guardAnswer(call, answerHeadBytesMax + responseBytesMax);
+      guardResponse(call, responseHeadBytesMax + responseBytesMax);
       let wasSent = false;
       const failCall = (): void => {
         stopTimer();

@@ -1,4 +1,4 @@
-import { Repeats } from "../../src/intake/repeats.ts";
+import { LogThrottle } from "../../src/flow/log-throttle.ts";
 import type { NodeStatus } from "../../src/service/service.ts";
 import type { Logger } from "../ports.ts";
 
@@ -16,9 +16,9 @@ export type QuotaWarningOptions = {
  * a count.
  */
 export function createQuotaWarning({ service, logger, nowMs }: QuotaWarningOptions): () => void {
-  const repeats = new Repeats({ quietMs, keysMax: 1 });
+  const logThrottle = new LogThrottle({ quietMs, keysMax: 1 });
   return () => {
-    const suppressed = repeats.note("full", nowMs());
+    const suppressed = logThrottle.note("full", nowMs());
     if (suppressed === undefined) return;
     const { stateBytes: used, stateBytesMax: limit } = service.status();
     logger.warn(

@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { unreachable } from "../../src/base/assert.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { type Problem, serviceProblem, tooLarge } from "../contract/problem.ts";
-import type { BodyBudget } from "../rest/body-budget.ts";
+import type { BodyBudget } from "../limits/body-budget.ts";
 
 /** Why a body could not be read. */
 type BodyFailure =
@@ -29,7 +29,7 @@ const storageBytesMin = 1024;
 export type BodySize = { readonly bytesMax: number; readonly what: string; readonly hint: string };
 
 /** The whole body of a request, or what to answer instead; null when the client went away while sending. */
-export async function takeBytes(
+export async function readRequestBody(
   { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
   { bytesMax, what, hint }: BodySize,
   budget: BodyBudget,

@@ -3,9 +3,9 @@ import type { Duplex } from "node:stream";
 import { callerUriOf } from "../../src/security/tls/verified-callers.ts";
 import type { KeyholdService, Position } from "../../src/service/service.ts";
 import { createDeniedLog, type DeniedRequest } from "../auth/denied-log.ts";
+import type { BodyWriter } from "../limits/body-writer.ts";
 import type { Metrics } from "../metrics/registry.ts";
 import type { ApiPorts, Logger } from "../ports.ts";
-import type { Answers } from "../rest/answers.ts";
 import { corsLines } from "./cors.ts";
 import type { AppRequest, AppResponse } from "./native-classes.ts";
 import { addressOf } from "./origin.ts";
@@ -43,7 +43,7 @@ export type ResponderOptions = {
   readonly metrics: Pick<Metrics, "observeRequest">;
   /** The access log is written at the `debug` level. It omits paths, because they contain keys. */
   readonly logger: Pick<Logger, "debug" | "warn">;
-  readonly answers: Pick<Answers, "write" | "writeParts" | "writeStream">;
+  readonly bodyWriter: Pick<BodyWriter, "write" | "writeParts" | "writeStream">;
   /** While it returns true, every response closes its connection. */
   readonly closing: () => boolean;
 };
@@ -59,7 +59,7 @@ type AccessLogEntry = {
   readonly client?: string | null;
 };
 
-export function createResponder({ service, metrics, logger, answers, closing, ports }: ResponderOptions): Responder {
+export function createResponder({ service, metrics, logger, bodyWriter, closing, ports }: ResponderOptions): Responder {
   const constantHeaders = ["Cache-Control", "no-store", ...securityHeaders(apiPolicy)];
   const pageLines = linesOf(["Cache-Control", "no-cache", ...securityHeaders(uiPolicy)]);
   const requestIdOf = createRequestIds(ports.newId);
@@ -119,9 +119,9 @@ export function createResponder({ service, metrics, logger, answers, closing, po
       response.rawHeaderLines = commonLines(response.req, position, reply.isPage);
       if (closing()) response.shouldKeepAlive = false;
       response.writeHead(reply.status, headers);
-      if (body !== undefined && reply.rest !== undefined) answers.writeParts(response, body, reply.rest);
-      else if (reply.stream !== undefined) answers.writeStream(response, reply.stream);
-      else answers.write(response, body);
+      if (body !== undefined && reply.rest !== undefined) bodyWriter.writeParts(response, body, reply.rest);
+      else if (reply.stream !== undefined) bodyWriter.writeStream(response, reply.stream);
+      else bodyWriter.write(response, body);
       logIfDenied(response, reply.status);
       observe({
         method: knownMethod(response.req.method),

@@ -1,7 +1,7 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
-import { Repeats } from "../../src/intake/repeats.ts";
-import { UnprovenConnections } from "../../src/intake/unproven-connections.ts";
+import { LogThrottle } from "../../src/flow/log-throttle.ts";
+import { UnauthenticatedConnections } from "../../src/flow/net/unauthenticated-connections.ts";
 import { type TlsPortOptions, terminateTls } from "../../src/security/tls/tls-port.ts";
 import type { Diagnostics, RouteContext } from "../context.ts";
 import { invalidRequest, problemReply } from "../contract/problem.ts";
@@ -22,12 +22,12 @@ const quietMs = 10_000;
  */
 export function enableTls(server: Server, tls: ApiTls | undefined, context: Context): () => void {
   const { limits, logger, metrics, responder, ports } = context;
-  const waiting = new UnprovenConnections(limits.handshakes);
-  const repeats = new Repeats({ quietMs, keysMax: 256 });
+  const waiting = new UnauthenticatedConnections(limits.handshakes);
+  const logThrottle = new LogThrottle({ quietMs, keysMax: 256 });
   let failures = 0;
   const recordFailure = (remote: string, why: string) => {
     failures += 1;
-    const suppressed = repeats.note(`${remote} ${why}`, ports.clock.monotonicMs());
+    const suppressed = logThrottle.note(`${remote} ${why}`, ports.clock.monotonicMs());
     if (suppressed !== undefined) logger.warn({ remote, why, suppressed }, "client TLS handshake failed");
   };
   const reject = (socket: Socket, detail: string) => {

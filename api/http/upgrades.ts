@@ -3,7 +3,7 @@
  */
 import type { IncomingMessage, Server } from "node:http";
 import type { Duplex } from "node:stream";
-import type { Intake } from "../../src/intake/intake.ts";
+import type { ReadThrottle } from "../../src/flow/net/read-throttle.ts";
 import type { RouteContext, Shutdown } from "../context.ts";
 import { invalidRequest, type Problem, problemReply, serviceProblem } from "../contract/problem.ts";
 import type { WatchGateway } from "../watch/watch-gateway.ts";
@@ -16,18 +16,18 @@ export type UpgradeOptions = {
   readonly gateway: WatchGateway;
   /** Browsers do not apply the same-origin policy to WebSockets, so the server must check `Origin`. */
   readonly checkHead: (request: IncomingMessage) => Problem | null;
-  readonly intake: Intake<AppResponse>;
+  readonly readThrottle: ReadThrottle<AppResponse>;
 };
 
 /** Handles the upgrades of `server`. Its request class (native-classes.ts) declines all but WebSockets for Socket.IO. */
 export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
-  const { context, gateway, checkHead, intake } = options;
+  const { context, gateway, checkHead, readThrottle } = options;
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     const ignore = (): void => undefined;
     socket.on("error", ignore);
     const problem = checkHead(request) ?? checkHandshake(request, context, gateway);
     if (problem !== null) {
-      intake.discard(socket);
+      readThrottle.discard(socket);
       context.responder.sendRaw(socket, problemReply(problem), request);
       return;
     }

@@ -3,7 +3,7 @@
  * and `/readyz` is 503 `not_ready`. Everything else is 503 `no_leader`, which makes clients retry on another node.
  */
 import { createServer, type IncomingMessage } from "node:http";
-import { UnprovenConnections } from "../../src/intake/unproven-connections.ts";
+import { UnauthenticatedConnections } from "../../src/flow/net/unauthenticated-connections.ts";
 import { terminateTls } from "../../src/security/tls/tls-port.ts";
 import { noLeaderProblem, notReady, problemReply } from "../contract/problem.ts";
 import { defaultApiLimits } from "../limits/defaults.ts";
@@ -35,7 +35,7 @@ export function createWaitingServer(options: {
   });
   server.maxConnections = connectionsMax;
   server.timeout = headersTimeoutMs;
-  const waiting = new UnprovenConnections(handshakes);
+  const waiting = new UnauthenticatedConnections(handshakes);
   return {
     show(next) {
       cause = next;

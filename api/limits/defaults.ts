@@ -1,11 +1,11 @@
-import type { IntakeLimits } from "../../src/intake/intake.ts";
-import type { UnprovenLimits } from "../../src/intake/unproven-connections.ts";
+import type { ReadThrottleLimits } from "../../src/flow/net/read-throttle.ts";
+import type { UnauthenticatedLimits } from "../../src/flow/net/unauthenticated-connections.ts";
 import { renewalsMax } from "../../src/service/service.ts";
-import type { AnswerLimits } from "../rest/answers.ts";
-import type { BodyLimits } from "../rest/body-budget.ts";
-import type { InboundLimits } from "../watch/inbound-gate.ts";
+import type { InboundLimits } from "../watch/inbound-backpressure.ts";
+import type { BodyLimits } from "./body-budget.ts";
+import type { ResponseLimits } from "./body-writer.ts";
 import type { SheddingLimits } from "./load-shedding.ts";
-import type { RateLimits } from "./principal-budgets.ts";
+import type { RateLimits } from "./rate-limiter.ts";
 
 /** Every bound of the API. Some are options of the node; `defaultApiLimits` has the others, with reasons. */
 export type ApiLimits = {
@@ -30,9 +30,9 @@ export type ApiLimits = {
   /** For each principal on this node; 0 is no bound. */
   readonly principals: RateLimits & { readonly watchesMax: number; readonly waitersMax: number };
   /** Connections that have not finished a TLS handshake. */
-  readonly handshakes: UnprovenLimits;
-  readonly intake: IntakeLimits;
-  readonly answers: AnswerLimits;
+  readonly handshakes: UnauthenticatedLimits;
+  readonly readThrottle: ReadThrottleLimits;
+  readonly responses: ResponseLimits;
   readonly bodies: BodyLimits;
   /** Bytes of one page of config, as stored and as text; a single entry may have more. */
   readonly pageBytesMax: number;
@@ -105,9 +105,9 @@ export const defaultApiLimits: FixedApiLimits = {
   principals: { requestsPerSecond: 0, bytesPerSecond: 0, watchesMax: 0, waitersMax: 0 },
   // More than the kernel hands over at once, so that clients which all come back together do not push each other out.
   handshakes: { perAddressMax: 2_048, allMax: 2_048 },
-  intake: { heldBytesMax: 64 * 1024 * 1024 },
+  readThrottle: { heldBytesMax: 64 * 1024 * 1024 },
   // Dozens of the largest pages; a client waits for a second at most because of others that do not read.
-  answers: {
+  responses: {
     sendingBytesMax: 64 * 1024 * 1024,
     smallBytesMax: 16 * 1024,
     slowReaderMs: 60_000,

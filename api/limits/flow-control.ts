@@ -1,30 +1,30 @@
 import type { KeyholdService } from "../../src/service/service.ts";
 import type { ApiPorts, Logger } from "../ports.ts";
-import { Answers } from "../rest/answers.ts";
-import { BodyBudget } from "../rest/body-budget.ts";
-import { type BulkTurns, createBulkTurns } from "../rest/bulk-turns.ts";
-import { type FewAtOnce, fewAtOnce } from "../rest/few-at-once.ts";
 import { TargetSets } from "../watch/target-sets.ts";
+import { BodyBudget } from "./body-budget.ts";
+import { BodyWriter } from "./body-writer.ts";
+import { type BulkQueue, createBulkQueue } from "./bulk-queue.ts";
+import { ConcurrencyLimiter } from "./concurrency-limiter.ts";
 import type { ApiLimits } from "./defaults.ts";
+import { createHeavyRequestLimiter, type HeavyRequestLimiter } from "./heavy-requests.ts";
 import { LoadShedding } from "./load-shedding.ts";
-import { Places } from "./places.ts";
-import { PrincipalBudgets } from "./principal-budgets.ts";
+import { RateLimiter } from "./rate-limiter.ts";
 
 /** The limiters that all clients of a node share. */
 export type FlowControl = {
-  readonly answers: Answers;
+  readonly bodyWriter: BodyWriter;
   readonly bodies: BodyBudget;
-  readonly bulkTurns: BulkTurns;
+  readonly bulkQueue: BulkQueue;
   /** Transactions on many keys, through `/v1` and `/v3`. */
-  readonly wideTransactions: FewAtOnce;
+  readonly wideTransactions: HeavyRequestLimiter;
   /** The targets of all watches, on sockets and on streams. */
   readonly targetSets: TargetSets;
-  readonly budgets: PrincipalBudgets;
+  readonly rateLimiter: RateLimiter;
   readonly shedding: LoadShedding;
   /** Open watches, on any transport. */
-  readonly watches: Places;
+  readonly watches: ConcurrencyLimiter;
   /** Acquires that wait for a lock. */
-  readonly waiters: Places;
+  readonly waiters: ConcurrencyLimiter;
 };
 
 /** Interval at which the bytes sent to each principal are metered. */
@@ -40,23 +40,23 @@ export function createFlowControl(options: {
   readonly unread?: () => number;
 }): { readonly flow: FlowControl; readonly close: () => void } {
   const { service, ports, limits, logger } = options;
-  const answers = new Answers(limits.answers, logger, ports);
+  const bodyWriter = new BodyWriter(limits.responses, logger, ports);
   const { principals } = limits;
-  const budgets = new PrincipalBudgets(principals, ports.clock.monotonicMs);
-  const stopMetering = principals.bytesPerSecond > 0 ? ports.timers.every(meterMs, () => budgets.tick()) : () => undefined;
+  const rateLimiter = new RateLimiter(principals, ports.clock.monotonicMs);
+  const stopMetering = principals.bytesPerSecond > 0 ? ports.timers.every(meterMs, () => rateLimiter.tick()) : () => undefined;
   const flow: FlowControl = {
-    answers,
+    bodyWriter,
     bodies: new BodyBudget(limits.bodies, ports.clock.monotonicMs),
     targetSets: new TargetSets(limits.watch.targetCharactersMax),
-    wideTransactions: fewAtOnce(ports),
-    bulkTurns: createBulkTurns(ports, () => service.status().pendingProposals),
-    budgets,
+    wideTransactions: createHeavyRequestLimiter(ports),
+    bulkQueue: createBulkQueue(ports, () => service.status().pendingProposals),
+    rateLimiter,
     shedding: new LoadShedding(limits.shedding, { ...ports, unread: options.unread ?? (() => 0) }),
-    watches: new Places(
+    watches: new ConcurrencyLimiter(
       { limit: "watchesPerNode", max: limits.watch.watchesMax },
       { limit: "watchesPerPrincipal", max: principals.watchesMax },
     ),
-    waiters: new Places(
+    waiters: new ConcurrencyLimiter(
       { limit: "waitersPerNode", max: limits.waitersMax },
       { limit: "waitersPerPrincipal", max: principals.waitersMax },
     ),
@@ -64,7 +64,7 @@ export function createFlowControl(options: {
   return {
     flow,
     close() {
-      answers.close();
+      bodyWriter.close();
       stopMetering();
     },
   };

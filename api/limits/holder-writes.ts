@@ -9,7 +9,7 @@ import type { RateLimited } from "../contract/problem.ts";
 import type { FlowControl } from "./flow-control.ts";
 
 type Context = Pick<RouteContext, "service"> &
-  Pick<FlowControl, "budgets"> & {
+  Pick<FlowControl, "rateLimiter"> & {
     readonly ports: { readonly clock: Pick<RouteContext["ports"]["clock"], "monotonicMs"> };
   };
 type Executed<Kind extends HolderCommand["kind"]> = Promise<Result<Answers[Kind], ServiceError | RateLimited>>;
@@ -20,8 +20,10 @@ export function executeForHolder<Kind extends HolderCommand["kind"]>(
   options: WriteOptions,
   context: Context,
 ): Executed<Kind> {
-  const { service, budgets } = context;
-  return budgets.binds(options.caller) ? withinBudget<Kind>(command, options, context) : service.execute<Kind>(command, options);
+  const { service, rateLimiter } = context;
+  return rateLimiter.appliesTo(options.caller)
+    ? withinBudget<Kind>(command, options, context)
+    : service.execute<Kind>(command, options);
 }
 
 async function withinBudget<Kind extends HolderCommand["kind"]>(
@@ -29,16 +31,16 @@ async function withinBudget<Kind extends HolderCommand["kind"]>(
   options: WriteOptions,
   context: Context,
 ): Executed<Kind> {
-  const { service, budgets, ports } = context;
+  const { service, rateLimiter, ports } = context;
   const { caller } = options;
   if (!service.isNoOp(command, caller)) return unpaid<Kind>(command, options, context);
-  const usedUp = budgets.take(caller, {});
-  if (usedUp === undefined) return service.execute<Kind>(command, options);
+  const exceeded = rateLimiter.take(caller, {});
+  if (exceeded === undefined) return service.execute<Kind>(command, options);
   // The lease may have been granted a moment ago, through another node.
   const endsAtMs = ports.clock.monotonicMs() + options.timeoutMs;
   const caughtUp = await service.catchUp(options);
   if (!caughtUp.ok) return caughtUp;
-  if (service.isNoOp(command, caller)) return err({ kind: "rateLimited", ...usedUp });
+  if (service.isNoOp(command, caller)) return err({ kind: "rateLimited", ...exceeded });
   return unpaid<Kind>(command, { ...options, timeoutMs: Math.max(1, endsAtMs - ports.clock.monotonicMs()) }, context);
 }
 
@@ -48,9 +50,9 @@ const notFound: ReadonlySet<ServiceError["kind"]> = new Set(["leaseNotFound", "n
 async function unpaid<Kind extends HolderCommand["kind"]>(
   command: Extract<HolderCommand, { readonly kind: Kind }>,
   options: WriteOptions,
-  { service, budgets }: Context,
+  { service, rateLimiter }: Context,
 ): Executed<Kind> {
   const result = await service.execute<Kind>(command, options);
-  if (!result.ok && notFound.has(result.error.kind)) budgets.overdraw(options.caller);
+  if (!result.ok && notFound.has(result.error.kind)) rateLimiter.chargeServed(options.caller);
   return result;
 }

@@ -39,8 +39,8 @@ export class LoadShedding {
   readonly #ports: Ports;
   /** Requests under way, the present period first. */
   #periods = [{ period: 0, open: 0 }];
-  #heldBack = 0;
-  #refused = 0;
+  #delayed = 0;
+  #rejected = 0;
   /** Since when the backlog has been too long; undefined when it is not. */
   #longSinceMs: number | undefined;
 
@@ -50,25 +50,25 @@ export class LoadShedding {
   }
 
   /** Requests that were refused since the start. */
-  get refused(): number {
-    return this.#refused;
+  get rejected(): number {
+    return this.#rejected;
   }
 
   /** Whether a request that could be served now must be refused, unless it is one that is always served. */
-  isFull(): boolean {
+  isShedding(): boolean {
     const { backlogMax, standingMs, servedMax } = this.#limits;
     const nowMs = this.#ports.clock.monotonicMs();
     const period = Math.floor(nowMs / periodMs);
     if (period !== at(this.#periods, 0).period)
       this.#periods = [{ period, open: 0 }, ...this.#periods].slice(0, periodsCounted.backlog);
     const served = this.#openAfter(period - periodsCounted.served);
-    const backlog = this.#openAfter(period - periodsCounted.backlog) + this.#heldBack + this.#ports.unread();
+    const backlog = this.#openAfter(period - periodsCounted.backlog) + this.#delayed + this.#ports.unread();
     if (backlog >= backlogMax) this.#longSinceMs ??= nowMs;
     else if (backlog < backlogMax / 2) this.#longSinceMs = undefined;
     return this.#longSinceMs !== undefined && nowMs - this.#longSinceMs >= standingMs && served >= servedMax;
   }
 
-  /** Counts a request as served until the function returned is called, once. To be called right after `isFull`. */
+  /** Counts a request as served until the function returned is called, once. To be called right after `isShedding`. */
   enter(): () => void {
     const counted = at(this.#periods, 0);
     counted.open += 1;
@@ -78,8 +78,8 @@ export class LoadShedding {
   }
 
   /** The problem that a request, or an operation of a batch, is refused with. */
-  refuse(): Problem {
-    this.#refused += 1;
+  reject(): Problem {
+    this.#rejected += 1;
     return serviceProblem({ kind: "overloaded", limit: "backlogMax", max: this.#limits.backlogMax });
   }
 
@@ -87,14 +87,14 @@ export class LoadShedding {
    * Settles when a refusal may be sent, well before its client gives up. A refusal costs a good part of what an answer does, so
    * clients that ask again at once would take all the time of the node; but a connection has only one request at a time.
    */
-  async holdBack({ timeoutMs, bytes }: { readonly timeoutMs: number; readonly bytes: Uint8Array }): Promise<void> {
+  async delayRejection({ timeoutMs, bytes }: { readonly timeoutMs: number; readonly bytes: Uint8Array }): Promise<void> {
     if (bytes.byteLength > heldBytesMax) return;
     // Those that came together must not come back together.
-    const share = (1 + ((this.#refused * goldenRatio) % 1)) / 2;
+    const share = (1 + ((this.#rejected * goldenRatio) % 1)) / 2;
     const delayMs = Math.ceil(share * Math.min(this.#limits.refusalDelayMsMax, 0.8 * timeoutMs));
-    this.#heldBack += 1;
+    this.#delayed += 1;
     await new Promise<void>((resolve) => this.#ports.timers.after(delayMs, resolve));
-    this.#heldBack -= 1;
+    this.#delayed -= 1;
   }
 
   #openAfter(last: number): number {

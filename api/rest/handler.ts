@@ -18,7 +18,7 @@ import { type CallError, type Problem, serviceProblem } from "../contract/proble
 import type { AppResponse } from "../http/native-classes.ts";
 import type { Reply } from "../http/reply.ts";
 import { jsonHeaders } from "../http/responder.ts";
-import { fewAtOnce } from "./few-at-once.ts";
+import { createHeavyRequestLimiter } from "../limits/heavy-requests.ts";
 
 type ReadQuery = { readonly consistency?: "linearizable" | "stale"; readonly minRevision?: number };
 
@@ -112,7 +112,7 @@ export function limitConcurrency<Timed extends { readonly timeoutMs: number }, C
   handle: (exchange: Timed, context: Context) => Promise<Result<Reply, Problem>>,
   context: Context,
 ): (exchange: Timed) => Promise<Result<Reply, Problem>> {
-  const limited = fewAtOnce(context.ports);
+  const limited = createHeavyRequestLimiter(context.ports);
   return (exchange) => limited(exchange.timeoutMs, (timeoutMs) => handle({ ...exchange, timeoutMs }, context));
 }
 

@@ -19,15 +19,15 @@ import { noteSpelling } from "../contract/spelling.ts";
 import { isUtf8Charset, mediaTypeOf, valueKindOf } from "../contract/wire-format.ts";
 import type { AppResponse } from "../http/native-classes.ts";
 import type { Reply } from "../http/reply.ts";
-import { type BodySize, takeBytes } from "../http/request-body.ts";
+import { type BodySize, readRequestBody } from "../http/request-body.ts";
 import { requestTimeoutOf } from "../http/request-timeout.ts";
+import { plainBytesMax } from "../limits/bulk-queue.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
-import { plainBytesMax } from "./bulk-turns.ts";
 import { unsupportedPrecondition } from "./preconditions.ts";
 
 export type RouterContext = RouteContext &
   AuthContext &
-  Pick<FlowControl, "answers" | "bodies" | "budgets" | "bulkTurns" | "shedding"> & { readonly contract: Contract };
+  Pick<FlowControl, "bodyWriter" | "bodies" | "rateLimiter" | "bulkQueue" | "shedding"> & { readonly contract: Contract };
 
 /** A request that is authenticated, and valid according to the OpenAPI spec. */
 export type Exchange<Id extends OperationId> = Parameters<Id> & {
@@ -108,19 +108,19 @@ async function serve<Id extends OperationId>(route: Route<Id>, request: Request,
 
 /** If the response does not fit into the budget, drops it, waits for free capacity, and runs the read again. */
 async function serveRead<Id extends OperationId>(route: Route<Id>, request: Request, response: AppResponse): Promise<void> {
-  const { answers, responder, limits, ports } = route.context;
+  const { bodyWriter, responder, limits, ports } = route.context;
   let called = false;
   try {
     while (!(await tryRead(route, { request, response, called }))) {
       const deadlineMs = response.startedAtMs + requestTimeoutOf(request, limits);
-      called = await answers.waitForRoom(response, deadlineMs - ports.clock.monotonicMs());
+      called = await bodyWriter.waitForRoom(response, deadlineMs - ports.clock.monotonicMs());
       if (called) continue;
-      const overloaded = { kind: "overloaded", limit: "sendingBytes", max: limits.answers.sendingBytesMax } as const;
+      const overloaded = { kind: "overloaded", limit: "sendingBytes", max: limits.responses.sendingBytesMax } as const;
       responder.send(response, problemReply(serviceProblem(overloaded)));
       return;
     }
   } finally {
-    if (called) answers.callNext();
+    if (called) bodyWriter.wakeNext();
   }
 }
 
@@ -130,11 +130,11 @@ async function tryRead<Id extends OperationId>(
   { request, response, called }: { readonly request: Request; readonly response: AppResponse; readonly called: boolean },
 ): Promise<boolean> {
   const { context, options } = route;
-  if (options.backpressure === "beforeHandler" && !context.answers.hasRoomForLarge(called)) return false;
+  if (options.backpressure === "beforeHandler" && !context.bodyWriter.hasRoomForLarge(called)) return false;
   const result = await handle(route, request, response);
   if (result === null) return true;
   const reply = replyOf(result);
-  if (!context.answers.hasRoom(reply.body, called)) return false;
+  if (!context.bodyWriter.hasRoom(reply.body, called)) return false;
   context.responder.send(response, reply);
   return true;
 }
@@ -164,8 +164,8 @@ async function handle<Id extends OperationId>(
   // A read that runs again after backpressure is charged only once.
   if (response.caller === undefined) {
     response.caller = caller;
-    const usedUp = context.budgets.take(caller, { response, isAlwaysServed: isAlwaysServed(operation.id) });
-    if (usedUp !== undefined) return err(rateLimited(usedUp));
+    const exceeded = context.rateLimiter.take(caller, { response, isAlwaysServed: isAlwaysServed(operation.id) });
+    if (exceeded !== undefined) return err(rateLimited(exceeded));
   }
 
   const parameters = operation.parameters(request, request.params as Record<string, string>);
@@ -179,7 +179,7 @@ async function handle<Id extends OperationId>(
   if (operation.hasBody) {
     const wrongType = checkBodyHeaders(request, options);
     if (wrongType !== null) return err(wrongType);
-    let read = await takeBytes({ request, response }, route.bodySize, context.bodies);
+    let read = await readRequestBody({ request, response }, route.bodySize, context.bodies);
     if (read === null || !read.ok) return read;
     if (options.rawBody === undefined) {
       const parsed = parseBody(operation, read.value);
@@ -194,16 +194,16 @@ async function handle<Id extends OperationId>(
   }
 
   const { shedding } = context;
-  const isShed = shedding.isFull();
+  const isShed = shedding.isShedding();
   if (isShed && mayBeShed(operation)) {
-    const rejection = err(shedding.refuse());
-    await shedding.holdBack({ timeoutMs, bytes });
+    const rejection = err(shedding.reject());
+    await shedding.delayRejection({ timeoutMs, bytes });
     return rejection;
   }
   const leave = isShed || isLongPoll(operation.id, query, body) ? undefined : shedding.enter();
   try {
     if (options.isBulk || isLargeJson(request, bytes)) {
-      const scheduled = await context.bulkTurns({ bytes: bytes.length, timeoutMs });
+      const scheduled = await context.bulkQueue({ bytes: bytes.length, timeoutMs });
       if (!scheduled.ok) return scheduled;
       timeoutMs = scheduled.value;
     }

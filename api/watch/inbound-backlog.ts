@@ -2,7 +2,7 @@ import type { ByteBudget } from "../../src/flow/byte-budget.ts";
 
 type Options = {
   /** Shared by all connections of the node. At its limit, the connection that holds the most is evicted. */
-  readonly budget: ByteBudget<InboundShare>;
+  readonly budget: ByteBudget<InboundBacklog>;
   readonly soon: (task: () => void) => void;
   /** The size of the connection's incomplete message. */
   readonly unfinishedBytes: () => number;
@@ -11,7 +11,7 @@ type Options = {
 };
 
 /** Accounts for what one WebSocket has sent and the node has not handled: queued messages and an incomplete one. */
-export class InboundShare {
+export class InboundBacklog {
   readonly #options: Options;
   #isCheckPending = false;
   #isClosed = false;

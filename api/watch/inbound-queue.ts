@@ -1,5 +1,5 @@
 import type { Scheduler } from "../../src/flow/scheduler.ts";
-import type { InboundShare } from "./inbound-backlog.ts";
+import type { InboundBacklog } from "./inbound-backlog.ts";
 
 /** Keeps one busy client from taking a whole time slice. */
 const messagesPerTask = 8;
@@ -13,7 +13,7 @@ export type InboundMessage = {
 };
 
 type Options = {
-  readonly share: InboundShare;
+  readonly share: InboundBacklog;
   readonly scheduler: Scheduler;
   /** The socket is paused while this many messages, or bytes of them, are queued. */
   readonly messagesMax: number;

@@ -43,15 +43,15 @@ export class LockMessages {
   }
 
   acquire(message: unknown): Promise<object> {
-    return this.#answer(this.#checks.acquire(message), (asked, options) => this.#wait(asked, options));
+    return this.#handle(this.#checks.acquire(message), (request, options) => this.#wait(request, options));
   }
 
   release(message: unknown): Promise<object> {
-    return this.#answer(this.#checks.release(message), release, { isAlwaysServed: true });
+    return this.#handle(this.#checks.release(message), release, { isAlwaysServed: true });
   }
 
   proclaim(message: unknown): Promise<object> {
-    return this.#answer(this.#checks.proclaim(message), proclaim);
+    return this.#handle(this.#checks.proclaim(message), proclaim);
   }
 
   /** The client is gone: its leases are not renewed any more, and its places in queues end with them. */
@@ -59,24 +59,24 @@ export class LockMessages {
     for (const wait of this.#waits) wait.abort();
   }
 
-  async #answer<Asked extends Named>(
-    checked: Result<Asked, ValidationError>,
-    carryOut: (asked: Asked, options: WriteOptions, context: WatchContext) => Promise<RouteResult>,
+  async #handle<Message extends Named>(
+    checked: Result<Message, ValidationError>,
+    execute: (request: Message, options: WriteOptions, context: WatchContext) => Promise<RouteResult>,
     urgency = { isAlwaysServed: false },
   ): Promise<object> {
-    const answer = checked.ok
-      ? (this.#refusal(checked.value, urgency) ?? (await carryOut(checked.value, this.#optionsOf(checked.value), this.#context)))
+    const result = checked.ok
+      ? (this.#precheck(checked.value, urgency) ?? (await execute(checked.value, this.#optionsOf(checked.value), this.#context)))
       : err(validationProblem(checked.error));
-    return answer.ok
-      ? { ok: true, value: JSON.parse(String(answer.value.body)) }
-      : { ok: false, error: problemShape(answer.error) };
+    return result.ok
+      ? { ok: true, value: JSON.parse(String(result.value.body)) }
+      : { ok: false, error: problemShape(result.error) };
   }
 
-  #refusal({ name, storeId }: Named, urgency: { readonly isAlwaysServed: boolean }): RouteResult | undefined {
-    const { service, budgets, shedding } = this.#context;
-    const usedUp = budgets.take(this.#caller, urgency);
-    if (usedUp !== undefined) return err(rateLimited(usedUp));
-    if (!urgency.isAlwaysServed && shedding.isFull()) return err(shedding.refuse());
+  #precheck({ name, storeId }: Named, urgency: { readonly isAlwaysServed: boolean }): RouteResult | undefined {
+    const { service, rateLimiter, shedding } = this.#context;
+    const exceeded = rateLimiter.take(this.#caller, urgency);
+    if (exceeded !== undefined) return err(rateLimited(exceeded));
+    if (!urgency.isAlwaysServed && shedding.isShedding()) return err(shedding.reject());
     const present = service.position().storeId;
     if (storeId !== undefined && storeId !== present) return err(storeChanged(storeId, present));
     const named = keyOf(name, "body/name");
@@ -91,23 +91,23 @@ export class LockMessages {
   /** Repeats the request after each `holdMs`, as a client of REST does: so a right that is gone ends the wait. */
   async #wait(body: Schemas["LockAcquireMessage"], write: WriteOptions): Promise<RouteResult> {
     const context = this.#context;
-    const place = context.waiters.enter(this.#caller);
-    if (!place.ok) return err(tooManyOpen(place.error));
+    const slot = context.waiters.tryAcquire(this.#caller);
+    if (!slot.ok) return err(tooManyOpen(slot.error));
     const wait = new AbortController();
     const requestId = write.requestId ?? context.ports.newId();
     const options = extended(write, { requestId, holdMs: context.limits.acquireHoldMsMax, signal: wait.signal });
     this.#waits.add(wait);
     try {
       for (let isQueued = false; ; isQueued = true) {
-        const answer = await acquire({ name: body.name, body }, options, context);
-        const isUnavailable = !answer.ok && problemShape(answer.error)["status"] === 503;
-        if (answer.ok ? answer.value.status !== 202 : !(isQueued && isUnavailable)) return answer;
-        // It has a place in the queue, and may still be granted the lock.
+        const result = await acquire({ name: body.name, body }, options, context);
+        const isUnavailable = !result.ok && problemShape(result.error)["status"] === 503;
+        if (result.ok ? result.value.status !== 202 : !(isQueued && isUnavailable)) return result;
+        // It has a slot in the queue, and may still be granted the lock.
         if (isUnavailable || wait.signal.aborted || context.closing()) return fail({ kind: "outcomeUnknown" }, context);
       }
     } finally {
       this.#waits.delete(wait);
-      place.value();
+      slot.value();
     }
   }
 }

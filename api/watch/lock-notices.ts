@@ -47,7 +47,7 @@ export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "p
     watch?.close();
     watch = null;
   };
-  const beginAnew = (): void => {
+  const reopen = (): void => {
     closeWatch();
     if (sinksByLease.size > 0) open();
   };
@@ -60,14 +60,14 @@ export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "p
     if (leases?.size === 0) leasesBySink.delete(sink);
     if (sinksByLease.size === 0) closeWatch();
   };
-  const tell = (change: Change): void => {
+  const notify = (change: Change): void => {
     const notice = noticeOf(change, service.position().storeId);
     if (notice === null) return;
     const sinks = sinksByLease.get(notice.leaseId);
     if (sinks === undefined) return;
     for (const sink of [...sinks]) {
       if (notice.event === null) drop(notice.leaseId, sink);
-      else if (mayHear(service, sink.caller, change)) sink.send(notice.event, notice.json);
+      else if (mayReceive(service, sink.caller, change)) sink.send(notice.event, notice.json);
     }
   };
   function drain(): void {
@@ -77,18 +77,18 @@ export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "p
       next = watch.next({ batchesMax: batchesPerRead, bytesMax: bytesPerRead });
     } catch (error) {
       // A watch that failed is not called again, so without a new one no socket would be notified any more.
-      beginAnew();
+      reopen();
       throw error;
     }
     if (!next.ok) {
       // The changes were compacted. Notices are no promise: clients ask for their leases over REST.
-      beginAnew();
+      reopen();
       return;
     }
     for (const batch of next.value) {
       // The end of a lease comes last, so that its sockets are still notified of what that did to its locks.
-      for (const change of batch.changes) if (change.kind !== "leaseEnded") tell(change);
-      for (const change of batch.changes) if (change.kind === "leaseEnded") tell(change);
+      for (const change of batch.changes) if (change.kind !== "leaseEnded") notify(change);
+      for (const change of batch.changes) if (change.kind === "leaseEnded") notify(change);
     }
   }
 
@@ -111,9 +111,9 @@ export function createLockNotices(service: Pick<KeyholdService, "openWatch" | "p
   };
 }
 
-function mayHear(service: Pick<KeyholdService, "permissionsOf">, caller: Caller, change: Change): boolean {
-  const rights = service.permissionsOf(caller);
-  return rights.ok && "name" in change && mayKnow(rights.value, "lock", change.name);
+function mayReceive(service: Pick<KeyholdService, "permissionsOf">, caller: Caller, change: Change): boolean {
+  const permissions = service.permissionsOf(caller);
+  return permissions.ok && "name" in change && mayKnow(permissions.value, "lock", change.name);
 }
 
 /** What a change means for the sockets of a lease: a message, the end of the lease (`event` null), or nothing. */

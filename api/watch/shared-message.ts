@@ -15,7 +15,7 @@ export class SharedTail {
   readonly #bytes: Buffer;
   /** The last message of each kind: most clients call their watch the same. */
   #plain: SharedMessage | null = null;
-  #asking: SharedMessage | null = null;
+  #withAck: SharedMessage | null = null;
 
   /** `bytes` must not be changed any more. */
   constructor(event: string, bytes: Buffer) {
@@ -32,19 +32,19 @@ export class SharedTail {
     return this.#bytes.length;
   }
 
-  /** The whole message for one watch. `asksAck` requests an acknowledgement. A message with a `seq` shares only its tail. */
-  messageFor(watchId: string, asksAck: boolean, seq?: number): SharedMessage {
-    if (seq !== undefined) return new SharedMessage(watchId, { event: this.#event, asksAck, seq, tail: this.#bytes });
-    const known = asksAck ? this.#asking : this.#plain;
+  /** The whole message for one watch. `requestsAck` requests an acknowledgement. A message with a `seq` shares only its tail. */
+  messageFor(watchId: string, requestsAck: boolean, seq?: number): SharedMessage {
+    if (seq !== undefined) return new SharedMessage(watchId, { event: this.#event, requestsAck, seq, tail: this.#bytes });
+    const known = requestsAck ? this.#withAck : this.#plain;
     if (known?.watchId === watchId) return known;
-    const made = new SharedMessage(watchId, { event: this.#event, asksAck, tail: this.#bytes });
-    if (asksAck) this.#asking = made;
+    const made = new SharedMessage(watchId, { event: this.#event, requestsAck, tail: this.#bytes });
+    if (requestsAck) this.#withAck = made;
     else this.#plain = made;
     return made;
   }
 }
 
-type MessageParts = { readonly event: string; readonly asksAck: boolean; readonly seq?: number; readonly tail: Buffer };
+type MessageParts = { readonly event: string; readonly requestsAck: boolean; readonly seq?: number; readonly tail: Buffer };
 
 /** A message that is sent as it is to every watch with this id. */
 export class SharedMessage {
@@ -59,7 +59,7 @@ export class SharedMessage {
     this.watchId = watchId;
     this.event = rest.event;
     const seq = rest.seq === undefined ? "" : `"seq":${rest.seq},`;
-    this.head = `{"watchId":${JSON.stringify(watchId)},${seq}${rest.asksAck ? '"ack":true,' : ""}`;
+    this.head = `{"watchId":${JSON.stringify(watchId)},${seq}${rest.requestsAck ? '"ack":true,' : ""}`;
     this.tail = rest.tail;
   }
 

@@ -11,13 +11,13 @@ export type TargetSet = {
   readonly targets: readonly WatchTarget[];
 };
 
-type Kept = TargetSet & { readonly text: string; users: number };
+type Entry = TargetSet & { readonly text: string; users: number };
 
 /** The different targets of all open watches, with the number of their users. */
 export class TargetSets {
   readonly #charactersMax: number;
-  readonly #byText = new Map<string, Kept>();
-  readonly #byId = new Map<number, Kept>();
+  readonly #byText = new Map<string, Entry>();
+  readonly #byId = new Map<number, Entry>();
   #characters = 0;
   #lastId = 0;
 
@@ -35,7 +35,7 @@ export class TargetSets {
       return known;
     }
     if (this.#characters + text.length > this.#charactersMax) return undefined;
-    const kept: Kept = { id: ++this.#lastId, targets, text, users: 1 };
+    const kept: Entry = { id: ++this.#lastId, targets, text, users: 1 };
     this.#byText.set(text, kept);
     this.#byId.set(kept.id, kept);
     this.#characters += text.length;

@@ -7,11 +7,11 @@ import { ByteBudget } from "../../src/flow/byte-budget.ts";
 import type { Caller } from "../../src/service/service.ts";
 import { invalidRequest, problemShape } from "../contract/problem.ts";
 import type { WatchContext } from "./context.ts";
-import type { InboundShare } from "./inbound-backlog.ts";
+import type { InboundBacklog } from "./inbound-backlog.ts";
 import { compileLockChecks, LockMessages } from "./lock-messages.ts";
 import { createLockNotices } from "./lock-notices.ts";
-import { type Channel, SocketOutlet } from "./socket-outlet.ts";
-import { createWatchWriter } from "./watch-messages.ts";
+import { type Channel, SocketWriter } from "./socket-writer.ts";
+import { createWatchEncoder } from "./watch-encoder.ts";
 import { type SessionHost, WatchSession } from "./watch-session.ts";
 
 /** Bytes of batches and of pages kept for sockets that watch the same thing. */
@@ -19,11 +19,11 @@ const sharedBytesMax = 16 * 1024 * 1024;
 const tickMs = 1_000;
 
 /** The connection of one client, as its transport offers it. */
-export type ClientPipe = {
+export type ClientConnection = {
   /** Who has connected. */
   readonly caller: Caller;
   readonly channel: Channel;
-  readonly share: InboundShare;
+  readonly share: InboundBacklog;
   /** The client's address, for the log. */
   readonly peer: string;
   /** Stops or starts to read what the client sends. */
@@ -53,7 +53,7 @@ export type WatchClient = {
 /** The connected clients of one node. */
 export type WatchClients = {
   /** Begins the session of a client. */
-  connect(pipe: ClientPipe): WatchClient;
+  connect(connection: ClientConnection): WatchClient;
   /** Bytes sent to clients that they have not read. */
   sendingBytes(): number;
   /** Ends every watch with `shutting_down`; connections stay. */
@@ -67,19 +67,19 @@ export function createWatchClients(context: WatchContext): WatchClients {
   const clients = new Set<Connected>();
   const { progressIntervalMs, slowConsumerMs } = context.limits.watch;
   const stopTicking = context.ports.timers.every(Math.min(tickMs, progressIntervalMs, slowConsumerMs), () =>
-    lookAfter(clients, host),
+    checkClients(clients, host),
   );
   return {
-    connect(pipe) {
-      const client = createClient(pipe, host, new LockMessages(pipe.caller, lockChecks, context));
-      const { session, outlet } = client;
+    connect(connection) {
+      const client = createClient(connection, host, new LockMessages(connection.caller, lockChecks, context));
+      const { session, writer } = client;
       clients.add(client);
       return {
         greet: () => session.greet(),
         receive: (event, message, reply) => receive(client, { event, message, reply }),
         settled() {
-          outlet.settled();
-          session.outletIdle();
+          writer.settled();
+          session.onWriterIdle();
         },
         gone() {
           clients.delete(client);
@@ -102,7 +102,7 @@ function createHost(context: WatchContext): SessionHost {
   const nowMs = ports.clock.monotonicMs;
   return {
     context,
-    writer: createWatchWriter(sharedBytesMax),
+    encoder: createWatchEncoder(sharedBytesMax),
     targets: context.targetSets,
     budget: new ByteBudget(limits.watch.sendingBytesMax),
     notices: createLockNotices(service),
@@ -119,22 +119,22 @@ function createHost(context: WatchContext): SessionHost {
 type Connected = {
   readonly session: WatchSession;
   readonly locks: LockMessages;
-  readonly outlet: SocketOutlet;
+  readonly writer: SocketWriter;
   /** Ends the connection at once, and drops what the client has not read. `why` is logged. */
-  cutOff(why: string): void;
+  disconnectSlow(why: string): void;
   failed(error: unknown, event?: string): void;
   /** Ends the connection once its credential has not counted for a while; its watches were told of that meanwhile. */
-  endIfUnknown(nowMs: number): void;
+  closeIfUnauthenticated(nowMs: number): void;
 };
 
-function createClient(pipe: ClientPipe, host: SessionHost, locks: LockMessages): Connected {
+function createClient(connection: ClientConnection, host: SessionHost, locks: LockMessages): Connected {
   const { context } = host;
-  const outlet = new SocketOutlet({
-    channel: pipe.channel,
+  const writer = new SocketWriter({
+    channel: connection.channel,
     budget: host.budget,
     smallBytesMax: context.limits.watch.smallBytesMax,
     nowMs: host.nowMs,
-    onOverflow: () => context.ports.turns.soon(() => client.cutOff("it sends requests faster than it reads the replies")),
+    onOverflow: () => context.ports.turns.soon(() => client.disconnectSlow("it sends requests faster than it reads the replies")),
   });
   const report = (error: unknown, event: string | undefined): void => {
     context.logger.error({ err: error, event }, "watch message failed");
@@ -142,33 +142,35 @@ function createClient(pipe: ClientPipe, host: SessionHost, locks: LockMessages):
   };
   const failed = (error: unknown, event?: string): void => {
     report(error, event);
-    pipe.disconnect();
+    connection.disconnect();
   };
   const session = new WatchSession(host, {
-    caller: pipe.caller,
-    peer: pipe.peer,
-    outlet,
+    caller: connection.caller,
+    peer: connection.peer,
+    writer,
     failed,
     watchFailed: (error) => report(error, "watch"),
-    share: pipe.share,
-    setReading: (reading) => pipe.setReading(reading),
+    share: connection.share,
+    setReading: (reading) => connection.setReading(reading),
   });
-  let unknownSinceMs: number | undefined;
+  let unauthenticatedSinceMs: number | undefined;
   const client: Connected = {
     session,
     locks,
-    outlet,
+    writer,
     failed,
-    endIfUnknown(nowMs) {
-      unknownSinceMs = context.service.permissionsOf(pipe.caller).ok ? undefined : (unknownSinceMs ?? nowMs);
-      if (nowMs - (unknownSinceMs ?? nowMs) >= context.limits.watch.unknownCallerMs) pipe.destroy();
+    closeIfUnauthenticated(nowMs) {
+      unauthenticatedSinceMs = context.service.permissionsOf(connection.caller).ok
+        ? undefined
+        : (unauthenticatedSinceMs ?? nowMs);
+      if (nowMs - (unauthenticatedSinceMs ?? nowMs) >= context.limits.watch.unknownCallerMs) connection.destroy();
     },
-    cutOff(why) {
-      if (!pipe.isConnected()) return;
-      context.logger.warn({ code: "slow_consumer", peer: pipe.peer }, `disconnected a slow watch client: ${why}`);
+    disconnectSlow(why) {
+      if (!connection.isConnected()) return;
+      context.logger.warn({ code: "slow_consumer", peer: connection.peer }, `disconnected a slow watch client: ${why}`);
       session.giveUp();
       // Without a last message, which would wait until everything before it was read.
-      pipe.destroy();
+      connection.destroy();
     },
   };
   return client;
@@ -178,14 +180,14 @@ function createClient(pipe: ClientPipe, host: SessionHost, locks: LockMessages):
  * About once a second: ends connections that read nothing, after a long time, or after a short one when others wait for the memory they
  * hold. Called by a timer, where an error would end the process: an error with one client ends that client only.
  */
-function lookAfter(clients: ReadonlySet<Connected>, host: SessionHost): void {
+function checkClients(clients: ReadonlySet<Connected>, host: SessionHost): void {
   const { slowConsumerMs, slowConsumerContendedMs } = host.context.limits.watch;
-  const patienceMs = host.budget.isContended ? slowConsumerContendedMs : slowConsumerMs;
+  const timeoutMs = host.budget.isContended ? slowConsumerContendedMs : slowConsumerMs;
   const nowMs = host.nowMs();
-  for (const { outlet, session, cutOff, failed, endIfUnknown } of clients) {
+  for (const { writer, session, disconnectSlow, failed, closeIfUnauthenticated } of clients) {
     try {
-      if (outlet.busyMs(nowMs) >= patienceMs) cutOff(`it read nothing for ${patienceMs} ms`);
-      endIfUnknown(nowMs);
+      if (writer.busyMs(nowMs) >= timeoutMs) disconnectSlow(`it read nothing for ${timeoutMs} ms`);
+      closeIfUnauthenticated(nowMs);
       session.tick();
     } catch (error) {
       failed(error);
@@ -220,14 +222,14 @@ export const messageNames: readonly string[] = [...handlers.keys()];
 type Received = { readonly event: string; readonly message: unknown; readonly reply: Reply | undefined };
 
 /** Whatever arrives, and whether or not the client wants an answer, nothing here may throw into the transport. */
-function receive({ session, locks, outlet, failed }: Connected, { event, message, reply }: Received): void {
+function receive({ session, locks, writer, failed }: Connected, { event, message, reply }: Received): void {
   if (reply === undefined && !handlers.has(event)) return;
   const handle = handlers.get(event) ?? rejectUnknown;
   const answer = (ack: object): void => {
     if (reply === undefined) return;
     const json = JSON.stringify(ack);
     reply(json);
-    outlet.countSmall(json.length);
+    writer.countSmall(json.length);
   };
   session.receive({
     isRenewal: event === "lease:keepalive",

@@ -3,31 +3,31 @@
  * for it: one of many while they are small, each one when they are large.
  */
 import type { WatchLimits } from "../limits/defaults.ts";
-import type { SocketOutlet } from "./socket-outlet.ts";
+import type { SocketWriter } from "./socket-writer.ts";
 
 type Sent = { readonly lastSeq: number; readonly messages: number; readonly bytes: number };
 
 /** The credit of one watch. */
 export class WatchCredit {
   readonly #limits: Pick<WatchLimits, "windowPackets" | "windowBytes">;
-  readonly #outlet: SocketOutlet;
+  readonly #writer: SocketWriter;
   /** All that is not acknowledged. */
   #messages = 0;
   #lastSeq = 0;
   /** Sent since the last message that asked, that one not included. */
-  #unaskedMessages = 0;
-  #unaskedBytes = 0;
+  #unrequestedMessages = 0;
+  #unrequestedBytes = 0;
   /** What each missing acknowledgement covers, oldest first. */
-  #asked: Sent[] = [];
+  #requested: Sent[] = [];
 
-  constructor(limits: Pick<WatchLimits, "windowPackets" | "windowBytes">, outlet: SocketOutlet) {
+  constructor(limits: Pick<WatchLimits, "windowPackets" | "windowBytes">, writer: SocketWriter) {
     this.#limits = limits;
-    this.#outlet = outlet;
+    this.#writer = writer;
   }
 
   /** Whether another message may be sent. */
   get hasRoom(): boolean {
-    return this.#messages < this.#limits.windowPackets && this.#outlet.unacknowledgedBytes < this.#limits.windowBytes;
+    return this.#messages < this.#limits.windowPackets && this.#writer.unacknowledgedBytes < this.#limits.windowBytes;
   }
 
   /** The number of the last counted message, from 1. */
@@ -37,7 +37,7 @@ export class WatchCredit {
 
   /** Whether the client owes an acknowledgement. */
   get isOwed(): boolean {
-    return this.#asked.length > 0;
+    return this.#requested.length > 0;
   }
 
   /**
@@ -47,36 +47,36 @@ export class WatchCredit {
   take(bytes: number): boolean {
     this.#messages += 1;
     this.#lastSeq += 1;
-    this.#unaskedMessages += 1;
-    this.#unaskedBytes += bytes;
-    this.#outlet.unacknowledgedBytes += bytes;
+    this.#unrequestedMessages += 1;
+    this.#unrequestedBytes += bytes;
+    this.#writer.unacknowledgedBytes += bytes;
     const { windowPackets, windowBytes } = this.#limits;
-    if (this.#unaskedMessages * 2 < windowPackets && this.#outlet.unacknowledgedBytes * 4 < windowBytes) return false;
-    this.#asked.push({ lastSeq: this.#lastSeq, messages: this.#unaskedMessages, bytes: this.#unaskedBytes });
-    this.#unaskedMessages = 0;
-    this.#unaskedBytes = 0;
+    if (this.#unrequestedMessages * 2 < windowPackets && this.#writer.unacknowledgedBytes * 4 < windowBytes) return false;
+    this.#requested.push({ lastSeq: this.#lastSeq, messages: this.#unrequestedMessages, bytes: this.#unrequestedBytes });
+    this.#unrequestedMessages = 0;
+    this.#unrequestedBytes = 0;
     return true;
   }
 
   /** The oldest missing acknowledgement came; without one it does nothing. */
   acknowledged(): void {
-    const taken = this.#asked.shift();
+    const taken = this.#requested.shift();
     if (taken === undefined) return;
     this.#messages -= taken.messages;
-    this.#outlet.unacknowledgedBytes -= taken.bytes;
+    this.#writer.unacknowledgedBytes -= taken.bytes;
   }
 
   /** A cumulative acknowledgement: the client has handled every message up to `seq`. */
   acknowledgedUpTo(seq: number): void {
-    while (this.#asked[0] !== undefined && this.#asked[0].lastSeq <= seq) this.acknowledged();
+    while (this.#requested[0] !== undefined && this.#requested[0].lastSeq <= seq) this.acknowledged();
   }
 
   /** The watch has ended: the socket has its bytes back. */
   close(): void {
     while (this.isOwed) this.acknowledged();
-    this.#messages -= this.#unaskedMessages;
-    this.#outlet.unacknowledgedBytes -= this.#unaskedBytes;
-    this.#unaskedMessages = 0;
-    this.#unaskedBytes = 0;
+    this.#messages -= this.#unrequestedMessages;
+    this.#writer.unacknowledgedBytes -= this.#unrequestedBytes;
+    this.#unrequestedMessages = 0;
+    this.#unrequestedBytes = 0;
   }
 }

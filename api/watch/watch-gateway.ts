@@ -10,11 +10,11 @@ import { authenticateCaller } from "../auth/authenticate.ts";
 import { problemShape } from "../contract/problem.ts";
 import { socketPath } from "../http/native-classes.ts";
 import type { WatchContext } from "./context.ts";
-import { InboundShare } from "./inbound-backlog.ts";
-import { InboundGate } from "./inbound-gate.ts";
+import { InboundBacklog } from "./inbound-backlog.ts";
+import { InboundBackpressure } from "./inbound-backpressure.ts";
 import { allowPreencoded, Preencoded } from "./preencoded.ts";
 import { watchNamespace } from "./shared-message.ts";
-import { createPipe, type GuardedConnection, type SocketData } from "./socket-pipe.ts";
+import { adaptSocket, type GuardedConnection, type SocketData } from "./socket-adapter.ts";
 import { createWatchClients, messageNames, type WatchClient } from "./watch-clients.ts";
 
 /** The Socket.IO server of one node. */
@@ -33,15 +33,15 @@ export type WatchGateway = {
 export function createWatchGateway(context: WatchContext): WatchGateway {
   const io = createIo(context);
   const clients = createWatchClients(context);
-  const gates = guardConnections(io, context);
+  const guarded = guardConnections(io, context);
   // All clients use /watch; other namespaces are refused.
   io.use((_socket, next) => next(new Error("unknown namespace: connect to /watch")));
-  io.of(watchNamespace).use(admitOneEach(context));
+  io.of(watchNamespace).use(oneSessionPerConnection(context));
   io.of(watchNamespace).on("connection", (socket) => {
     const connection = socket.request.socket;
-    context.budgets.meter((socket.data as SocketData).caller, connection, connection);
+    context.rateLimiter.meter((socket.data as SocketData).caller, connection, connection);
     const client: WatchClient = clients.connect(
-      createPipe(socket, gates.get(socket.conn) ?? missingGate(), () => client.settled()),
+      adaptSocket(socket, guarded.get(socket.conn) ?? unknownConnection(), () => client.settled()),
     );
     bindMessages(socket, client);
     // Without its session nothing would look after it.
@@ -70,13 +70,13 @@ export function createWatchGateway(context: WatchContext): WatchGateway {
 }
 
 /** A connection has one session. Socket.IO sees to that only once the first is let in, and makes a socket for each that asks before. */
-function admitOneEach(context: WatchContext): (socket: Socket, next: (error?: Error) => void) => void {
+function oneSessionPerConnection(context: WatchContext): (socket: Socket, next: (error?: Error) => void) => void {
   const taken = new WeakSet<Socket["conn"]>();
   return (socket, next) => {
     const { conn } = socket;
     if (taken.has(conn)) return void conn.close();
     taken.add(conn);
-    void admitSocket(socket, context, (error) => {
+    void authenticateSocket(socket, context, (error) => {
       if (error !== undefined) taken.delete(conn);
       next(error);
     });
@@ -84,7 +84,7 @@ function admitOneEach(context: WatchContext): (socket: Socket, next: (error?: Er
 }
 
 /** Authenticates a socket by `auth.token`, or else by the `Authorization` header, which is all that the first SDK can send. */
-async function admitSocket(socket: Socket, context: WatchContext, next: (error?: Error) => void): Promise<void> {
+async function authenticateSocket(socket: Socket, context: WatchContext, next: (error?: Error) => void): Promise<void> {
   try {
     const { token } = socket.handshake.auth;
     const header = socket.handshake.headers.authorization;
@@ -129,27 +129,27 @@ function createIo(context: WatchContext): Server {
   return io;
 }
 
-/** A gate for each connection from its beginning, because it can cause answers before it chooses a namespace. */
+/** A backpressure for each connection from its beginning, because it can cause answers before it chooses a namespace. */
 function guardConnections(
   { engine }: Server,
   { limits, logger, metrics, ports }: WatchContext,
 ): WeakMap<object, GuardedConnection> {
-  const budget = new ByteBudget<InboundGate>(limits.watch.inbound.allBytesMax);
-  const backlog = new ByteBudget<InboundShare>(limits.watch.backlogBytesMax);
+  const budget = new ByteBudget<InboundBackpressure>(limits.watch.inbound.allBytesMax);
+  const backlog = new ByteBudget<InboundBacklog>(limits.watch.backlogBytesMax);
   metrics.add({ name: "keyhold_watch_backlog_bytes", value: () => backlog.bytes });
-  const gates = new WeakMap<object, GuardedConnection>();
+  const guarded = new WeakMap<object, GuardedConnection>();
   engine.on("connection", (conn: Socket["conn"]) => {
     const { socket } = conn.request;
     const warn = (code: string, reason: string) =>
       logger.warn({ code, peer: conn.remoteAddress }, `closed a websocket: ${reason}`);
-    const gate = new InboundGate({
+    const backpressure = new InboundBackpressure({
       socket,
       budget,
       connectionBytesMax: limits.watch.inbound.connectionBytesMax,
       setReading: (reading) => (reading ? webSocketOf(conn).resume() : webSocketOf(conn).pause()),
       onEvict: () => warn("slow_consumer", "the client sends without reading"),
     });
-    const share = new InboundShare({
+    const share = new InboundBacklog({
       budget: backlog,
       soon: ports.turns.soon,
       unfinishedBytes: () => unfinishedBytes(conn),
@@ -162,12 +162,12 @@ function guardConnections(
     socket.once("close", () => share.close());
     let isBuffering = false;
     conn.on("packetCreate", () => (isBuffering = true)).on("drain", () => (isBuffering = false));
-    gates.set(conn, { gate, share, isBuffering: () => isBuffering });
+    guarded.set(conn, { backpressure, share, isBuffering: () => isBuffering });
   });
-  return gates;
+  return guarded;
 }
 
-function missingGate(): never {
+function unknownConnection(): never {
   throw new Error("a socket connected whose connection was never seen");
 }
 

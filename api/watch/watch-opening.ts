@@ -10,9 +10,9 @@ import { rateLimited, serviceProblem } from "../contract/problem.ts";
 import { targetOf, type WatchEnd, watchErrorOf } from "../contract/watch.ts";
 import { respondWithinMs } from "../http/request-timeout.ts";
 import type { WatchContext } from "./context.ts";
-import { openWhenReached } from "./opened-watch.ts";
+import { openWhenReached } from "./open-when-reached.ts";
 import type { TargetSet, TargetSets } from "./target-sets.ts";
-import { limitEnd, narrowedTargetsMax } from "./watch-requests.ts";
+import { limitError, narrowedTargetsMax } from "./watch-requests.ts";
 import { type OpenedWatch, openAt } from "./watch-stream.ts";
 
 /** What is shared by all sockets of a node, and who opens the watch. */
@@ -23,12 +23,12 @@ type Opener = {
   readonly onReady: () => void;
 };
 
-/** Charges a caller for the message that opens a watch, and takes a place for it. */
-export function admit(caller: Caller, { budgets, watches }: WatchContext): Result<Release, WatchEnd> {
-  const usedUp = budgets.take(caller, {});
-  if (usedUp !== undefined) return err({ code: "rate_limited", detail: rateLimited(usedUp).detail, ...usedUp });
-  const place = watches.enter(caller);
-  return place.ok ? place : err(limitEnd(place.error.limit, place.error.max));
+/** Charges a caller for the message that opens a watch, and takes a slot for it. */
+export function acquireWatchSlot(caller: Caller, { rateLimiter, watches }: WatchContext): Result<Release, WatchEnd> {
+  const exceeded = rateLimiter.take(caller, {});
+  if (exceeded !== undefined) return err({ code: "rate_limited", detail: rateLimited(exceeded).detail, ...exceeded });
+  const slot = watches.tryAcquire(caller);
+  return slot.ok ? slot : err(limitError(slot.error.limit, slot.error.max));
 }
 
 /** An open watch, and its targets, which are to be released with it. */
@@ -36,22 +36,22 @@ export type OpenedFor = { readonly opened: OpenedWatch; readonly targets: Target
 
 /**
  * Opens; when this node has not reached the revision yet, as after a change of nodes, waits a while for it. Messages are shared by watches with
- * the same targets, so the set is of what this caller sees, and not of what it asked for.
+ * the same targets, so the set is of what this caller sees, and not of what it request for.
  */
 export async function openFor(request: Schemas["WatchOpen"], opener: Opener): Promise<Result<OpenedFor, WatchEnd>> {
   const { context, sets } = opener;
   const visible = await visibleOf(request.targets.map(targetOf), opener);
   if (!visible.ok) return visible;
-  if (visible.value.length > narrowedTargetsMax) return err(limitEnd("narrowedTargets", narrowedTargetsMax));
+  if (visible.value.length > narrowedTargetsMax) return err(limitError("narrowedTargets", narrowedTargetsMax));
   const targets = sets.take(visible.value);
-  if (targets === undefined) return err(limitEnd("watchTargetCharacters", context.limits.watch.targetCharactersMax));
+  if (targets === undefined) return err(limitError("watchTargetCharacters", context.limits.watch.targetCharactersMax));
   const opened = await openOn(request, targets.targets, opener);
   if (opened.ok) return ok({ opened: opened.value, targets });
   sets.release(targets);
   return opened;
 }
 
-/** Without identity everything that is asked for. */
+/** Without identity everything that is request for. */
 function visibleOf(
   targets: readonly WatchTarget[],
   { caller, context }: Opener,

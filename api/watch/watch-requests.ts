@@ -2,7 +2,7 @@
  * This file reads parts of what clients of the watch gateway send, and describes what is wrong with them.
  */
 import type { ValidationError } from "../contract/parameters.ts";
-import type { PlaceLimit } from "../contract/problem.ts";
+import type { ConcurrencyLimit } from "../contract/problem.ts";
 import type { WatchEnd } from "../contract/watch.ts";
 
 /** Characters of a client's name for a watch; the document says the same. */
@@ -16,7 +16,7 @@ export const narrowedTargetsMax = 1_124;
 export type WatchLimit = "watchesPerSocket" | "narrowedTargets" | "watchTargetCharacters";
 
 /** The error for a watch that would exceed `limit`. */
-export function limitEnd(limit: WatchLimit | PlaceLimit["limit"], max: number): WatchEnd {
+export function limitError(limit: WatchLimit | ConcurrencyLimit["limit"], max: number): WatchEnd {
   return { code: "limit_reached", detail: `The watch would exceed the limit ${limit} (${max}).`, limit, max };
 }
 
@@ -26,7 +26,7 @@ export function watchIdIn(message: unknown): string {
   return typeof watchId === "string" && watchId.length > 0 && watchId.length <= watchIdLengthMax ? watchId : "unknown";
 }
 
-/** Describes the fault of a message in a sentence. */
-export function faultText(fault: ValidationError): string {
-  return `${fault.path === "" ? "The message" : fault.path} ${fault.message}.`;
+/** Describes the error of a message in a sentence. */
+export function describeInvalid(error: ValidationError): string {
+  return `${error.path === "" ? "The message" : error.path} ${error.message}.`;
 }

@@ -1,6 +1,6 @@
 /**
  * This file is one connected client of the watch gateway: its watches, its leases, and its bounds. Every message
- * is checked against the document first; a client may leave out any acknowledgement callback.
+ * is checked against the document first; a client may release out any acknowledgement callback.
  */
 
 import { err, type Result } from "../../src/base/result.ts";
@@ -15,22 +15,22 @@ import type { WatchEnd } from "../contract/watch.ts";
 import { renewalsShape } from "../contract/wire-format.ts";
 import { executeForHolder } from "../limits/holder-writes.ts";
 import type { WatchContext } from "./context.ts";
-import type { InboundShare } from "./inbound-backlog.ts";
+import type { InboundBacklog } from "./inbound-backlog.ts";
 import { type InboundMessage, InboundQueue } from "./inbound-queue.ts";
 import type { LockNotices, NoticeSink } from "./lock-notices.ts";
-import type { SocketOutlet } from "./socket-outlet.ts";
+import type { SocketWriter } from "./socket-writer.ts";
 import type { TargetSet, TargetSets } from "./target-sets.ts";
-import type { WatchWriter } from "./watch-messages.ts";
-import { admit, type OpenedFor, openFor } from "./watch-opening.ts";
-import { faultText, limitEnd, targetsMax, watchIdIn } from "./watch-requests.ts";
+import type { WatchEncoder } from "./watch-encoder.ts";
+import { acquireWatchSlot, type OpenedFor, openFor } from "./watch-opening.ts";
+import { describeInvalid, limitError, targetsMax, watchIdIn } from "./watch-requests.ts";
 import { closeOpened, WatchStream } from "./watch-stream.ts";
 
 /** What all sessions of a node share. */
 export type SessionHost = {
   readonly context: WatchContext;
-  readonly writer: WatchWriter;
+  readonly encoder: WatchEncoder;
   readonly targets: TargetSets;
-  readonly budget: ByteBudget<SocketOutlet>;
+  readonly budget: ByteBudget<SocketWriter>;
   readonly notices: LockNotices;
   readonly checks: MessageChecks;
   /** Monotonic. */
@@ -50,8 +50,8 @@ export type SessionSocket = {
   readonly caller: Caller;
   /** Its address. */
   readonly peer: string;
-  readonly outlet: SocketOutlet;
-  readonly share: InboundShare;
+  readonly writer: SocketWriter;
+  readonly share: InboundBacklog;
   /** Whether what the client sends is read. */
   setReading(reading: boolean): void;
   /** Called with an unexpected error that ends the connection. */
@@ -67,13 +67,13 @@ type Opening = {
   /** Answered already, and not to be started. */
   isOver: boolean;
 };
-type OpenStream = { readonly stream: WatchStream; readonly targets: TargetSet; readonly leave: Release };
+type OpenStream = { readonly stream: WatchStream; readonly targets: TargetSet; readonly release: Release };
 
 /** One connected client, from its connection to `dispose`. */
 export class WatchSession {
   readonly #host: SessionHost;
   readonly #socket: SessionSocket;
-  readonly #outlet: SocketOutlet;
+  readonly #writer: SocketWriter;
   readonly #noticeSink: NoticeSink;
   readonly #streams = new Map<string, OpenStream>();
   /** Streams that may have something to send, in the order of their turns. */
@@ -87,8 +87,8 @@ export class WatchSession {
   constructor(host: SessionHost, socket: SessionSocket) {
     this.#host = host;
     this.#socket = socket;
-    this.#outlet = socket.outlet;
-    this.#noticeSink = { caller: socket.caller, send: (event, json) => socket.outlet.send(event, json) };
+    this.#writer = socket.writer;
+    this.#noticeSink = { caller: socket.caller, send: (event, json) => socket.writer.send(event, json) };
     const { inboundMessagesMax: messagesMax, messageBytesMax: bytesMax } = host.context.limits.watch;
     this.#inbound = new InboundQueue({
       share: socket.share,
@@ -122,13 +122,13 @@ export class WatchSession {
   };
 
   /** The kernel took everything: more can be sent. */
-  outletIdle(): void {
+  onWriterIdle(): void {
     if (this.#streamsToServe.size > 0) this.#schedule();
   }
 
   #sendNext(nowMs: number): boolean {
-    // `outletIdle` continues.
-    if (this.#streamsToServe.size === 0 || !this.#outlet.idle) return false;
+    // `onWriterIdle` continues.
+    if (this.#streamsToServe.size === 0 || !this.#writer.idle) return false;
     if (!this.#host.budget.hasRoom) {
       this.#host.budget.wait(this.#schedule);
       return false;
@@ -141,15 +141,15 @@ export class WatchSession {
         this.#socket.watchFailed(error);
         stream.fail({ code: "internal", detail: "The node failed to read the watched data. Its log has the cause." });
       }
-      if (!this.#outlet.gathersMore || !this.#outlet.idle || !this.#host.context.ports.scheduler.hasTime()) break;
+      if (!this.#writer.gathersMore || !this.#writer.idle || !this.#host.context.ports.scheduler.hasTime()) break;
     }
-    this.#outlet.flush();
-    return this.#streamsToServe.size > 0 && this.#outlet.idle;
+    this.#writer.flush();
+    return this.#streamsToServe.size > 0 && this.#writer.idle;
   }
 
   #feed(stream: WatchStream): void {
     this.#streamsToServe.add(stream);
-    if (this.#outlet.idle) this.#schedule();
+    if (this.#writer.idle) this.#schedule();
   }
 
   /** Sends `hello`, the first message of a connection, with this node's position and limits. */
@@ -170,23 +170,23 @@ export class WatchSession {
         progressMs: limits.watch.progressIntervalMs,
       },
     };
-    this.#outlet.send("hello", JSON.stringify(hello));
+    this.#writer.send("hello", JSON.stringify(hello));
   }
 
   /** `watch:open`. `reply` is called before the first message of the watch. */
   async open(message: unknown, reply: (ack: Schemas["WatchOpenAck"]) => void): Promise<void> {
     const checked = this.#host.checks.open(message);
     if (!checked.ok) {
-      this.#refuse(watchIdIn(message), { code: "invalid_request", detail: faultText(checked.error) }, reply);
+      this.#reject(watchIdIn(message), { code: "invalid_request", detail: describeInvalid(checked.error) }, reply);
       return;
     }
     const { watchId } = checked.value;
     const { context, targets: sets } = this.#host;
     const { caller } = this.#socket;
-    const refusal = this.#refusalOf(checked.value);
-    const place = refusal === null ? admit(caller, context) : err(refusal);
-    if (!place.ok) {
-      this.#refuse(watchId, place.error, reply);
+    const rejection = this.#checkOpen(checked.value);
+    const slot = rejection === null ? acquireWatchSlot(caller, context) : err(rejection);
+    if (!slot.ok) {
+      this.#reject(watchId, slot.error, reply);
       return;
     }
     const opening: Opening = { watchId, reply, isOver: false };
@@ -198,14 +198,14 @@ export class WatchSession {
     const opened = await openFor(checked.value, { context, sets, caller, onReady });
     this.#opening.delete(opening);
     if (opened.ok && !this.#closed && !opening.isOver) {
-      this.#start(checked.value, { ...opened.value, leave: place.value }, reply);
+      this.#start(checked.value, { ...opened.value, release: slot.value }, reply);
       return;
     }
-    place.value();
+    slot.value();
     if (opened.ok) {
       sets.release(opened.value.targets);
       closeOpened(opened.value.opened);
-    } else if (!opening.isOver) this.#refuse(watchId, opened.error, reply);
+    } else if (!opening.isOver) this.#reject(watchId, opened.error, reply);
   }
 
   /** `watch:ack`. One for a closed watch is ignored. A malformed one fails its watch, which would otherwise stall without credit. */
@@ -214,7 +214,7 @@ export class WatchSession {
     if (!checked.ok) {
       this.#streams
         .get(watchIdIn(message))
-        ?.stream.fail({ code: "invalid_request", detail: `watch:ack: ${faultText(checked.error)}` });
+        ?.stream.fail({ code: "invalid_request", detail: `watch:ack: ${describeInvalid(checked.error)}` });
       return;
     }
     const nowMs = this.#host.nowMs();
@@ -245,22 +245,22 @@ export class WatchSession {
   /** `lease:keepalive`. */
   async keepalive(message: unknown, reply: (ack: object) => void): Promise<void> {
     const { context, checks, notices } = this.#host;
-    const refuse = (problem: Problem): void => reply({ ok: false, error: problemShape(problem) });
+    const reject = (problem: Problem): void => reply({ ok: false, error: problemShape(problem) });
     const checked = checks.keepalive(message);
     if (!checked.ok) {
-      refuse(validationProblem(checked.error));
+      reject(validationProblem(checked.error));
       return;
     }
     const parsed = allLeaseIds(checked.value.leaseIds);
     if (!parsed.ok) {
-      refuse(parsed.error);
+      reject(parsed.error);
       return;
     }
     const leaseIds = parsed.value;
     const max = context.limits.watch.leasesPerSocketMax;
     const newOnes = leaseIds.filter((leaseId) => !notices.has(leaseId, this.#noticeSink));
     if (notices.count(this.#noticeSink) + newOnes.length > max) {
-      refuse(invalidRequest(`One connection can keep at most ${max} leases alive.`, "/leaseIds"));
+      reject(invalidRequest(`One connection can keep at most ${max} leases alive.`, "/leaseIds"));
       return;
     }
     const { caller } = this.#socket;
@@ -276,7 +276,7 @@ export class WatchSession {
       return;
     }
     if (!renewed.ok) {
-      refuse(serviceProblem(renewed.error));
+      reject(serviceProblem(renewed.error));
       return;
     }
     for (const { leaseId, ttlMs } of renewed.value.renewals) {
@@ -301,7 +301,7 @@ export class WatchSession {
       const detail = `The client sent no watch:ack for ${slowConsumerMs} ms. Reopen the watch after the last revision received.`;
       for (const stream of streams) if (stream.silentFor(slowConsumerMs, nowMs)) stream.fail({ code: "slow_consumer", detail });
     }
-    if (!this.#outlet.idle) return;
+    if (!this.#writer.idle) return;
     for (const { stream } of this.#streams.values()) stream.reportProgress(nowMs);
   }
 
@@ -325,7 +325,7 @@ export class WatchSession {
     this.#inbound.close();
     this.#host.budget.cancelWait(this.#schedule);
     this.#host.notices.unregisterAll(this.#noticeSink);
-    this.#outlet.close();
+    this.#writer.close();
   }
 
   #failAll(end: WatchEnd): void {
@@ -336,16 +336,16 @@ export class WatchSession {
   #endOpening(opening: Opening, end: WatchEnd): void {
     if (opening.isOver) return;
     opening.isOver = true;
-    this.#refuse(opening.watchId, end, opening.reply);
+    this.#reject(opening.watchId, end, opening.reply);
   }
 
   #start(
     request: Schemas["WatchOpen"],
-    { opened, targets, leave }: OpenedFor & Pick<OpenStream, "leave">,
+    { opened, targets, release }: OpenedFor & Pick<OpenStream, "release">,
     reply: (ack: Schemas["WatchOpenAck"]) => void,
   ): void {
     const { watchId } = request;
-    const { context, writer } = this.#host;
+    const { context, encoder } = this.#host;
     const stream = new WatchStream(
       {
         watchId,
@@ -355,15 +355,15 @@ export class WatchSession {
         takesFragments: request.fragments === true,
         // Clients that need `seq` predate `timeoutMs`. All others can do without, and then share whole websocket frames.
         isNumbered: request.timeoutMs === undefined,
-        outlet: this.#outlet,
-        writer,
+        writer: this.#writer,
+        encoder,
         limits: context.limits.watch,
         present: () => context.service.position().revision,
         onEnd: () => this.#forget(watchId),
       },
       this.#host.nowMs(),
     );
-    this.#streams.set(watchId, { stream, targets, leave });
+    this.#streams.set(watchId, { stream, targets, release });
     reply({ ok: true, startRevision: opened.startRevision });
     this.#feed(stream);
   }
@@ -374,11 +374,11 @@ export class WatchSession {
     this.#streams.delete(watchId);
     this.#streamsToServe.delete(found.stream);
     this.#host.targets.release(found.targets);
-    found.leave();
+    found.release();
     this.#feedBlocked(this.#host.nowMs());
   }
 
-  #refusalOf(request: Schemas["WatchOpen"]): WatchEnd | null {
+  #checkOpen(request: Schemas["WatchOpen"]): WatchEnd | null {
     const { limits, closing } = this.#host.context;
     if (closing()) return { code: "shutting_down", detail: "The node is shutting down. Open the watch on another node." };
     const isOpening = [...this.#opening].some(({ watchId, isOver }) => watchId === request.watchId && !isOver);
@@ -386,11 +386,12 @@ export class WatchSession {
       return { code: "invalid_request", detail: "A watch with this watchId is already open on this connection." };
     }
     const { watchesPerSocketMax } = limits.watch;
-    if (this.#streams.size + this.#opening.size >= watchesPerSocketMax) return limitEnd("watchesPerSocket", watchesPerSocketMax);
+    if (this.#streams.size + this.#opening.size >= watchesPerSocketMax)
+      return limitError("watchesPerSocket", watchesPerSocketMax);
     return null;
   }
 
-  #refuse(watchId: string, end: WatchEnd, reply: (ack: Schemas["WatchOpenAck"]) => void): void {
+  #reject(watchId: string, end: WatchEnd, reply: (ack: Schemas["WatchOpenAck"]) => void): void {
     if (end.code === "permission_denied" || end.code === "unauthenticated") {
       const { caller, peer: address } = this.#socket;
       const status = end.code === "unauthenticated" ? 401 : 403;

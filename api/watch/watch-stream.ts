@@ -16,10 +16,10 @@ import {
 import { type WatchEnd, watchErrorOf } from "../contract/watch.ts";
 import type { WatchLimits } from "../limits/defaults.ts";
 import type { SharedTail } from "./shared-message.ts";
-import type { SocketOutlet } from "./socket-outlet.ts";
+import type { SocketWriter } from "./socket-writer.ts";
 import type { TargetSet } from "./target-sets.ts";
 import { WatchCredit } from "./watch-credit.ts";
-import type { WatchWriter } from "./watch-messages.ts";
+import type { WatchEncoder } from "./watch-encoder.ts";
 
 /** What one stream sends, where, and within which bounds. */
 export type WatchStreamOptions = {
@@ -32,8 +32,8 @@ export type WatchStreamOptions = {
   readonly takesFragments: boolean;
   /** Whether its messages carry `seq`, which the first release's clients require. */
   readonly isNumbered: boolean;
-  readonly outlet: SocketOutlet;
-  readonly writer: WatchWriter;
+  readonly writer: SocketWriter;
+  readonly encoder: WatchEncoder;
   readonly limits: WatchLimits;
   /** The revision that this node has reached. */
   readonly present: () => number;
@@ -50,14 +50,14 @@ export class WatchStream {
   #ended = false;
   /** When it last had something to send and no credit to send it; null while it has credit. */
   #blockedSinceMs: number | null = null;
-  #lastHeardMs: number;
+  #lastAckMs: number;
   #lastSentMs: number;
 
   constructor(options: WatchStreamOptions, nowMs: number) {
     this.#options = options;
-    this.#credit = new WatchCredit(options.limits, options.outlet);
+    this.#credit = new WatchCredit(options.limits, options.writer);
     this.#snapshot = options.snapshot;
-    this.#lastHeardMs = nowMs;
+    this.#lastAckMs = nowMs;
     this.#lastSentMs = nowMs;
   }
 
@@ -77,7 +77,7 @@ export class WatchStream {
 
   /** The client has handled everything up to `seq`, or else up to the next message that requested an acknowledgement. */
   acknowledge(seq: number | undefined, nowMs: number): void {
-    this.#lastHeardMs = nowMs;
+    this.#lastAckMs = nowMs;
     if (seq === undefined) this.#credit.acknowledged();
     else this.#credit.acknowledgedUpTo(seq);
   }
@@ -89,7 +89,7 @@ export class WatchStream {
 
   /** True while the client owes acknowledgements and was silent for at least `ms`. */
   silentFor(ms: number, nowMs: number): boolean {
-    return this.#credit.isOwed && nowMs - this.#lastHeardMs >= ms;
+    return this.#credit.isOwed && nowMs - this.#lastAckMs >= ms;
   }
 
   /** Sends progress if nothing was sent for a while. */
@@ -104,7 +104,7 @@ export class WatchStream {
   fail(end: WatchEnd): void {
     if (this.#ended) return;
     this.close();
-    this.#options.outlet.send("watch:error", JSON.stringify({ watchId: this.#options.watchId, ...end }));
+    this.#options.writer.send("watch:error", JSON.stringify({ watchId: this.#options.watchId, ...end }));
     this.#options.onEnd();
   }
 
@@ -118,8 +118,8 @@ export class WatchStream {
   }
 
   #sendPage(snapshot: WatchSnapshot, nowMs: number): boolean {
-    const { writer, targets, limits } = this.#options;
-    const page = writer.pageTail(targets, snapshot, limits.packetBytesMax);
+    const { encoder, targets, limits } = this.#options;
+    const page = encoder.pageTail(targets, snapshot, limits.packetBytesMax);
     if (!page.ok) {
       this.fail(watchErrorOf(page.error));
       return false;
@@ -133,7 +133,7 @@ export class WatchStream {
   }
 
   #sendEvents(nowMs: number): boolean {
-    const { watch, limits, writer, targets } = this.#options;
+    const { watch, limits, encoder, targets } = this.#options;
     const next = watch.next({ batchesMax: limits.batchesPerPacketMax, bytesMax: limits.packetBytesMax });
     if (!next.ok) {
       this.fail(watchErrorOf(next.error));
@@ -147,8 +147,8 @@ export class WatchStream {
     }
     // All fragments at once: what is read is not kept for a client that may never give credit for it.
     if (this.#options.takesFragments)
-      for (const tail of writer.fragmentTails(targets, next.value, limits.packetBytesMax)) this.#sendCounted(tail, nowMs);
-    else this.#sendCounted(writer.eventsTail(targets, next.value), nowMs);
+      for (const tail of encoder.fragmentTails(targets, next.value, limits.packetBytesMax)) this.#sendCounted(tail, nowMs);
+    else this.#sendCounted(encoder.eventsTail(targets, next.value), nowMs);
     return true;
   }
 
@@ -158,16 +158,16 @@ export class WatchStream {
   }
 
   #sendCounted(tail: SharedTail, nowMs: number): void {
-    if (!this.#credit.isOwed) this.#lastHeardMs = nowMs;
+    if (!this.#credit.isOwed) this.#lastAckMs = nowMs;
     this.#lastSentMs = nowMs;
-    const asksAck = this.#credit.take(tail.length);
-    const { outlet, watchId, isNumbered } = this.#options;
-    outlet.sendShared(tail.messageFor(watchId, asksAck, isNumbered ? this.#credit.lastSeq : undefined));
+    const requestsAck = this.#credit.take(tail.length);
+    const { writer, watchId, isNumbered } = this.#options;
+    writer.sendShared(tail.messageFor(watchId, requestsAck, isNumbered ? this.#credit.lastSeq : undefined));
   }
 
   #send(event: string, fields: string, nowMs: number): void {
     this.#lastSentMs = nowMs;
-    this.#options.outlet.send(event, `{"watchId":${JSON.stringify(this.#options.watchId)},${fields}}`);
+    this.#options.writer.send(event, `{"watchId":${JSON.stringify(this.#options.watchId)},${fields}}`);
   }
 }
 

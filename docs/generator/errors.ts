@@ -1,4 +1,4 @@
-import type { PlaceLimit } from "../../api/contract/problem.ts";
+import type { ConcurrencyLimit } from "../../api/contract/problem.ts";
 import type { WatchLimit } from "../../api/watch/watch-requests.ts";
 import { errorTable, type KeyholdErrorCode } from "../../openapi/client/errors.ts";
 import { problems } from "../../openapi/generated/problems.ts";
@@ -65,7 +65,7 @@ const overloads: Record<OverloadLimit, string> = {
   schemaRoundsMax: "Schemas or values kept changing while the write was being validated.",
 };
 
-const limitsReached: Record<LimitName | PlaceLimit["limit"] | WatchLimit, string> = {
+const limitsReached: Record<LimitName | ConcurrencyLimit["limit"] | WatchLimit, string> = {
   leases: "Leases in the cluster",
   leasesPerPrincipal: "Leases of your principal",
   queueLength: "Waiters for one lock",

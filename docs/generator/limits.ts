@@ -1,7 +1,7 @@
 import { jsonDepthMax } from "../../api/contract/json-text.ts";
+import { batchBytesMax } from "../../api/limits/bulk-queue.ts";
 import { defaultApiLimits as api } from "../../api/limits/defaults.ts";
 import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
-import { batchBytesMax } from "../../api/rest/bulk-turns.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-requests.ts";
 import { depthMax, fileBytesMax } from "../../src/formats/reading.ts";
 import * as machine from "../../src/machine/limits.ts";
@@ -58,7 +58,7 @@ const groups: Record<string, Record<string, string>> = {
     "Socket.IO clients": count(api.watch.socketsMax),
     "Waiting lock acquires": count(api.waitersMax),
     "Buffered output for all Socket.IO clients": bytes(api.watch.sendingBytesMax),
-    "Buffered REST responses": bytes(api.answers.sendingBytesMax),
+    "Buffered REST responses": bytes(api.responses.sendingBytesMax),
     "Incomplete request bodies": bytes(api.bodies.unfinishedBytesMax),
   },
 };
@@ -74,6 +74,6 @@ ${Object.entries(groups)
 ## Slow clients
 
 A node serves the requests of one connection in order, and reads snapshots page by page as the client consumes them. It disconnects a REST
-client that reads nothing for ${duration(api.answers.slowReaderMs)}, or for ${duration(api.answers.slowReaderContendedMs)} when other clients are waiting for buffer space. For Socket.IO clients the times are
+client that reads nothing for ${duration(api.responses.slowReaderMs)}, or for ${duration(api.responses.slowReaderContendedMs)} when other clients are waiting for buffer space. For Socket.IO clients the times are
 ${duration(api.watch.slowConsumerMs)} and ${duration(api.watch.slowConsumerContendedMs)}.
 `;

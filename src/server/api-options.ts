@@ -2,9 +2,9 @@ import type { ApiTls } from "../../api/http/tls-listener.ts";
 import { type ApiLimits, defaultApiLimits } from "../../api/limits/defaults.ts";
 import type { Logger } from "../../api/ports.ts";
 import { type Config, urlHost } from "../config/config.ts";
-import { clientConnections, openFilesMax } from "../intake/open-files.ts";
 import type { NodeCertificates } from "./certificates.ts";
 import { assertLimitsFit } from "./limit-relations.ts";
+import { clientConnections, openFilesMax } from "./open-files.ts";
 
 /**
  * The allowed `Host` values. For a wildcard listener, the API allows each connection's local address, and never `0.0.0.0` itself.

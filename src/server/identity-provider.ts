@@ -1,6 +1,6 @@
 /** Loads the identity provider's keys from a file or a URL. Logs why a JWT is rejected, because its client gets no reason. */
 import type { Config } from "../config/config.ts";
-import { Repeats } from "../intake/repeats.ts";
+import { LogThrottle } from "../flow/log-throttle.ts";
 import { FetchedKeys } from "../security/jwt/fetched-keys.ts";
 import { type KeySource, parseKeySet } from "../security/jwt/key-set.ts";
 import { JwtVerifier } from "../security/jwt/verifier.ts";
@@ -24,9 +24,9 @@ export async function openIdentityProvider(config: Config, logger: NodeLogger): 
   if (config.auth === "off")
     logger.warn({}, "JWT settings have no effect while authentication is off; set KEYHOLD_AUTH=required");
   const keys = await openKeySource(config.jwtKeys, logger);
-  const repeats = new Repeats({ quietMs: 10_000, keysMax: 32 });
+  const logThrottle = new LogThrottle({ quietMs: 10_000, keysMax: 32 });
   const onRejected = (why: string): void => {
-    const suppressed = repeats.note(why, monotonicMs());
+    const suppressed = logThrottle.note(why, monotonicMs());
     if (suppressed !== undefined) logger.warn({ why, suppressed }, "rejected a JWT");
   };
   const verifier = new JwtVerifier({ issuer, audience, principalClaim, principalPrefix }, { keys, wallTimeMs, onRejected });

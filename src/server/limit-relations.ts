@@ -126,7 +126,7 @@ function ofState(): readonly Relation[] {
 }
 
 function towardsClients(api: ApiLimits): readonly Relation[] {
-  const { watch, answers, bodies } = api;
+  const { watch, responses, bodies } = api;
   const socketMessage: Bound = ["a message of a socket", watch.messageBytesMax];
   return [
     // A larger value in the log would be one that nobody can apply.
@@ -144,7 +144,7 @@ function towardsClients(api: ApiLimits): readonly Relation[] {
     ],
     [
       ["a page", api.pageBytesMax],
-      ["answers that are not read", answers.sendingBytesMax],
+      ["answers that are not read", responses.sendingBytesMax],
     ],
     [["a watch with all its targets", targetsMax * (machine.nameBytesMax + 64)], socketMessage],
     [
@@ -173,8 +173,8 @@ function towardsClients(api: ApiLimits): readonly Relation[] {
       ["its time", watch.slowConsumerMs],
     ],
     [
-      ["a slow reader's time while others wait", answers.slowReaderContendedMs],
-      ["its time", answers.slowReaderMs],
+      ["a slow reader's time while others wait", responses.slowReaderContendedMs],
+      ["its time", responses.slowReaderMs],
     ],
   ];
 }

@@ -1,5 +1,5 @@
 import { unreachable } from "../base/assert.ts";
-import { Repeats } from "../intake/repeats.ts";
+import { LogThrottle } from "../flow/log-throttle.ts";
 import type { ProtocolError } from "../replica/driver.ts";
 import type { NodeLogger } from "./host.ts";
 
@@ -18,7 +18,7 @@ export type ProtocolErrorLog = {
 
 /** `retire` is called if this node's committed log conflicts with the cluster's. */
 export function protocolErrorLog(to: { readonly logger: NodeLogger; readonly retire: () => void }): ProtocolErrorLog {
-  const repeats = new Repeats({ quietMs, keysMax });
+  const logThrottle = new LogThrottle({ quietMs, keysMax });
   let rejected = 0;
   const onRejected = (fields: object, suppressed: number | undefined) => {
     rejected += 1;
@@ -29,10 +29,10 @@ export function protocolErrorLog(to: { readonly logger: NodeLogger; readonly ret
     record: ({ kind, ...fields }, nowMs) => {
       switch (kind) {
         case "messageRefused":
-          onRejected(fields, repeats.note(JSON.stringify(fields), nowMs));
+          onRejected(fields, logThrottle.note(JSON.stringify(fields), nowMs));
           return;
         case "ceilingReached":
-          if (repeats.note(kind, nowMs) !== undefined)
+          if (logThrottle.note(kind, nowMs) !== undefined)
             to.logger.error(fields, "the term or the log index has reached its maximum; this node will not start elections");
           return;
         case "logConflict":

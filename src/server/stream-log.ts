@@ -3,7 +3,7 @@
  * logged once, and then every 30 seconds with a count.
  */
 import { unreachable } from "../base/assert.ts";
-import { Repeats } from "../intake/repeats.ts";
+import { LogThrottle } from "../flow/log-throttle.ts";
 import type { TransportEvent } from "../transport/transport.ts";
 import { logTransport, type StreamEnd } from "./event-log.ts";
 import type { NodeLogger } from "./host.ts";
@@ -25,7 +25,7 @@ const secretAdvice =
 /** Returns a listener for transport events. Call it when the node starts. `nowMs` is a monotonic clock. */
 export function transportLog(logger: NodeLogger, nowMs: () => number = () => performance.now()): (event: TransportEvent) => void {
   const startedMs = nowMs();
-  const streams = new Map<string, Repeats>();
+  const streams = new Map<string, LogThrottle>();
   const seen = new Set<string>();
   const opened = (peer: string) => {
     if (seen.size < peersMax) seen.add(peer);
@@ -70,8 +70,8 @@ export function transportLog(logger: NodeLogger, nowMs: () => number = () => per
 }
 
 /** Beyond `peersMax` streams, the least recently closed one is evicted. */
-function reasonsOf(streams: Map<string, Repeats>, stream: string): Repeats {
-  const reasons = streams.get(stream) ?? new Repeats({ quietMs, keysMax: reasonsMax });
+function reasonsOf(streams: Map<string, LogThrottle>, stream: string): LogThrottle {
+  const reasons = streams.get(stream) ?? new LogThrottle({ quietMs, keysMax: reasonsMax });
   streams.delete(stream);
   streams.set(stream, reasons);
   const oldest = streams.keys().next().value;

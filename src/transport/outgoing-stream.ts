@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import { messageOf } from "../base/error-message.ts";
-import { type AnswerGuard, UnwantedAnswer } from "../intake/answer-guard.ts";
+import { type ResponseGuard, UnexpectedResponse } from "../flow/net/response-guard.ts";
 import type { NodeId } from "../raft/types.ts";
 import type { PeerAccess } from "./authentication.ts";
 import { type SendDelay, shortDelayMs } from "./coalescer.ts";
@@ -62,7 +62,7 @@ type Attempt = {
   call: PeerRequest | null;
   /** Null until the challenge has arrived. */
   request: ClientRequest | null;
-  guard: AnswerGuard | null;
+  guard: ResponseGuard | null;
   open: boolean;
   ticks: number;
   silence: SilenceTimer;
@@ -264,13 +264,13 @@ export class OutgoingStream {
     // Each of the two round trips has its own timeout.
     attempt.silence.reset();
     request.on("response", (response) => this.#onResponse(attempt, response, nonce));
-    request.on("error", (error) => this.#fail(attempt, messageOf(error), error instanceof UnwantedAnswer));
+    request.on("error", (error) => this.#fail(attempt, messageOf(error), error instanceof UnexpectedResponse));
     request.on("close", () => this.#fail(attempt, "connection closed"));
     request.flushHeaders();
   }
 
   #onResponse(attempt: Attempt, response: IncomingMessage, nonce: string): void {
-    response.on("error", (error) => this.#fail(attempt, messageOf(error), error instanceof UnwantedAnswer));
+    response.on("error", (error) => this.#fail(attempt, messageOf(error), error instanceof UnexpectedResponse));
     const { identity, peer } = this.#options;
     if (response.statusCode !== 200) {
       readText(response, (body) => this.#onRejected(attempt, response, { nonce, body }));

@@ -2,7 +2,7 @@
  * Opens a request to a peer. With a peer secret it first fetches a challenge on the same connection, and signs the request.
  */
 import { type Agent, type ClientRequest, request as httpRequest, type IncomingMessage } from "node:http";
-import { type AnswerGuard, answerHeadBytesMax, guardAnswer, UnwantedAnswer } from "../intake/answer-guard.ts";
+import { guardResponse, type ResponseGuard, responseHeadBytesMax, UnexpectedResponse } from "../flow/net/response-guard.ts";
 import { challengeIn, isAuthenticResponse, type PeerAccess, signRequest } from "./authentication.ts";
 
 export const challengePath = "/raft/v1/challenge";
@@ -24,7 +24,7 @@ export type PeerRequestOptions = {
 /** Exactly one of the two is called, unless the request is destroyed first. */
 export type PeerRequestEvents = {
   /** The callback writes the body and ends the request. The headers leave with the first byte, or on `flushHeaders`. */
-  readonly onRequest: (request: ClientRequest, nonce: string, guard: AnswerGuard) => void;
+  readonly onRequest: (request: ClientRequest, nonce: string, guard: ResponseGuard) => void;
   /** `unwanted` means that the server at this address is not a node. */
   readonly onFailed: (reason: string, unwanted: boolean) => void;
 };
@@ -41,7 +41,7 @@ export function openRequest(options: PeerRequestOptions, events: PeerRequestEven
 function fetchChallengeThenSend(options: PeerRequestOptions, events: PeerRequestEvents): PeerRequest {
   const { agent, peerUrl } = options;
   const challengeRequest = httpRequest(new URL(challengePath, peerUrl), { method: "GET", agent });
-  guardAnswer(challengeRequest, answerHeadBytesMax);
+  guardResponse(challengeRequest, responseHeadBytesMax);
   let inFlight: PeerRequest = challengeRequest;
   let settled = false;
   const settle = (then: () => void) => {
@@ -51,7 +51,7 @@ function fetchChallengeThenSend(options: PeerRequestOptions, events: PeerRequest
   };
   const fail = (reason: string, unwanted = false) => settle(() => events.onFailed(reason, unwanted));
   challengeRequest.setNoDelay(true);
-  challengeRequest.on("error", (error) => fail(error.message, error instanceof UnwantedAnswer));
+  challengeRequest.on("error", (error) => fail(error.message, error instanceof UnexpectedResponse));
   challengeRequest.on("close", () => fail("connection closed"));
   challengeRequest.on("response", (response) => {
     readText(response, (text) => {
@@ -82,7 +82,7 @@ function sendRequest(options: PeerRequestOptions, challenge: string, { onRequest
   const { access, agent, peerUrl, method, path, headers } = options;
   const proven = signRequest(access, { method, path, headers }, challenge);
   const request = httpRequest(new URL(path, peerUrl), { method, agent, headers: proven.headers });
-  const guard = guardAnswer(request, answerHeadBytesMax + options.answerBytesMax);
+  const guard = guardResponse(request, responseHeadBytesMax + options.answerBytesMax);
   request.setNoDelay(true);
   onRequest(request, proven.nonce, guard);
   return request;

@@ -6,8 +6,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from "node:net";
 import { assert } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
-import { Intake } from "../intake/intake.ts";
-import { UnprovenConnections } from "../intake/unproven-connections.ts";
+import { ReadThrottle } from "../flow/net/read-throttle.ts";
+import { UnauthenticatedConnections } from "../flow/net/unauthenticated-connections.ts";
 import type { NodeId } from "../raft/types.ts";
 import { callerNodeOf } from "../security/tls/verified-callers.ts";
 import { authenticateRequest, Challenges, challengeHeaders, type PeerAccess, signResponse } from "./authentication.ts";
@@ -95,12 +95,12 @@ type Refusal = Omit<PeerRejection, "remote">;
 const connectionsMax = 256;
 const headerBytesMax = 8 * 1024;
 /** For unauthenticated connections. One address gets several times what a few nodes on one machine open at once. */
-const unprovenLimits = { perAddressMax: 32, allMax: connectionsMax / 2 };
+const unauthenticatedLimits = { perAddressMax: 32, allMax: connectionsMax / 2 };
 /**
  * The share of an event-loop iteration for all unauthenticated connections. It is smaller than that of API clients, because a
  * node connects once and keeps its stream. All waiting connections together hold less than half of these bytes.
  */
-const strangersIntake = { priority: "peer", heldBytesMax: 32 * 1024 * 1024 } as const;
+const unauthenticatedReads = { priority: "peer", heldBytesMax: 32 * 1024 * 1024 } as const;
 /** Longer than a live sender's network stalls, and short enough that a dead sender frees its slot soon. */
 const chunkSilenceMsMax = 5000;
 
@@ -113,9 +113,9 @@ export class PeerServer {
   readonly #chunks: ChunkRoute;
   readonly #routes: ReadonlyMap<string, ReadonlyMap<string, Handler>>;
   readonly #challenges = new Challenges();
-  readonly #unproven = new UnprovenConnections(unprovenLimits);
+  readonly #unauthenticated = new UnauthenticatedConnections(unauthenticatedLimits);
   /** Throttles unauthenticated connections. Others are read directly. */
-  readonly #intake = new Intake<ServerResponse>(strangersIntake);
+  readonly #readThrottle = new ReadThrottle<ServerResponse>(unauthenticatedReads);
   #closed = false;
 
   private constructor(options: PeerServerOptions) {
@@ -146,8 +146,8 @@ export class PeerServer {
     );
     this.#server.maxConnections = connectionsMax;
     this.#server.on("connection", (socket) => {
-      this.#intake.attach(socket);
-      this.#unproven.add(socket);
+      this.#readThrottle.attach(socket);
+      this.#unauthenticated.add(socket);
     });
     const { credentials, access } = options.identity;
     if (credentials === undefined) return;
@@ -155,7 +155,7 @@ export class PeerServer {
       credentials,
       plain: access,
       handshakeMsMax: 2 * Math.ceil(options.peerTimeoutMs),
-      waiting: this.#unproven,
+      waiting: this.#unauthenticated,
       onRefused: options.onRefused,
     });
   }
@@ -194,8 +194,8 @@ export class PeerServer {
   }
 
   /** Counts open unauthenticated connections, and those that were evicted for newer ones. */
-  unproven(): { readonly open: number; readonly closed: number } {
-    return { open: this.#unproven.size, closed: this.#unproven.closed };
+  unauthenticated(): { readonly open: number; readonly closed: number } {
+    return { open: this.#unauthenticated.size, closed: this.#unauthenticated.closed };
   }
 
   stats(peer: NodeId): IncomingStats {
@@ -217,7 +217,7 @@ export class PeerServer {
     await new Promise<void>((resolve) => {
       this.#server.close(() => resolve());
       this.#server.closeAllConnections();
-      this.#unproven.closeAll();
+      this.#unauthenticated.closeAll();
     });
   }
 
@@ -234,7 +234,7 @@ export class PeerServer {
   }
 
   #serve(request: IncomingMessage, response: ServerResponse): void {
-    this.#intake.began(request, response);
+    this.#readThrottle.track(request, response);
     const { listen, ownUrl } = this.#options;
     const access = this.#accessOn(request);
     const guarded = checkNotBrowser(request, access, { listenHost: listen.host, ownUrl: ownUrl() });
@@ -254,8 +254,8 @@ export class PeerServer {
 
   #serveAuthenticated(call: AuthenticatedCall): void {
     const { request } = call;
-    this.#unproven.proven(request.socket);
-    this.#intake.release(request.socket);
+    this.#unauthenticated.remove(request.socket);
+    this.#readThrottle.unthrottle(request.socket);
     if (request.url === genesisPath && request.method === "GET") {
       this.#serveGenesis(call);
       return;
@@ -404,7 +404,7 @@ export class PeerServer {
   ): void {
     this.#options.onRefused({ remote: request.socket.remoteAddress ?? "unknown", ...rejection });
     // No further request on this connection is served.
-    this.#intake.discard(request.socket);
+    this.#readThrottle.discard(request.socket);
     response.on("error", () => undefined);
     response.writeHead(rejection.status, { ...headers, connection: "close" });
     response.end(body);

@@ -4,7 +4,7 @@
  */
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
-import type { UnprovenConnections } from "../intake/unproven-connections.ts";
+import type { UnauthenticatedConnections } from "../flow/net/unauthenticated-connections.ts";
 import { nodeIn } from "../security/tls/certificate-names.ts";
 import type { ReplaceableCredentials } from "../security/tls/credentials.ts";
 import { terminateTls } from "../security/tls/tls-port.ts";
@@ -15,7 +15,7 @@ export type TlsListenerOptions = {
   /** How clients without TLS authenticate. */
   readonly plain: PeerAccess;
   readonly handshakeMsMax: number;
-  readonly waiting: UnprovenConnections;
+  readonly waiting: UnauthenticatedConnections;
   readonly onRefused: (rejection: CallerRefusal) => void;
 };
 

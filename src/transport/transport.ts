@@ -3,7 +3,7 @@
  * single requests for snapshot chunks. It owns all peer sockets and the keepalive timer, and delivers nothing once `close` has
  * been called.
  */
-import { Repeats } from "../intake/repeats.ts";
+import { LogThrottle } from "../flow/log-throttle.ts";
 import type { MemberAddress, Message, NodeId } from "../raft/types.ts";
 import type { PeerAccess } from "./authentication.ts";
 import type { ChunkHeader, ChunkResponse } from "./chunk.ts";
@@ -126,7 +126,7 @@ export class HttpTransport implements AsyncDisposable {
   readonly #server: PeerServer;
   readonly #liveness: Liveness;
   readonly #timer: NodeJS.Timeout;
-  readonly #refusals = new Repeats({ quietMs: 10_000, keysMax: 256 });
+  readonly #refusals = new LogThrottle({ quietMs: 10_000, keysMax: 256 });
   #refused = 0;
   #ticks = 0;
   #closed: Promise<void> | null = null;
@@ -227,7 +227,7 @@ export class HttpTransport implements AsyncDisposable {
 
   /** Counts rejected requests, and unauthenticated connections that were closed because there were too many. */
   strangers(): { readonly refused: number; readonly closed: number } {
-    return { refused: this.#refused, closed: this.#server.unproven().closed };
+    return { refused: this.#refused, closed: this.#server.unauthenticated().closed };
   }
 
   /** Flushes queued messages for at most 200 ms, closes all streams, and resolves when the port is free. */

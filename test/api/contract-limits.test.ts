@@ -3,8 +3,8 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { createContract } from "../../api/contract/contract.ts";
+import { batchBytesMax } from "../../api/limits/bulk-queue.ts";
 import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
-import { batchBytesMax } from "../../api/rest/bulk-turns.ts";
 import { targetsMax, watchIdLengthMax } from "../../api/watch/watch-requests.ts";
 import { document } from "../../openapi/generated/document.ts";
 import { options } from "../../src/config/options.ts";

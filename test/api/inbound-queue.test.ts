@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { InboundShare } from "../../api/watch/inbound-backlog.ts";
+import { InboundBacklog } from "../../api/watch/inbound-backlog.ts";
 import { InboundQueue } from "../../api/watch/inbound-queue.ts";
 import { ByteBudget } from "../../src/flow/byte-budget.ts";
 import { manualScheduler } from "../flow/manual-scheduler.ts";
@@ -10,7 +10,7 @@ function setUp() {
   const replies: (() => void)[] = [];
   const connect = () => {
     const readings: boolean[] = [];
-    const share = new InboundShare({ budget: new ByteBudget(1e6), soon: setImmediate, unfinishedBytes: () => 0, evict() {} });
+    const share = new InboundBacklog({ budget: new ByteBudget(1e6), soon: setImmediate, unfinishedBytes: () => 0, evict() {} });
     const setReading = (reading: boolean) => void readings.push(reading);
     const queue = new InboundQueue({ share, scheduler: manual.scheduler, messagesMax: 4, bytesMax: 1e6, setReading });
     const send = (name: string, { isRenewal = false, costMs = 0 } = {}) =>
@@ -59,11 +59,11 @@ test("a socket is paused while too many messages are queued, until all are handl
 });
 
 test("at the limit of the backlog, the connection that holds the most is evicted", () => {
-  const budget = new ByteBudget<InboundShare>(100);
+  const budget = new ByteBudget<InboundBacklog>(100);
   const [checks, evicted]: [(() => void)[], number[]] = [[], []];
   for (const bytes of [30, 60, 20]) {
     const soon = (check: () => void) => void checks.push(check);
-    new InboundShare({ budget, soon, unfinishedBytes: () => bytes, evict: () => evicted.push(bytes) }).received(bytes);
+    new InboundBacklog({ budget, soon, unfinishedBytes: () => bytes, evict: () => evicted.push(bytes) }).received(bytes);
   }
   for (const check of checks) check();
   expect([evicted, budget.bytes]).toEqual([[60], 50]);

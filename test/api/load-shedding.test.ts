@@ -22,7 +22,7 @@ function setUp() {
   const served = async (atMs: number, unread: number) => {
     while (scheduler.next(atMs)) await scheduler.settled();
     intake.unread = unread;
-    const leaves = Array.from({ length: 10 }).flatMap(() => (shedding.isFull() ? [] : [shedding.enter()]));
+    const leaves = Array.from({ length: 10 }).flatMap(() => (shedding.isShedding() ? [] : [shedding.enter()]));
     for (const leave of leaves) leave();
     return leaves.length;
   };
@@ -48,8 +48,8 @@ test("refusals are part of the backlog until they are sent, before their clients
   await served(0, 100);
   await served(1000, 100);
   for (let i = 0; i < 100; i++) {
-    shedding.refuse();
-    void shedding.holdBack({ timeoutMs: 1_000, bytes: new Uint8Array(0) });
+    shedding.reject();
+    void shedding.delayRejection({ timeoutMs: 1_000, bytes: new Uint8Array(0) });
   }
   expect([await served(1200, 0), await served(1800, 0)]).toEqual([2, 10]);
 });

@@ -3,12 +3,12 @@
  */
 import { expect, test } from "vitest";
 import { SharedTail } from "../../api/watch/shared-message.ts";
-import { SocketOutlet } from "../../api/watch/socket-outlet.ts";
+import { SocketWriter } from "../../api/watch/socket-writer.ts";
 import { WatchCredit } from "../../api/watch/watch-credit.ts";
 import { ByteBudget } from "../../src/flow/byte-budget.ts";
 
-function outlet(): SocketOutlet {
-  return new SocketOutlet({
+function outlet(): SocketWriter {
+  return new SocketWriter({
     channel: { emit: () => undefined, emitShared: () => undefined, idle: () => true },
     budget: new ByteBudget(1),
     smallBytesMax: 1,
@@ -19,7 +19,7 @@ function outlet(): SocketOutlet {
 
 test("messages of many watches leave in one write, and before whatever is sent after them", () => {
   const writes: string[] = [];
-  const gathering = new SocketOutlet({
+  const gathering = new SocketWriter({
     channel: {
       emit: (event) => writes.push(event),
       emitShared: (messages) => writes.push(messages.map(({ watchId }) => watchId).join()),

@@ -2,7 +2,7 @@
  * This file tests what becomes of calls that are under way when their caller loses the right to them.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { createWatchWriter } from "../../api/watch/watch-messages.ts";
+import { createWatchEncoder } from "../../api/watch/watch-encoder.ts";
 import { anyone, type Caller } from "../../src/machine/caller.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
 import { make } from "../machine/machine-fixture.ts";
@@ -105,7 +105,7 @@ test("targets are narrowed no further once they are too many", async () => {
 
 test("a snapshot ends with the right to it, also where its pages were written for somebody else", async () => {
   await run(make.put("k", "1"));
-  const writer = createWatchWriter(1_000_000);
+  const writer = createWatchEncoder(1_000_000);
   const targets = [{ kind: "config", prefix: "" }] as const;
   const [others, own] = [anyone, ada].map((caller) => cluster.member(0).node.openSnapshot(targets, { caller }));
   await run(takeAway);

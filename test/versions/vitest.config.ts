@@ -5,8 +5,8 @@ import { defineConfig } from "vitest/config";
 export default defineConfig({
   test: {
     include: [
-      "test/{intake,security,server,storage,transport}/**/*.test.ts",
-      "test/api/{etcd-watch,intake,refusals,rest,server,tls,watch}.test.ts",
+      "test/{flow,security,server,storage,transport}/**/*.test.ts",
+      "test/api/{etcd-watch,library-internals,refusals,rest,server,tls,watch}.test.ts",
       "test/client/{cluster,host-fetch,transport,watch}.test.ts",
       "test/cluster/kill.test.ts",
       "test/contracts/schema-*.test.ts",

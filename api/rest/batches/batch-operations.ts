@@ -20,7 +20,7 @@ import { acquire, neverAborted, release, verify } from "../locks/lock-routes.ts"
 import { preconditionOf } from "../preconditions.ts";
 import type { Exchange, RouteResult } from "../router.ts";
 
-type Context = RouteContext & Pick<FlowControl, "budgets">;
+type Context = RouteContext & Pick<FlowControl, "rateLimiter">;
 
 export type BatchOperation = Schemas["BatchOperation"];
 

@@ -14,8 +14,8 @@ import {
   serviceProblem,
 } from "../../contract/problem.ts";
 import { noteSpelling } from "../../contract/spelling.ts";
+import { batchBytesMax } from "../../limits/bulk-queue.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { batchBytesMax } from "../bulk-turns.ts";
 import { jsonText } from "../handler.ts";
 import { checkJsonType, type Exchange, isAlwaysServed, type RouteResult, type Router } from "../router.ts";
 import {
@@ -29,7 +29,7 @@ import { BatchOrder } from "./batch-order.ts";
 
 export type BatchContext = RouteContext &
   Diagnostics &
-  Pick<FlowControl, "answers" | "budgets" | "shedding"> & { readonly contract: Contract };
+  Pick<FlowControl, "bodyWriter" | "rateLimiter" | "shedding"> & { readonly contract: Contract };
 
 /** A full batch is a few milliseconds of work. */
 export const batchOperationsMax = 512;
@@ -95,12 +95,12 @@ async function runBatch({ operations, inOrder, isUnicode }: Batch, { exchange, c
     const checked = check(unchecked);
     if (!checked.ok) return results.text(checked);
     const operation = checked.value;
-    if (exchange.isShed && !isAlwaysServed(operation.operation)) return results.text(err(context.shedding.refuse()));
+    if (exchange.isShed && !isAlwaysServed(operation.operation)) return results.text(err(context.shedding.reject()));
     const begin = (hasWaited: boolean) =>
       hasWaited ? results.executeBefore(endsAtMs, operation) : results.execute(operation, exchange.timeoutMs);
     return inOrder ? order.add(operation, begin) : begin(false);
   });
-  if (exchange.isShed && started.every((text) => typeof text === "string")) await context.shedding.holdBack(exchange);
+  if (exchange.isShed && started.every((text) => typeof text === "string")) await context.shedding.delayRejection(exchange);
   return jsonText(`{"answers":[${(await Promise.all(started)).join(",")}]}`);
 }
 
@@ -119,7 +119,7 @@ export class BatchResults {
   constructor(exchange: BatchExchange, context: BatchContext) {
     this.#exchange = exchange;
     this.#context = context;
-    this.#mayBeLarge = context.answers.hasRoomForLarge(false);
+    this.#mayBeLarge = context.bodyWriter.hasRoomForLarge(false);
   }
 
   /** As `execute`, for an operation that had to wait. It does not start after the deadline. */
@@ -133,8 +133,10 @@ export class BatchResults {
 
   /** Never rejects. */
   async execute(operation: BatchOperation, timeoutMs: number): Promise<string> {
-    const usedUp = this.#context.budgets.take(this.#exchange.caller, { isAlwaysServed: isAlwaysServed(operation.operation) });
-    if (usedUp !== undefined) return this.text(err(rateLimited(usedUp)));
+    const exceeded = this.#context.rateLimiter.take(this.#exchange.caller, {
+      isAlwaysServed: isAlwaysServed(operation.operation),
+    });
+    if (exceeded !== undefined) return this.text(err(rateLimited(exceeded)));
     const isRead = readsOnly(operation);
     if (isRead && !this.#isWithinLimit) return this.text(this.#limitError());
     const isWanted = (): boolean => this.#isWithinLimit && !this.#exchange.response.destroyed;
@@ -169,7 +171,7 @@ export class BatchResults {
     const { limits } = this.#context;
     const full = this.#mayBeLarge
       ? { limit: "batchAnswerBytes" as const, max: limits.pageBytesMax }
-      : { limit: "sendingBytes" as const, max: limits.answers.sendingBytesMax };
+      : { limit: "sendingBytes" as const, max: limits.responses.sendingBytesMax };
     return err(serviceProblem({ kind: "overloaded", ...full }));
   }
 }

@@ -12,7 +12,7 @@ import { writeConditionally } from "../preconditions.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 import { writeEntry } from "./config-routes.ts";
 
-type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
+type Context = RouteContext & Pick<FlowControl, "bulkQueue">;
 
 export function bindHistoryRoutes(router: Router, context: Context): void {
   const limitedDiff = limitConcurrency(diff, context);
@@ -61,7 +61,7 @@ async function diff(exchange: Exchange<"diffConfig">, context: Context): Promise
   if (!to.ok) return to;
   if (from.value === undefined && to.value === undefined) return fail({ kind: "keyNotFound" }, context);
   const bytes = (from.value?.value.byteLength ?? 0) + (to.value?.value.byteLength ?? 0);
-  const scheduled = await context.bulkTurns({ bytes, timeoutMs: exchange.timeoutMs });
+  const scheduled = await context.bulkQueue({ bytes, timeoutMs: exchange.timeoutMs });
   if (!scheduled.ok) return scheduled;
   const changes = patchJson(from.value && shownJson(from.value), to.value && shownJson(to.value));
   if (query.to === undefined) exchange.response.readRevision = toRevision(revision);

@@ -28,7 +28,7 @@ export async function awaitChange(
   context: WaitContext,
 ): Promise<Result<Change | null, Problem>> {
   const { service, ports, onClosing } = context;
-  const slot = context.watches.enter(caller);
+  const slot = context.watches.tryAcquire(caller);
   if (!slot.ok) return err(tooManyOpen(slot.error));
   let wake = (): void => undefined;
   let isOver = context.closing() || response.destroyed;

@@ -5,15 +5,15 @@ import { invalidRequest, unsupportedMediaType } from "../../contract/problem.ts"
 import { allKeepSpelling } from "../../contract/spelling.ts";
 import { mediaTypeOf } from "../../contract/wire-format.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { type FewAtOnce, fewAtOnce } from "../few-at-once.ts";
+import { createHeavyRequestLimiter } from "../../limits/heavy-requests.ts";
 import { compoundCallOf, fail, timeLeft } from "../handler.ts";
 import { writeConditionally } from "../preconditions.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 import { writtenJson } from "./config-routes.ts";
-import { checkInTurn, mergedInto, type Pace } from "./patched-value.ts";
+import { checkJson, mergedInto, type Pace } from "./patched-value.ts";
 import { decodeComment, valueSize } from "./values.ts";
 
-type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
+type Context = RouteContext & Pick<FlowControl, "bulkQueue">;
 
 /** Most clients send the second type with any JSON body. */
 const patchTypes: ReadonlySet<string> = new Set(["application/merge-patch+json", "application/json"]);
@@ -24,23 +24,13 @@ const missingVersion = invalidRequest(
 
 /** Binds `PATCH /v1/config/{key}`, which takes a JSON merge patch (RFC 7396). */
 export function bindPatchRoute(router: Router, context: Context): void {
-  const largeMerges = fewAtOnce(context.ports);
-  const queues = new Map<string, { readonly inTurn: FewAtOnce; patches: number }>();
+  const largeMerges = createHeavyRequestLimiter(context.ports);
+  const perKey = createHeavyRequestLimiter(context.ports, 1);
   // Patches of one key are serialized here. If they ran concurrently, all but one would conflict and start over.
-  const patch = async (exchange: Exchange<"patchConfig">) => {
-    const { key } = exchange.path;
-    const queue = queues.get(key) ?? { inTurn: fewAtOnce(context.ports, 1), patches: 0 };
-    queues.set(key, queue);
-    queue.patches += 1;
-    const pace = { bulkTurns: context.bulkTurns, largeMerges, leftMs: timeLeft(exchange.timeoutMs, context) };
-    try {
-      return await queue.inTurn(exchange.timeoutMs, () =>
-        writeConditionally(exchange, (precondition) => patchConfig({ ...exchange, precondition }, pace, context)),
-      );
-    } finally {
-      queue.patches -= 1;
-      if (queue.patches === 0) queues.delete(key);
-    }
+  const patch = (exchange: Exchange<"patchConfig">) => {
+    const pace = { bulkQueue: context.bulkQueue, largeMerges, leftMs: timeLeft(exchange.timeoutMs, context) };
+    const write = () => writeConditionally(exchange, (precondition) => patchConfig({ ...exchange, precondition }, pace, context));
+    return perKey(exchange.timeoutMs, write, exchange.path.key);
   };
   router.bind("patchConfig", patch, { rawBody: valueSize(context) });
 }
@@ -55,7 +45,7 @@ async function patchConfig(
     return err(
       unsupportedMediaType("The body must be a JSON merge patch. Send it with Content-Type: application/merge-patch+json."),
     );
-  const isJson = await checkInTurn(bytes, pace);
+  const isJson = await checkJson(bytes, pace);
   if (!isJson.ok) return isJson;
   const comment = decodeComment(headers["Keyhold-Comment"]);
   if (!comment.ok) return comment;

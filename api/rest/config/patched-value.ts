@@ -8,11 +8,11 @@ import { invalidRequest, type Problem, tooLarge } from "../../contract/problem.t
 import { spelledBytesMax } from "../../contract/spelling.ts";
 import { valueKindOf } from "../../contract/wire-format.ts";
 import type { BodySize } from "../../http/request-body.ts";
-import { type BulkTurns, plainBytesMax } from "../bulk-turns.ts";
-import type { FewAtOnce } from "../few-at-once.ts";
+import { type BulkQueue, plainBytesMax } from "../../limits/bulk-queue.ts";
+import type { HeavyRequestLimiter } from "../../limits/heavy-requests.ts";
 
 /** The limiters that a patch passes through, and its remaining time. */
-export type Pace = { readonly bulkTurns: BulkTurns; readonly largeMerges: FewAtOnce; readonly leftMs: () => number };
+export type Pace = { readonly bulkQueue: BulkQueue; readonly largeMerges: HeavyRequestLimiter; readonly leftMs: () => number };
 
 type Change = { readonly patch: Buffer; readonly size: BodySize; readonly mayKeepSpelling: boolean };
 
@@ -26,7 +26,7 @@ export async function mergedInto(
     return err(invalidRequest(`Only JSON values can be patched, but this value is ${contentType}.`, "path/key"));
   const { patch, size } = change;
   const bytes = value.byteLength + patch.length;
-  const takeTurn = () => pace.bulkTurns({ bytes, timeoutMs: pace.leftMs() });
+  const takeTurn = () => pace.bulkQueue({ bytes, timeoutMs: pace.leftMs() });
   const isLarge = bytes > plainBytesMax;
   const merge = async (): Promise<Result<Buffer | null, Problem>> => {
     const steps = mergeSteps(value, change);
@@ -40,15 +40,15 @@ export async function mergedInto(
   const merged = await (isLarge ? pace.largeMerges(pace.leftMs(), merge) : merge());
   if (!merged.ok || merged.value === null) return merged;
   if (merged.value.length > size.bytesMax) return err(tooLarge(size));
-  const checked = await checkInTurn(merged.value, pace);
+  const checked = await checkJson(merged.value, pace);
   if (checked.ok) return merged;
   if (checked.error.code !== "invalid_request") return checked;
   return err(invalidRequest(`The patched value is invalid: ${checked.error.detail}`, "body"));
 }
 
 /** Validates `bytes` as JSON within the limits of a patch. Discards the parsed value, because many patches may be queued. */
-export async function checkInTurn(bytes: Buffer, { bulkTurns, leftMs }: Pace): Promise<Result<null, Problem>> {
-  const turn = await bulkTurns({ bytes: bytes.length, timeoutMs: leftMs() });
+export async function checkJson(bytes: Buffer, { bulkQueue, leftMs }: Pace): Promise<Result<null, Problem>> {
+  const turn = await bulkQueue({ bytes: bytes.length, timeoutMs: leftMs() });
   const parsed = turn.ok ? parseJson(bytes) : turn;
   return parsed.ok ? ok(null) : parsed;
 }

@@ -3,7 +3,7 @@ import { rollbackPrefix, toRevision, transactionWritesMax } from "../../../src/s
 import type { RouteContext } from "../../context.ts";
 import { keyOf } from "../../contract/fields.ts";
 import { invalidRequest, tooLarge } from "../../contract/problem.ts";
-import { batchBytesMax } from "../bulk-turns.ts";
+import { batchBytesMax } from "../../limits/bulk-queue.ts";
 import { compoundCallOf, fail, json, limitConcurrency } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 import { rollbackComment } from "./history-routes.ts";

@@ -9,12 +9,12 @@ import { type Problem, referenceBroken } from "../../contract/problem.ts";
 import { spelledBytesMax } from "../../contract/spelling.ts";
 import { valueKindOf } from "../../contract/wire-format.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { type FewAtOnce, fewAtOnce } from "../few-at-once.ts";
+import { createHeavyRequestLimiter, type HeavyRequestLimiter } from "../../limits/heavy-requests.ts";
 import { jsonText, readHeaders, readOptionsOf, timeLeft } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 import { readEntry } from "./config-routes.ts";
 
-type Context = RouteContext & Pick<FlowControl, "bulkTurns">;
+type Context = RouteContext & Pick<FlowControl, "bulkQueue">;
 
 /** The number of references that one request may follow. */
 const referencesMax = 256;
@@ -23,12 +23,16 @@ const chainLengthMax = 8;
 const scheme = "keyhold:";
 
 export function bindResolveRoute(router: Router, context: Context): void {
-  const limited = fewAtOnce(context.ports);
+  const limited = createHeavyRequestLimiter(context.ports);
   router.bind("resolveConfig", (exchange) => resolveConfig(exchange, limited, context), { backpressure: "beforeHandler" });
 }
 
 /** A small request can parse and serialize a MiB, so concurrency is limited and each step is scheduled as bulk work. */
-async function resolveConfig(exchange: Exchange<"resolveConfig">, limited: FewAtOnce, context: Context): Promise<RouteResult> {
+async function resolveConfig(
+  exchange: Exchange<"resolveConfig">,
+  limited: HeavyRequestLimiter,
+  context: Context,
+): Promise<RouteResult> {
   const { path, query, response } = exchange;
   const leftMs = timeLeft(exchange.timeoutMs, context);
   const options = readOptionsOf(exchange);
@@ -40,7 +44,7 @@ async function resolveConfig(exchange: Exchange<"resolveConfig">, limited: FewAt
     const resolution = new Resolution(revision, { ...options, consistency: "stale", minRevision: null, timeoutMs }, context);
     const value = await resolution.valueOf(path.key, []);
     if (!value.ok) return value;
-    const scheduled = await context.bulkTurns({ bytes: resolution.bytes, timeoutMs: leftMs() });
+    const scheduled = await context.bulkQueue({ bytes: resolution.bytes, timeoutMs: leftMs() });
     if (!scheduled.ok) return scheduled;
     const references = Object.fromEntries(resolution.references);
     if (query.revision === undefined) response.readRevision = toRevision(revision);
@@ -89,7 +93,7 @@ class Resolution {
     const kind = valueKindOf(contentType);
     if (kind === "text") return ok(bytes.toString());
     if (kind === "bytes") return broken(from ?? key, key, "is neither JSON nor text");
-    const scheduled = await this.#context.bulkTurns({ bytes: value.byteLength, timeoutMs: this.#options.timeoutMs });
+    const scheduled = await this.#context.bulkQueue({ bytes: value.byteLength, timeoutMs: this.#options.timeoutMs });
     if (!scheduled.ok) return scheduled;
     const parsed = parseParts(bytes, 0, { keepsSpelling: this.#bytes <= spelledBytesMax });
     if (!parsed.ok) return broken(from ?? key, key, "is too deeply nested, or has too many items, to resolve");

@@ -9,7 +9,7 @@ import { invalidRequest, type Problem, tooManyOpen } from "../../contract/proble
 import { targetOf, watchErrorOf } from "../../contract/watch.ts";
 import type { BodyStream } from "../../http/reply.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
-import { openWhenReached } from "../../watch/opened-watch.ts";
+import { openWhenReached } from "../../watch/open-when-reached.ts";
 import type { TargetSet } from "../../watch/target-sets.ts";
 import { fail, timeLeft } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";

@@ -14,7 +14,7 @@ import { fail, json, pageLimitOf, pageShape, readHeaders, readOptionsOf, writeOp
 import type { Exchange, RouteResult, Router } from "../router.ts";
 import { acquire, acquireLock, neverAborted, release } from "./lock-routes.ts";
 
-type Context = RouteContext & Pick<FlowControl, "budgets" | "waiters">;
+type Context = RouteContext & Pick<FlowControl, "rateLimiter" | "waiters">;
 
 export function bindElectionRoutes(router: Router, context: Context): void {
   router.bind("getElection", (exchange) => getElection(exchange, context));

@@ -13,7 +13,7 @@ import { executeForHolder } from "../../limits/holder-writes.ts";
 import { fail, json, pageLimitOf, pageShape, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 
-type Context = RouteContext & Pick<FlowControl, "budgets">;
+type Context = RouteContext & Pick<FlowControl, "rateLimiter">;
 
 /** Keepalive is bound first, because it is the most frequent. */
 export function bindLeaseRoutes(router: Router, context: Context): void {

@@ -23,7 +23,7 @@ import { executeForHolder } from "../../limits/holder-writes.ts";
 import { defaulted, fail, json, pageLimitOf, pageShape, readHeaders, readOptionsOf, writeOptionsOf } from "../handler.ts";
 import type { Exchange, RouteResult, Router } from "../router.ts";
 
-type Context = RouteContext & Pick<FlowControl, "budgets" | "waiters">;
+type Context = RouteContext & Pick<FlowControl, "rateLimiter" | "waiters">;
 
 /** Acquire and release are bound first, because they are the most frequent. */
 export function bindLockRoutes(router: Router, context: Context): void {
@@ -50,7 +50,7 @@ export async function acquireLock(exchange: Exchange<"acquireLock">, context: Co
     holdMs: Math.min(defaulted(query.holdMs), context.limits.acquireHoldMsMax),
   });
   if ((body.waitMs ?? 0) === 0) return acquire(request, { ...options, signal: neverAborted }, context);
-  const slot = context.waiters.enter(caller);
+  const slot = context.waiters.tryAcquire(caller);
   if (!slot.ok) return err(tooManyOpen(slot.error));
   return acquire(request, extended(options, { signal: signalOf(response) }), context).finally(slot.value);
 }

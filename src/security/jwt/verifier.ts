@@ -68,7 +68,7 @@ export class JwtVerifier {
     const waiting = () => this.#checksBySource.get(source) ?? 0;
     const max = this.#checks.size < waitingMax.all ? waitingMax.ofSource : 1;
     if (waiting() >= max) return err({ kind: "overloaded", limit: "jwtChecks", max });
-    const check = this.#checkInTurn(token, source).finally(() => {
+    const check = this.#checkJson(token, source).finally(() => {
       this.#checks.delete(token);
       if (waiting() === 1) this.#checksBySource.delete(source);
       else this.#checksBySource.set(source, waiting() - 1);
@@ -78,7 +78,7 @@ export class JwtVerifier {
     return check;
   }
 
-  async #checkInTurn(token: string, source: string): Promise<Verdict> {
+  async #checkJson(token: string, source: string): Promise<Verdict> {
     const { keys } = this.#ports;
     const first = await this.#checkExclusively(token, source);
     if (first !== "unknownKey") return first;

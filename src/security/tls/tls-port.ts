@@ -7,10 +7,10 @@ import { constants } from "node:crypto";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { createServer, type SecureVersion, type TLSSocket, type TlsOptions } from "node:tls";
-import type { UnprovenConnections } from "../../intake/unproven-connections.ts";
+import type { UnauthenticatedConnections } from "../../flow/net/unauthenticated-connections.ts";
 import { urisIn } from "./certificate-names.ts";
 import type { Credentials, ReplaceableCredentials } from "./credentials.ts";
-import { HandshakeTurns } from "./handshake-turns.ts";
+import { HandshakeLimiter } from "./handshake-limiter.ts";
 import { detectProtocol } from "./protocol-detection.ts";
 import { recordCaller } from "./verified-callers.ts";
 
@@ -24,7 +24,7 @@ export type TlsPortOptions = {
   /** The timeout from accepting the connection to the end of its handshake. */
   readonly handshakeMsMax: number;
   /** Limits the connections that have not finished their handshake. */
-  readonly waiting: UnprovenConnections;
+  readonly waiting: UnauthenticatedConnections;
   /**
    * The client sent plain HTTP. Either pass it to the server with `enter`, or respond and close. Its request has not been parsed.
    */
@@ -46,7 +46,7 @@ export function terminateTls(server: Server, options: TlsPortOptions): void {
   const enter = (socket: Socket) => {
     for (const listener of listeners) listener.call(server, socket);
   };
-  const turns = new HandshakeTurns();
+  const limiter = new HandshakeLimiter();
   /** Connections that have not finished their handshake, by remote address and port. */
   const arriving = new Map<string, () => void>();
   const handshakes = createServer(tlsOptions(options.credentials.current, options));
@@ -81,7 +81,7 @@ export function terminateTls(server: Server, options: TlsPortOptions): void {
     const arrived = () => {
       clearTimeout(deadline);
       arriving.delete(remote);
-      waiting.proven(socket);
+      waiting.remove(socket);
       endHandshake();
     };
     arriving.set(remote, arrived);
@@ -96,7 +96,7 @@ export function terminateTls(server: Server, options: TlsPortOptions): void {
           socket.unshift(giveBack());
           handshakes.emit("connection", socket);
         };
-        endHandshake = turns.add({ address, begin, abort: () => socket.destroy() });
+        endHandshake = limiter.add({ address, begin, abort: () => socket.destroy() });
       } else {
         clearTimeout(deadline);
         const read = giveBack();

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
-import { HandshakeTurns } from "../../../src/security/tls/handshake-turns.ts";
+import { HandshakeLimiter } from "../../../src/security/tls/handshake-limiter.ts";
 import { protocolOf } from "../../../src/security/tls/protocol-detection.ts";
 import { manualScheduler } from "../../flow/manual-scheduler.ts";
 import { clientHello } from "./lab.ts";
 
 function setUp(costMs: number) {
   const manual = manualScheduler();
-  const limiter = new HandshakeTurns(manual);
+  const limiter = new HandshakeLimiter(manual);
   const [begun, aborted]: string[][] = [[], []];
   const add = (name: string, address = "a") => {
     const begin = () => {

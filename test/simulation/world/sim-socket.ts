@@ -3,8 +3,8 @@
  * and back. Until the client reads, what it is sent lies in buffers, first in the kernel's, and then in the node's.
  */
 
-import { InboundShare } from "../../../api/watch/inbound-backlog.ts";
-import type { Channel } from "../../../api/watch/socket-outlet.ts";
+import { InboundBacklog } from "../../../api/watch/inbound-backlog.ts";
+import type { Channel } from "../../../api/watch/socket-writer.ts";
 import type { WatchClient, WatchClients } from "../../../api/watch/watch-clients.ts";
 import type { ByteBudget } from "../../../src/flow/byte-budget.ts";
 import { anyone } from "../../../src/machine/caller.ts";
@@ -48,7 +48,7 @@ type World = {
 };
 
 /** What a node leads a new connection to. */
-export type Backlog = { readonly budget: ByteBudget<InboundShare>; readonly soon: (task: () => void) => void };
+export type Backlog = { readonly budget: ByteBudget<InboundBacklog>; readonly soon: (task: () => void) => void };
 type Entry = { readonly clients: WatchClients; readonly backlog: Backlog };
 
 /** Both ends of one connection. */
@@ -61,7 +61,7 @@ export class SocketPair {
   readonly #closeHandlers: ((reason: string) => void)[] = [];
   readonly #onSent: () => void;
   #session: WatchClient | null = null;
-  #share: InboundShare | null = null;
+  #share: InboundBacklog | null = null;
   readonly #nodeLane: Lane;
   readonly #clientLane: Lane;
   /** The connection has ended for the node; for the client. */
@@ -102,7 +102,11 @@ export class SocketPair {
         this.break("transport error");
         return;
       }
-      this.#share = new InboundShare({ ...entry.backlog, unfinishedBytes: () => 0, evict: () => this.break("transport close") });
+      this.#share = new InboundBacklog({
+        ...entry.backlog,
+        unfinishedBytes: () => 0,
+        evict: () => this.break("transport close"),
+      });
       this.#session = entry.clients.connect({
         caller: anyone,
         channel: this.#channel(),

@@ -3,7 +3,7 @@
  */
 import { Socket } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { PrincipalBudgets } from "../../api/limits/principal-budgets.ts";
+import { RateLimiter } from "../../api/limits/rate-limiter.ts";
 import type { Caller } from "../../src/service/service.ts";
 import { recordRefusal } from "./contract-recorder.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "./guarded-api.ts";
@@ -32,11 +32,11 @@ async function ask(token: string, method: string, path: string, body?: object) {
 
 test("a bucket holds one second's worth, fills with time, and belongs to one principal", () => {
   let nowMs = 0;
-  const budgets = new PrincipalBudgets({ requestsPerSecond: 10, bytesPerSecond: 0 }, () => nowMs);
-  const take = (caller: Caller) => budgets.take(caller, {});
+  const rateLimiter = new RateLimiter({ requestsPerSecond: 10, bytesPerSecond: 0 }, () => nowMs);
+  const take = (caller: Caller) => rateLimiter.take(caller, {});
   for (let i = 0; i < 10; i++) expect(take(ann)).toBe(undefined);
   expect(take(ann)).toEqual({ limit: "requestsPerSecond", max: 10, retryAfterMs: 100 });
-  expect(budgets.take(ann, { isAlwaysServed: true })).toBe(undefined);
+  expect(rateLimiter.take(ann, { isAlwaysServed: true })).toBe(undefined);
   expect(take(bob)).toBe(undefined);
   for (let i = 0; i < 100; i++) expect(take({ kind: "anyone" })).toBe(undefined);
   nowMs = 100;
@@ -164,10 +164,10 @@ test("a principal has as many watches and waits on a node as it may, whatever th
 
 test("a connection that closed before its caller was known is not metered for ever", () => {
   let looks = 0;
-  const budgets = new PrincipalBudgets({ requestsPerSecond: 0, bytesPerSecond: 100 }, () => looks++);
+  const rateLimiter = new RateLimiter({ requestsPerSecond: 0, bytesPerSecond: 100 }, () => looks++);
   const gone = new Socket().destroy();
-  budgets.meter({ kind: "principal", name: "ann", credential: { kind: "jwt" } }, gone, new Socket());
-  budgets.tick();
-  budgets.tick();
+  rateLimiter.meter({ kind: "principal", name: "ann", credential: { kind: "jwt" } }, gone, new Socket());
+  rateLimiter.tick();
+  rateLimiter.tick();
   expect(looks).toBe(1);
 });

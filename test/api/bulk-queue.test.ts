@@ -1,13 +1,13 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { createBulkTurns } from "../../api/rest/bulk-turns.ts";
+import { createBulkQueue } from "../../api/limits/bulk-queue.ts";
 import { manualScheduler } from "../flow/manual-scheduler.ts";
 
 function setUp() {
   const manual = manualScheduler();
   const outcomes: string[] = [];
   const node = { pendingWrites: 0 };
-  const enter = createBulkTurns(manual, () => node.pendingWrites);
+  const enter = createBulkQueue(manual, () => node.pendingWrites);
   const send = async (name: string, bytes: number) => {
     const left = await enter({ bytes, timeoutMs: 1_000 });
     outcomes.push(`${name} ${left.ok ? left.value : left.error.extensions?.["limit"]}`);

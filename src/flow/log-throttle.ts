@@ -4,7 +4,7 @@
  */
 
 /** How often equal events are logged. */
-export type RepeatsOptions = {
+export type LogThrottleOptions = {
   /** Milliseconds after which an equal event is logged again. */
   readonly quietMs: number;
   /** Keys within that time; beyond them, further keys are not logged. Keys may contain what a stranger made up. */
@@ -12,12 +12,12 @@ export type RepeatsOptions = {
 };
 
 /** Remembers which events were logged, by a key that equal events share. */
-export class Repeats {
-  readonly #options: RepeatsOptions;
+export class LogThrottle {
+  readonly #options: LogThrottleOptions;
   /** In the order in which they were logged. */
   readonly #logged = new Map<string, { readonly atMs: number; suppressed: number }>();
 
-  constructor(options: RepeatsOptions) {
+  constructor(options: LogThrottleOptions) {
     this.#options = options;
   }
 

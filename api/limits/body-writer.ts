@@ -3,7 +3,7 @@ import { ByteBudget } from "../../src/flow/byte-budget.ts";
 import type { BodyParts, BodyStream } from "../http/reply.ts";
 import type { ApiPorts, Logger } from "../ports.ts";
 
-export type AnswerLimits = {
+export type ResponseLimits = {
   /** Bytes of all responses that the kernel has not taken yet. */
   readonly sendingBytesMax: number;
   /** A response up to this size never waits. Probes, write results and errors are smaller. */
@@ -30,8 +30,8 @@ const overdraftFactor = 2;
  * Writes response bodies, and limits the memory of those that clients have not read. A read whose response does not fit is not kept:
  * its route calls `waitForRoom` and then builds the response again. The head must be written before any `write` method is called.
  */
-export class Answers {
-  readonly #limits: AnswerLimits;
+export class BodyWriter {
+  readonly #limits: ResponseLimits;
   readonly #logger: Pick<Logger, "warn">;
   readonly #ports: Ports;
   readonly #budget: ByteBudget<Unsent>;
@@ -39,7 +39,7 @@ export class Answers {
   /** Stops the timer. */
   readonly close: () => void;
 
-  constructor(limits: AnswerLimits, logger: Pick<Logger, "warn">, ports: Ports) {
+  constructor(limits: ResponseLimits, logger: Pick<Logger, "warn">, ports: Ports) {
     this.#limits = limits;
     this.#logger = logger;
     this.#ports = ports;
@@ -77,7 +77,7 @@ export class Answers {
     });
   }
 
-  callNext(): void {
+  wakeNext(): void {
     this.#budget.wakeNext();
   }
 

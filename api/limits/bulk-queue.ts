@@ -17,10 +17,10 @@ const longTaskMs = 50;
 const pauseMs = 10;
 
 /** Resolves with the remaining time when work on `bytes` may start. Never rejects. */
-export type BulkTurns = (work: { readonly bytes: number; readonly timeoutMs: number }) => Promise<Result<number, Problem>>;
+export type BulkQueue = (work: { readonly bytes: number; readonly timeoutMs: number }) => Promise<Result<number, Problem>>;
 
 /** Starts batches, transactions and large JSON one at a time, each in its own event-loop iteration. */
-export function createBulkTurns(ports: Pick<ApiPorts, "clock" | "timers" | "scheduler">, pendingWrites: () => number): BulkTurns {
+export function createBulkQueue(ports: Pick<ApiPorts, "clock" | "timers" | "scheduler">, pendingWrites: () => number): BulkQueue {
   const { clock, timers, scheduler } = ports;
   const mutex = new Semaphore({ count: { max: 1 } });
   const waiting = new Semaphore({ weight: { kind: "overloaded", limit: "batchWaitingBytes", max: waitingBytesMax } as const });

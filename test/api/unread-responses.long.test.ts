@@ -7,7 +7,7 @@ import { bytesKept } from "../kept-memory.ts";
 import { send, until as soon, startApi, type TestApi } from "./harness.ts";
 
 const MIB = 1024 * 1024;
-const answers = { sendingBytesMax: 16 * MIB, smallBytesMax: 16 * 1024, slowReaderMs: 60_000, slowReaderContendedMs: 500 };
+const responses = { sendingBytesMax: 16 * MIB, smallBytesMax: 16 * 1024, slowReaderMs: 60_000, slowReaderContendedMs: 500 };
 /** Of four values of a million bytes a page takes one. */
 const pageBytes = 1_000_000;
 
@@ -18,8 +18,8 @@ afterEach(async () => {
   await api.stop();
 });
 
-async function startWithPage(limits: Partial<typeof answers> = {}): Promise<void> {
-  api = await startApi({ limits: { answers: { ...answers, ...limits } } });
+async function startWithPage(limits: Partial<typeof responses> = {}): Promise<void> {
+  api = await startApi({ limits: { responses: { ...responses, ...limits } } });
   for (let i = 0; i < 4; i += 1) await send(api, "PUT", `/v1/config/big/${i}`, { body: "x".repeat(1_000_000) });
 }
 
@@ -55,7 +55,7 @@ test("thirty clients that pipeline lists and read nothing take a bounded amount 
   const term = api.service.status().term;
   for (let i = 0; i < 30; i += 1) deaf(list().repeat(64));
   // Until there is no room for one more.
-  while ((await gauge("keyhold_answers_unsent_bytes")) < answers.sendingBytesMax - pageBytes) await delay(20);
+  while ((await gauge("keyhold_answers_unsent_bytes")) < responses.sendingBytesMax - pageBytes) await delay(20);
   let most = 0;
   const seen = new Set<number>();
   const page = listOnce();
@@ -73,7 +73,7 @@ test("thirty clients that pipeline lists and read nothing take a bounded amount 
   expect([...seen].sort()).toEqual([200, 404]);
   expect(most).toBeGreaterThan(0);
   // One answer may take it past the bound.
-  expect(most).toBeLessThanOrEqual(answers.sendingBytesMax + pageBytes + 2_000);
+  expect(most).toBeLessThanOrEqual(responses.sendingBytesMax + pageBytes + 2_000);
   expect(await gauge("keyhold_answers_cut")).toBeGreaterThan(0);
   expect(api.service.status().term).toBe(term);
   // The kernel's buffers are not in it.

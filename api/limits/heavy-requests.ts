@@ -7,7 +7,7 @@ import type { ApiPorts } from "../ports.ts";
 export const narrowKeysMax = 8;
 
 /** Runs `work` with the time that is left once a slot of `key` is free. Rejects the request if that takes half of `timeoutMs`. */
-export type FewAtOnce = <Value>(
+export type HeavyRequestLimiter = <Value>(
   timeoutMs: number,
   work: (leftMs: number) => Result<Value, Problem> | Promise<Result<Value, Problem>>,
   key?: string,
@@ -17,7 +17,7 @@ export type FewAtOnce = <Value>(
  * Limits the concurrency of one kind of small request that can cause much work. A rollback of 100 bytes may copy 1 MiB. Limits on
  * request count and size do not see that, and renewals would wait behind all such writes in the log.
  */
-export function fewAtOnce({ clock, timers }: Pick<ApiPorts, "clock" | "timers">, max = 2): FewAtOnce {
+export function createHeavyRequestLimiter({ clock, timers }: Pick<ApiPorts, "clock" | "timers">, max = 2): HeavyRequestLimiter {
   const slots = new Semaphore({ countPerKey: { max } });
   return async (timeoutMs, work, key = "") => {
     const deadlineMs = clock.monotonicMs() + timeoutMs;

@@ -1,18 +1,18 @@
 import { ok, type Result } from "../../src/base/result.ts";
 import { type Release, Semaphore } from "../../src/flow/semaphore.ts";
 import type { Caller } from "../../src/service/service.ts";
-import type { PlaceLimit } from "../contract/problem.ts";
+import type { ConcurrencyLimit } from "../contract/problem.ts";
 import type { BodyStream } from "../http/reply.ts";
 
 /** Limits concurrent watches or lock waits, per node and per principal. A per-principal limit of 0 means unlimited. */
-export class Places {
-  readonly #slots: Semaphore<PlaceLimit>;
+export class ConcurrencyLimiter {
+  readonly #slots: Semaphore<ConcurrencyLimit>;
 
-  constructor(perNode: PlaceLimit, perPrincipal: PlaceLimit) {
+  constructor(perNode: ConcurrencyLimit, perPrincipal: ConcurrencyLimit) {
     this.#slots = new Semaphore({ count: perNode, countPerKey: perPrincipal.max > 0 ? perPrincipal : undefined });
   }
 
-  enter(caller: Caller): Result<Release, PlaceLimit> {
+  tryAcquire(caller: Caller): Result<Release, ConcurrencyLimit> {
     return this.#slots.tryAcquire({ key: caller.kind === "principal" ? caller.name : undefined });
   }
 
@@ -20,8 +20,8 @@ export class Places {
   async openStream<Failure>(
     caller: Caller,
     open: () => Promise<Result<BodyStream, Failure>>,
-  ): Promise<Result<BodyStream, Failure | PlaceLimit>> {
-    const slot = this.enter(caller);
+  ): Promise<Result<BodyStream, Failure | ConcurrencyLimit>> {
+    const slot = this.tryAcquire(caller);
     if (!slot.ok) return slot;
     let opened: Result<BodyStream, Failure> | undefined;
     try {

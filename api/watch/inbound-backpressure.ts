@@ -11,7 +11,7 @@ export type InboundLimits = {
 
 type Options = Pick<InboundLimits, "connectionBytesMax"> & {
   readonly socket: Duplex;
-  readonly budget: ByteBudget<InboundGate>;
+  readonly budget: ByteBudget<InboundBackpressure>;
   readonly setReading: (reading: boolean) => void;
   /** Called once, before the connection is destroyed. */
   readonly onEvict: () => void;
@@ -21,7 +21,7 @@ type Options = Pick<InboundLimits, "connectionBytesMax"> & {
  * Applies backpressure to a WebSocket that sends without reading. The protocols below the session reply by themselves (a pong, or an
  * error for an unknown namespace), and those replies would pile up in memory. The socket is read only while the session allows it too.
  */
-export class InboundGate {
+export class InboundBackpressure {
   readonly #options: Options;
   #isPaused = false;
   #sessionReads = true;

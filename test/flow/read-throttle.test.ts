@@ -3,8 +3,8 @@ import { type AddressInfo, connect, type Socket } from "node:net";
 import express from "express";
 import { afterEach, describe, expect, test } from "vitest";
 import { type AppResponse, createNativeClasses } from "../../api/http/native-classes.ts";
+import { ReadThrottle } from "../../src/flow/net/read-throttle.ts";
 import { Scheduler } from "../../src/flow/scheduler.ts";
-import { Intake } from "../../src/intake/intake.ts";
 import { realTime } from "../../src/server/real-time.ts";
 
 const limits = { heldBytesMax: 64 * 1024 * 1024 };
@@ -17,15 +17,15 @@ afterEach(async () => {
   }
 });
 
-/** A server behind an intake; `handle` answers. Counts the requests that begin within one turn of the event loop. */
+/** A server behind an readThrottle; `handle` answers. Counts the requests that begin within one turn of the event loop. */
 async function sliced(handle: (answer: () => void, request: IncomingMessage) => void, heldBytesMax = limits.heldBytesMax) {
   // On this clock a request takes a quarter of a millisecond, so a slice has 32.
   const scheduler = new Scheduler({ nowMs: () => seen.total / 4, soon: setImmediate });
-  const intake = new Intake<AppResponse>({ heldBytesMax }, scheduler);
+  const readThrottle = new ReadThrottle<AppResponse>({ heldBytesMax }, scheduler);
   const seen = { most: 0, present: 0, open: 0, openMost: 0, total: 0 };
   const server = createServer(createNativeClasses(express(), realTime.clock), (request, answer) => {
     const response = answer as AppResponse;
-    intake.began(request, response);
+    readThrottle.track(request, response);
     if (seen.present === 0) setImmediate(() => setImmediate(() => (seen.present = 0)));
     seen.present += 1;
     seen.total += 1;
@@ -37,10 +37,10 @@ async function sliced(handle: (answer: () => void, request: IncomingMessage) => 
       response.end();
     }, request);
   });
-  server.on("connection", (socket) => intake.attach(socket));
+  server.on("connection", (socket) => readThrottle.attach(socket));
   servers.push(server);
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  return { seen, intake, port: (server.address() as AddressInfo).port };
+  return { seen, readThrottle, port: (server.address() as AddressInfo).port };
 }
 
 /** Sends so many requests in one piece; settles when all are answered. */
@@ -113,7 +113,7 @@ describe.each(
     const sizes: number[] = [];
     const sizesByIteration: number[][] = [];
     const sockets: Socket[] = [];
-    const { intake, port, seen } = await sliced((answer, request) => {
+    const { readThrottle, port, seen } = await sliced((answer, request) => {
       sockets[Number(request.url?.slice(1))] = request.socket;
       let size = 0;
       request.on("data", (chunk: Buffer) => (size += chunk.length));
@@ -132,7 +132,7 @@ describe.each(
         .on("error", () => undefined)
         .write(text.slice(0, -1));
     const isReceived = (text: string, at: number) => sockets[at]?.bytesRead === text.length - 1;
-    await expect.poll(() => texts.every(isReceived) && intake.status.heldBytes === 0).toBe(true);
+    await expect.poll(() => texts.every(isReceived) && readThrottle.status.heldBytes === 0).toBe(true);
     // Like the kernel's reads in one iteration: each in a callback of its own.
     for (const [at, text] of texts.entries()) setImmediate(() => sockets[at]?.push(Buffer.from(text.slice(-1))));
     await expect.poll(() => sizesByIteration.flat().length).toBe(texts.length);
@@ -168,7 +168,7 @@ test("a large body advances during a flood of small requests", async () => {
 
 test("when too much is held, a client that pipelines past an open request is cut, and not one that sends a body", async () => {
   const open: (() => void)[] = [];
-  const { intake, port } = await sliced((answer, received) => {
+  const { readThrottle, port } = await sliced((answer, received) => {
     if (received.method === "GET") open.push(answer);
     else received.resume().on("end", answer);
   }, 256 * 1024);
@@ -177,13 +177,13 @@ test("when too much is held, a client that pipelines past an open request is cut
     const socket = connect(port, "127.0.0.1", () => socket.write(one.repeat(2_000)));
     return socket.on("error", () => undefined);
   });
-  while (intake.status.evictions === 0) await new Promise((resolve) => setImmediate(resolve));
+  while (readThrottle.status.evictions === 0) await new Promise((resolve) => setImmediate(resolve));
   const body = "b".repeat(60_000);
   for (let round = 0; round < 10; round += 1) {
     const sent = Buffer.from(`PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
     expect(await inPieces(port, { sent, size: sent.length, answers: 1 })).toBe(1);
   }
-  expect(intake.status.heldBytes).toBeLessThanOrEqual(256 * 1024);
+  expect(readThrottle.status.heldBytes).toBeLessThanOrEqual(256 * 1024);
   for (const socket of greedy) socket.destroy();
 });
 

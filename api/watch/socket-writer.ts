@@ -5,7 +5,7 @@
 import type { ByteBudget } from "../../src/flow/byte-budget.ts";
 import type { SharedMessage } from "./shared-message.ts";
 
-/** The socket, as far as an outlet uses it. */
+/** The socket, as far as an writer uses it. */
 export type Channel = {
   emit(event: string, json: string): void;
   /** Sends the frames of `messages` in one write, without copying them. */
@@ -14,10 +14,10 @@ export type Channel = {
   idle(): boolean;
 };
 
-/** The socket and the bounds of one outlet. */
-export type SocketOutletOptions = {
+/** The socket and the bounds of one writer. */
+export type SocketWriterOptions = {
   readonly channel: Channel;
-  readonly budget: ByteBudget<SocketOutlet>;
+  readonly budget: ByteBudget<SocketWriter>;
   /** Bytes of small messages that may be unread. */
   readonly smallBytesMax: number;
   /** Monotonic. */
@@ -30,10 +30,10 @@ export type SocketOutletOptions = {
 const gatheredBytesMax = 16 * 1024;
 
 /** Sends to one socket and counts what is unread. */
-export class SocketOutlet {
+export class SocketWriter {
   /** Bytes sent and not acknowledged, over all watches of the socket. */
   unacknowledgedBytes = 0;
-  readonly #options: SocketOutletOptions;
+  readonly #options: SocketWriterOptions;
   #smallBytes = 0;
   #busySinceMs: number | null = null;
   #closed = false;
@@ -41,7 +41,7 @@ export class SocketOutlet {
   #gathered: SharedMessage[] = [];
   #gatheredBytes = 0;
 
-  constructor(options: SocketOutletOptions) {
+  constructor(options: SocketWriterOptions) {
     this.#options = options;
   }
 
@@ -83,7 +83,7 @@ export class SocketOutlet {
     this.#count(bytes);
   }
 
-  /** Counts a small message that was not sent through the outlet. */
+  /** Counts a small message that was not sent through the writer. */
   countSmall(bytes: number): void {
     this.#smallBytes += bytes;
     this.#count(bytes);

@@ -1,6 +1,6 @@
 import { setImmediate as settled } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { fewAtOnce } from "../../api/rest/few-at-once.ts";
+import { createHeavyRequestLimiter } from "../../api/limits/heavy-requests.ts";
 import { encoded, startEtcdApi } from "./etcd-calls.ts";
 
 test("two run, a failure frees its slot, and a request that has waited too long never runs", async () => {
@@ -10,7 +10,7 @@ test("two run, a failure frees its slot, and a request that has waited too long 
     return () => void timers.delete(ms);
   };
   let nowMs = 0;
-  const inTurn = fewAtOnce({ clock: { monotonicMs: () => nowMs, wallTimeMs: () => 0 }, timers: { after } });
+  const inTurn = createHeavyRequestLimiter({ clock: { monotonicMs: () => nowMs, wallTimeMs: () => 0 }, timers: { after } });
   const running = new Map<number, () => void>();
   const send = (ms: number) =>
     inTurn(ms, (leftMs) => new Promise<never>((_, fail) => running.set(leftMs, fail))).catch(() => "failed");

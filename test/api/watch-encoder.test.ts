@@ -2,7 +2,7 @@
  * This file tests how much is kept of the messages that many sockets are sent.
  */
 import { expect, test } from "vitest";
-import { createWatchWriter } from "../../api/watch/watch-messages.ts";
+import { createWatchEncoder } from "../../api/watch/watch-encoder.ts";
 import { toRevision } from "../../src/machine/types.ts";
 
 const mebibyte = 1024 * 1024;
@@ -12,7 +12,7 @@ const batchesAt = (revision: number) => [
 ];
 
 test("small messages keep no more memory than all may, although each is a part of a larger buffer", () => {
-  const writer = createWatchWriter(16 * mebibyte);
+  const writer = createWatchEncoder(16 * mebibyte);
   const tails = Array.from({ length: 4_000 }, (_, i) => {
     // What else a node does between two changes uses up the buffer that small ones are cut from.
     for (let other = 0; other < 4; other++) Buffer.allocUnsafe(Buffer.poolSize / 4);

@@ -1,7 +1,7 @@
 import { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import { expect, test, vi } from "vitest";
-import { Answers } from "../../api/rest/answers.ts";
+import { BodyWriter } from "../../api/limits/body-writer.ts";
 import { ok } from "../../src/base/result.ts";
 import { Scheduler } from "../../src/flow/scheduler.ts";
 import { testLimits } from "./limits.ts";
@@ -11,7 +11,7 @@ test("streams that become ready together are served one slice per iteration", ()
   const coming: (() => void)[] = [];
   const scheduler = new Scheduler({ nowMs: () => nowMs, soon: (task) => void coming.push(task) });
   const timers = { after: () => () => undefined, every: () => () => undefined };
-  const answers = new Answers(testLimits.answers, { warn: () => undefined }, { timers, scheduler });
+  const bodyWriter = new BodyWriter(testLimits.responses, { warn: () => undefined }, { timers, scheduler });
   const ready: (() => void)[] = [];
   let served = 0;
   for (let i = 0; i < 10; i++) {
@@ -26,7 +26,7 @@ test("streams that become ready together are served one slice per iteration", ()
       return Buffer.alloc(1_000);
     };
     const response = new ServerResponse(new IncomingMessage(new Socket()));
-    answers.writeStream(response, { next, whenReady: (go) => void ready.push(go), close: () => undefined });
+    bodyWriter.writeStream(response, { next, whenReady: (go) => void ready.push(go), close: () => undefined });
   }
   for (const go of ready) go();
   const servedAfterTurns: number[] = [];
@@ -41,15 +41,15 @@ test("a large part of a dump counts in full while it is unread, and the connecti
   const coming: (() => void)[] = [];
   const scheduler = new Scheduler({ nowMs: () => 0, soon: (task) => void coming.push(task) });
   const every = vi.fn((_periodMs: number, _look: () => void) => () => undefined);
-  const limits = { ...testLimits.answers, slowReaderMs: 0 };
-  const answers = new Answers(limits, { warn: () => undefined }, { timers: { after: every, every }, scheduler });
+  const limits = { ...testLimits.responses, slowReaderMs: 0 };
+  const bodyWriter = new BodyWriter(limits, { warn: () => undefined }, { timers: { after: every, every }, scheduler });
   const response = new ServerResponse(new IncomingMessage(new Socket()));
   const reset = vi.spyOn(response.req.socket, "resetAndDestroy").mockReturnThis();
   const write = vi.spyOn(response, "write").mockReturnValue(false);
-  answers.writeParts(response, "", { next: () => ok("x".repeat(1_000_000)), close: () => undefined });
+  bodyWriter.writeParts(response, "", { next: () => ok("x".repeat(1_000_000)), close: () => undefined });
   (write.mock.lastCall?.[1] as unknown as (() => void) | undefined)?.();
   coming.shift()?.();
-  expect(answers.status.bytes).toBe(1_000_000);
+  expect(bodyWriter.status.bytes).toBe(1_000_000);
   every.mock.lastCall?.[1]();
   expect(reset).toHaveBeenCalled();
 });

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, get } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Answers } from "../../api/rest/answers.ts";
+import { BodyWriter } from "../../api/limits/body-writer.ts";
 import { ok } from "../../src/base/result.ts";
 import { realTime } from "../../src/server/real-time.ts";
 import { anyone } from "../../src/service/service.ts";
@@ -47,15 +47,15 @@ test("scrapes that come together share one text, and a later one has its own", a
 });
 
 test("a part of a stream reaches the kernel within its task", async () => {
-  const answers = new Answers(testLimits.answers, { warn: () => undefined }, realTime);
+  const bodyWriter = new BodyWriter(testLimits.responses, { warn: () => undefined }, realTime);
   const server = createServer();
   onTestFinished(() => {
-    answers.close();
+    bodyWriter.close();
     server.close().closeAllConnections();
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   get({ host: "127.0.0.1", port: (server.address() as AddressInfo).port }).on("error", () => undefined);
   const [, response] = await once(server, "request");
-  answers.writeStream(response, { next: () => Buffer.from("part"), whenReady: () => undefined, close: () => undefined });
+  bodyWriter.writeStream(response, { next: () => Buffer.from("part"), whenReady: () => undefined, close: () => undefined });
   expect(response.writableLength).toBe(0);
 });

@@ -2,13 +2,13 @@ import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { TokenBucket } from "../../src/flow/token-bucket.ts";
 import type { Caller } from "../../src/service/service.ts";
-import type { UsedUp } from "../contract/problem.ts";
+import type { RateExceeded } from "../contract/problem.ts";
 
 /** Per principal and node. 0 means unlimited. */
 export type RateLimits = { readonly requestsPerSecond: number; readonly bytesPerSecond: number };
 
 /** Rate limits per principal. Other callers have none. A request's bytes are known only when it ends, so they are charged as debt. */
-export class PrincipalBudgets {
+export class RateLimiter {
   readonly #limits: RateLimits;
   readonly #nowMs: () => number;
   /** Limited by the number of principals in the cluster. */
@@ -22,7 +22,7 @@ export class PrincipalBudgets {
     this.#nowMs = nowMs;
   }
 
-  binds(caller: Caller): caller is Extract<Caller, { readonly kind: "principal" }> {
+  appliesTo(caller: Caller): caller is Extract<Caller, { readonly kind: "principal" }> {
     const { requestsPerSecond, bytesPerSecond } = this.#limits;
     return caller.kind === "principal" && (requestsPerSecond > 0 || bytesPerSecond > 0);
   }
@@ -31,7 +31,10 @@ export class PrincipalBudgets {
    * Charges one request, or returns the limit that it exceeds. With `response`, the connection's bytes are metered until that closes.
    * WebSocket messages and the operations of a batch pass none, because their connection is already metered.
    */
-  take(caller: Caller, options: { readonly response?: ServerResponse; readonly isAlwaysServed?: boolean }): UsedUp | undefined {
+  take(
+    caller: Caller,
+    options: { readonly response?: ServerResponse; readonly isAlwaysServed?: boolean },
+  ): RateExceeded | undefined {
     const buckets = this.#bucketsOf(caller);
     if (buckets === undefined) return undefined;
     if (options.response !== undefined) this.meter(caller, options.response.req.socket, options.response);
@@ -46,7 +49,7 @@ export class PrincipalBudgets {
   }
 
   /** Charges a request that has already been served. */
-  overdraw(caller: Caller): void {
+  chargeServed(caller: Caller): void {
     this.#bucketsOf(caller)?.requestsPerSecond.take(1, this.#nowMs());
   }
 
@@ -73,7 +76,7 @@ export class PrincipalBudgets {
   }
 
   #bucketsOf(caller: Caller): Record<keyof RateLimits, TokenBucket> | undefined {
-    if (!this.binds(caller)) return undefined;
+    if (!this.appliesTo(caller)) return undefined;
     const buckets = this.#buckets.get(caller.name) ?? {
       requestsPerSecond: new TokenBucket(this.#limits.requestsPerSecond),
       bytesPerSecond: new TokenBucket(this.#limits.bytesPerSecond),

@@ -5,7 +5,7 @@ import type { Result } from "../../src/base/result.ts";
 import { type KeyholdService, toRevision } from "../../src/service/service.ts";
 
 /** Where a watch begins, null for the present, and how long it waits for that. */
-export type Beginning = {
+export type WatchStart = {
   readonly service: Pick<KeyholdService, "whenReached">;
   readonly from: number | null;
   readonly timeoutMs: number;
@@ -13,7 +13,7 @@ export type Beginning = {
 
 /** Opens a watch, if need be a second time after a wait: another node may have told the client of the revision a moment ago. */
 export async function openWhenReached<Opened, Refusal extends { readonly kind: string }>(
-  { service, from, timeoutMs }: Beginning,
+  { service, from, timeoutMs }: WatchStart,
   open: () => Result<Opened, Refusal>,
 ): Promise<Result<Opened, Refusal>> {
   const opened = open();

@@ -4,12 +4,12 @@ import type { ClientRequest } from "node:http";
 import type { Socket } from "node:net";
 
 /** Enough for a head and the framing of a short body. Node.js rejects heads above 16 KiB. */
-export const answerHeadBytesMax = 32 * 1024;
+export const responseHeadBytesMax = 32 * 1024;
 
 /** The server is not a Keyhold node, or is a faulty one. */
-export class UnwantedAnswer extends Error {}
+export class UnexpectedResponse extends Error {}
 
-export type AnswerGuard = {
+export type ResponseGuard = {
   /** Replaces the remaining allowance, so that a stream can continue. */
   allow(bytes: number): void;
 };
@@ -18,13 +18,13 @@ export type AnswerGuard = {
 const allowances = new WeakMap<Socket, { bytesLeft: number } | undefined>();
 
 /**
- * Destroys the connection, and makes `request` emit an `UnwantedAnswer`, on an interim response or after more than `bytesMax` bytes
+ * Destroys the connection, and makes `request` emit an `UnexpectedResponse`, on an interim response or after more than `bytesMax` bytes
  * including head and framing. The read that crosses the limit is still parsed. Call it synchronously after creating the request.
  */
-export function guardAnswer(request: ClientRequest, bytesMax: number): AnswerGuard {
+export function guardResponse(request: ClientRequest, bytesMax: number): ResponseGuard {
   const allowance = { bytesLeft: bytesMax };
   request.once("information", () =>
-    request.destroy(new UnwantedAnswer("received an interim (1xx) response, which Keyhold nodes never send")),
+    request.destroy(new UnexpectedResponse("received an interim (1xx) response, which Keyhold nodes never send")),
   );
   request.once("socket", (socket: Socket) => {
     if (!allowances.has(socket)) socket.on("data", (chunk: Buffer) => count(socket, chunk.length));
@@ -45,5 +45,5 @@ function count(socket: Socket, bytes: number): void {
   const allowance = allowances.get(socket);
   if (allowance === undefined) return void socket.destroy();
   allowance.bytesLeft -= bytes;
-  if (allowance.bytesLeft < 0) socket.destroy(new UnwantedAnswer("the response is larger than any Keyhold node sends"));
+  if (allowance.bytesLeft < 0) socket.destroy(new UnexpectedResponse("the response is larger than any Keyhold node sends"));
 }

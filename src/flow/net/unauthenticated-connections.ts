@@ -1,20 +1,20 @@
 import type { Socket } from "node:net";
-import { type Release, Semaphore } from "../flow/semaphore.ts";
+import { type Release, Semaphore } from "../semaphore.ts";
 
-export type UnprovenLimits = { readonly perAddressMax: number; readonly allMax: number };
+export type UnauthenticatedLimits = { readonly perAddressMax: number; readonly allMax: number };
 
 /**
  * Limits the connections of a port that have not authenticated or finished their TLS handshake. A legitimate caller does so within
  * milliseconds, so at the limit the oldest connection is closed rather than the new one.
  */
-export class UnprovenConnections {
+export class UnauthenticatedConnections {
   /** Oldest first. */
   readonly #sockets = new Map<Socket, { readonly address: string; readonly release: Release }>();
   readonly #slots: Semaphore;
   readonly #allMax: number;
   #closed = 0;
 
-  constructor({ perAddressMax, allMax }: UnprovenLimits) {
+  constructor({ perAddressMax, allMax }: UnauthenticatedLimits) {
     this.#slots = new Semaphore({ countPerKey: { max: perAddressMax } });
     this.#allMax = allMax;
   }
@@ -32,7 +32,7 @@ export class UnprovenConnections {
   add(socket: Socket): void {
     if (this.#sockets.has(socket)) return;
     const address = socket.remoteAddress ?? "";
-    socket.once("close", () => this.proven(socket));
+    socket.once("close", () => this.remove(socket));
     // At the limit per address, closing the oldest connection from there grants the slot at once.
     this.#slots.enqueue({ key: address }, (release) => this.#sockets.set(socket, { address, release }));
     if (this.#slots.isContended) this.#closeOldest(address);
@@ -40,7 +40,7 @@ export class UnprovenConnections {
   }
 
   /** The connection has authenticated or closed. */
-  proven(socket: Socket): void {
+  remove(socket: Socket): void {
     this.#sockets.get(socket)?.release();
     this.#sockets.delete(socket);
   }
@@ -52,7 +52,7 @@ export class UnprovenConnections {
   #closeOldest(from?: string): void {
     for (const [socket, { address }] of this.#sockets) {
       if (from !== undefined && address !== from) continue;
-      this.proven(socket);
+      this.remove(socket);
       this.#closed += 1;
       socket.destroy();
       return;

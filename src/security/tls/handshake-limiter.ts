@@ -17,7 +17,7 @@ const realTimers: Timers = {
 type Handshake = { readonly address: string; readonly begin: () => void; readonly abort: () => void };
 
 /** Paces the TLS handshakes of a port, round-robin by address. One costs 0.5 to 10 ms, depending on the keys and curves. */
-export class HandshakeTurns {
+export class HandshakeLimiter {
   readonly #ports: { readonly scheduler: Scheduler; readonly timers: Timers };
   readonly #slots = new Semaphore({ count: { max: inProgressMax } });
   /** Each function aborts a stalled handshake. Oldest first. */

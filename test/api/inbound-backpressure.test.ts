@@ -4,7 +4,7 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { InboundGate, type InboundLimits } from "../../api/watch/inbound-gate.ts";
+import { InboundBackpressure, type InboundLimits } from "../../api/watch/inbound-backpressure.ts";
 import { ByteBudget } from "../../src/flow/byte-budget.ts";
 import { startApi, until } from "./harness.ts";
 
@@ -15,7 +15,7 @@ afterEach(() => {
 
 /** A server that sends everything back, behind a gate, and its client, which does not read yet. */
 async function startEcho(limits: InboundLimits) {
-  const budget = new ByteBudget<InboundGate>(limits.allBytesMax);
+  const budget = new ByteBudget<InboundBackpressure>(limits.allBytesMax);
   const readings: boolean[] = [];
   let cuts = 0;
   const server = createServer().listen(0, "127.0.0.1");
@@ -29,7 +29,7 @@ async function startEcho(limits: InboundLimits) {
   sockets.push(client, accepted);
   accepted.on("error", () => undefined);
   accepted.on("data", (chunk: Buffer) => void accepted.write(chunk));
-  const gate = new InboundGate({
+  const gate = new InboundBackpressure({
     socket: accepted,
     budget,
     connectionBytesMax: limits.connectionBytesMax,

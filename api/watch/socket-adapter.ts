@@ -6,25 +6,29 @@
 import type { Socket } from "socket.io";
 import { at } from "../../src/base/at.ts";
 import type { Caller } from "../../src/service/service.ts";
-import type { InboundShare } from "./inbound-backlog.ts";
-import type { InboundGate } from "./inbound-gate.ts";
+import type { InboundBacklog } from "./inbound-backlog.ts";
+import type { InboundBackpressure } from "./inbound-backpressure.ts";
 import { Preencoded } from "./preencoded.ts";
 import type { SharedMessage } from "./shared-message.ts";
-import type { ClientPipe } from "./watch-clients.ts";
+import type { ClientConnection } from "./watch-clients.ts";
 
 /** What the handshake found out. */
 export type SocketData = { caller: Caller };
 
-/** The gate of one connection, and its share of the backlog. */
+/** The backpressure of one connection, and its share of the backlog. */
 export type GuardedConnection = {
-  readonly gate: InboundGate;
-  readonly share: InboundShare;
+  readonly backpressure: InboundBackpressure;
+  readonly share: InboundBacklog;
   /** Whether Engine.IO holds packets that it has not passed to the WebSocket. */
   readonly isBuffering: () => boolean;
 };
 
-/** The pipe of `socket`; `settled` is called whenever the kernel has taken everything that it had not taken at once. */
-export function createPipe(socket: Socket, { gate, share, isBuffering }: GuardedConnection, settled: () => void): ClientPipe {
+/** The connection of `socket`; `settled` is called whenever the kernel has taken everything that it had not taken at once. */
+export function adaptSocket(
+  socket: Socket,
+  { backpressure, share, isBuffering }: GuardedConnection,
+  settled: () => void,
+): ClientConnection {
   const connection = socket.request.socket;
   const idle = (): boolean => connection.writableLength === 0 && !isBuffering();
   const settle = (): void => {
@@ -55,7 +59,7 @@ export function createPipe(socket: Socket, { gate, share, isBuffering }: Guarded
     },
     share,
     peer: socket.handshake.address,
-    setReading: (reading) => gate.setReading(reading),
+    setReading: (reading) => backpressure.setReading(reading),
     isConnected: () => socket.connected,
     disconnect: () => socket.disconnect(true),
     destroy: () => connection.destroy(),

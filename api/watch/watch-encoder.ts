@@ -21,7 +21,7 @@ import type { TargetSet } from "./target-sets.ts";
 export type SnapshotTail = { readonly tail: SharedTail | null; readonly done: boolean };
 
 /** Writes the tail of each message. */
-export type WatchWriter = {
+export type WatchEncoder = {
   /** The tail of an events message with `batches`, which must be all that `targets` selected between the first and the last. */
   eventsTail(targets: TargetSet, batches: readonly ChangeBatch[]): SharedTail;
   /** The same in several messages, when the last batch has more than `bytesMax`; no earlier one can. */
@@ -30,8 +30,8 @@ export type WatchWriter = {
   pageTail(targets: TargetSet, snapshot: WatchSnapshot, bytesMax: number): Result<SnapshotTail, QueryRefusal>;
 };
 
-/** Makes a writer that keeps at most about `bytesMax`; the oldest tails are dropped first. */
-export function createWatchWriter(bytesMax: number): WatchWriter {
+/** Makes a encoder that keeps at most about `bytesMax`; the oldest tails are dropped first. */
+export function createWatchEncoder(bytesMax: number): WatchEncoder {
   const batchTexts = new BytesCache<Buffer>(bytesMax / 4);
   const eventTails = new BytesCache<SharedTail>(bytesMax / 4);
   /** A thousand watches in a row are sent the very same batches. */

@@ -1,10 +1,10 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { ByteBudget } from "../flow/byte-budget.ts";
-import { processScheduler } from "../flow/net/process-scheduler.ts";
-import type { Priority, Scheduler } from "../flow/scheduler.ts";
+import { ByteBudget } from "../byte-budget.ts";
+import type { Priority, Scheduler } from "../scheduler.ts";
+import { processScheduler } from "./process-scheduler.ts";
 
-export type IntakeLimits = {
+export type ReadThrottleLimits = {
   /** Unparsed bytes of all connections. */
   readonly heldBytesMax: number;
   /** Default: `request` for small requests and `bulk` for large ones. */
@@ -41,14 +41,14 @@ type Connection<Response> = {
  * can start two thousand pipelined requests. Here the scheduler decides when bytes are parsed, and a connection's next request waits
  * until the kernel has taken all of the previous response.
  */
-export class Intake<Response extends ServerResponse> {
+export class ReadThrottle<Response extends ServerResponse> {
   readonly #priority: Priority | undefined;
   readonly #scheduler: Scheduler;
   readonly #budget: ByteBudget<Connection<Response>>;
   readonly #connections = new WeakMap<object, Connection<Response>>();
   readonly #scheduled = new Set<Connection<Response>>();
 
-  constructor({ heldBytesMax, priority }: IntakeLimits, scheduler = processScheduler) {
+  constructor({ heldBytesMax, priority }: ReadThrottleLimits, scheduler = processScheduler) {
     this.#priority = priority;
     this.#scheduler = scheduler;
     this.#budget = new ByteBudget(heldBytesMax);
@@ -85,7 +85,7 @@ export class Intake<Response extends ServerResponse> {
   }
 
   /** Call it for every request, before handling it. */
-  began(request: IncomingMessage, response: Response): void {
+  track(request: IncomingMessage, response: Response): void {
     const connection = this.#connections.get(request.socket);
     if (connection === undefined) return;
     connection.responses.add(response);
@@ -100,7 +100,7 @@ export class Intake<Response extends ServerResponse> {
   }
 
   /** The newest unfinished response on `socket`. */
-  lastOpen(socket: object): Response | undefined {
+  lastResponse(socket: object): Response | undefined {
     return [...(this.#connections.get(socket)?.responses ?? [])].at(-1);
   }
 
@@ -116,7 +116,7 @@ export class Intake<Response extends ServerResponse> {
   }
 
   /** Stops throttling `socket`, because its peer has authenticated. */
-  release(socket: object): void {
+  unthrottle(socket: object): void {
     const connection = this.#connections.get(socket);
     if (connection?.mode !== "throttled") return;
     connection.mode = "unthrottled";

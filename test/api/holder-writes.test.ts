@@ -3,7 +3,7 @@
  */
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { executeForHolder } from "../../api/limits/holder-writes.ts";
-import { PrincipalBudgets } from "../../api/limits/principal-budgets.ts";
+import { RateLimiter } from "../../api/limits/rate-limiter.ts";
 import { anyone, type Caller } from "../../src/service/service.ts";
 import { make } from "../machine/machine-fixture.ts";
 import { NodeCluster } from "../service/node-cluster.ts";
@@ -86,9 +86,9 @@ async function clusterWithBudget() {
   await cluster.tick(100);
   const [first, service] = [cluster.member(0).node, cluster.member(2).node];
   await settled(first.execute({ kind: "principalPut", name: "ann", roles: ["admin"] }, { ...asAnn, caller: anyone }));
-  const budgets = new PrincipalBudgets({ requestsPerSecond: 10, bytesPerSecond: 0 }, () => 0);
-  const context = { service, budgets, ports: { clock: { monotonicMs: () => 0 } } };
-  return { cluster, settled, first, budgets, service, context };
+  const rateLimiter = new RateLimiter({ requestsPerSecond: 10, bytesPerSecond: 0 }, () => 0);
+  const context = { service, rateLimiter, ports: { clock: { monotonicMs: () => 0 } } };
+  return { cluster, settled, first, rateLimiter, service, context };
 }
 
 const kindOf = (result: { readonly ok: true } | { readonly ok: false; readonly error: { readonly kind: string } }) =>
@@ -104,15 +104,15 @@ test("of a hundred revokes of nothing at once, no more reach the log than the bu
 });
 
 test("revokes of one lease at once are paid for afterwards, but for the one that ended it", async () => {
-  const { settled, context, first, budgets } = await clusterWithBudget();
+  const { settled, context, first, rateLimiter } = await clusterWithBudget();
   await settled(first.execute(make.lease(60_000), asAnn));
   await settled(Promise.all(Array.from({ length: 21 }, () => executeForHolder(make.revoke("l1"), asAnn, context))));
-  expect(budgets.take(ann, {})).toEqual({ limit: "requestsPerSecond", max: 10, retryAfterMs: 1_100 });
+  expect(rateLimiter.take(ann, {})).toEqual({ limit: "requestsPerSecond", max: 10, retryAfterMs: 1_100 });
 });
 
 test("a lease that a node has not heard of yet is renewed there without a budget", async () => {
-  const { cluster, settled, context, first, budgets, service } = await clusterWithBudget();
-  for (let i = 0; i < 10; i++) budgets.take(ann, {});
+  const { cluster, settled, context, first, rateLimiter, service } = await clusterWithBudget();
+  for (let i = 0; i < 10; i++) rateLimiter.take(ann, {});
   cluster.member(2).away = true;
   const granted = first.execute(make.lease(60_000), asAnn);
   await cluster.tick(2);
