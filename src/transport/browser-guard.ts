@@ -2,16 +2,11 @@
  * Rejects requests that only a browser would send, before any other check. A web page must not be able to reach a peer port on
  * its visitor's machine or network, whatever the page knows.
  */
+
 import type { IncomingMessage } from "node:http";
 import { isIP } from "node:net";
 import type { PeerAccess } from "./authentication.ts";
-
-/** Sent as a problem document. */
-export type GuardError = {
-  readonly status: number;
-  readonly code: "browser_refused" | "host_invalid" | "host_foreign";
-  readonly detail: string;
-};
+import type { Rejection } from "./rejection.ts";
 
 /** `ownUrl` is null while the node does not know its peer URL. */
 export type OwnNames = { readonly listenHost: string; readonly ownUrl: string | null };
@@ -24,7 +19,7 @@ const browserHeaders = ["origin", "referer", "cookie"];
 const forNodes = "this is the peer port, and clients must use the API port; peers";
 
 /** Returns null if the request may come from a node. */
-export function checkNotBrowser(request: IncomingMessage, access: PeerAccess, names: OwnNames): GuardError | null {
+export function checkNotBrowser(request: IncomingMessage, access: PeerAccess, names: OwnNames): Rejection | null {
   for (const name of Object.keys(request.headers)) {
     if (browserHeaders.includes(name) || name.startsWith("sec-")) {
       return { status: 403, code: "browser_refused", detail: `${forNodes} do not send the header ${name}` };
@@ -37,7 +32,7 @@ export function checkNotBrowser(request: IncomingMessage, access: PeerAccess, na
   return checkHost(request, access, names);
 }
 
-function checkHost(request: IncomingMessage, access: PeerAccess, { listenHost, ownUrl }: OwnNames): GuardError | null {
+function checkHost(request: IncomingMessage, access: PeerAccess, { listenHost, ownUrl }: OwnNames): Rejection | null {
   const name = hostNameIn(request);
   if (name === undefined)
     return { status: 400, code: "host_invalid", detail: "the Host header is missing, duplicated or invalid" };

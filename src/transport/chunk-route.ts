@@ -8,12 +8,10 @@ import { messageOf } from "../base/error-message.ts";
 import { err, type Result } from "../base/result.ts";
 import type { NodeId } from "../raft/types.ts";
 import { type AnnouncedChunk, type ChunkHeader, type ChunkResponse, formatChunkResponse, parseChunkHeaders } from "./chunk.ts";
+import type { Rejection } from "./rejection.ts";
 
 /** Rejects if the chunk could not be stored. The sender may then retry it. */
 export type OnSnapshotChunk = (from: NodeId, header: ChunkHeader, chunk: Uint8Array) => Promise<ChunkResponse>;
-
-/** Sent as a problem document. */
-export type ChunkRefused = { readonly status: number; readonly code: string; readonly detail: string };
 
 /** The response is signed for `nonce`. */
 export type ChunkRequest = { readonly request: IncomingMessage; readonly response: ServerResponse; readonly nonce: string };
@@ -24,7 +22,7 @@ export type ChunkRouteOptions = {
   readonly onChunk: OnSnapshotChunk;
   /** Sends `body` as a JSON response. */
   readonly answer: (call: ChunkRequest, body: string) => void;
-  readonly refuse: (call: ChunkRequest, rejection: ChunkRefused) => void;
+  readonly refuse: (call: ChunkRequest, rejection: Rejection) => void;
 };
 
 /**
@@ -62,7 +60,7 @@ export class ChunkRoute {
       });
   }
 
-  #admit(request: IncomingMessage): Result<AnnouncedChunk, ChunkRefused> {
+  #admit(request: IncomingMessage): Result<AnnouncedChunk, Rejection> {
     if (this.#inFlight < chunksMax) return parseChunkHeaders(request.headers);
     return err({ status: 503, code: "busy", detail: `${chunksMax} snapshot chunks are already in flight` });
   }

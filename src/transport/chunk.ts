@@ -1,9 +1,11 @@
 /**
  * The wire format of a snapshot chunk: one POST with the chunk as its body and its position in headers. The response is JSON.
  */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { err, ok, type Result } from "../base/result.ts";
 import { type Term, toTerm } from "../raft/types.ts";
+import type { Rejection } from "./rejection.ts";
 
 export const snapshotPath = "/raft/v1/snapshot";
 
@@ -43,15 +45,8 @@ export function chunkHeaders({ transferId, term, sequence }: ChunkHeader, chunk:
   };
 }
 
-/** Sent as a problem document. */
-export type ChunkHeaderError = {
-  readonly status: number;
-  readonly code: "chunk_invalid" | "length_required" | "chunk_too_large";
-  readonly detail: string;
-};
-
 /** Validates the headers before any of the body is read. */
-export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<AnnouncedChunk, ChunkHeaderError> {
+export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<AnnouncedChunk, Rejection> {
   const invalid = (name: string) =>
     err({ status: 400, code: "chunk_invalid", detail: `header ${name} is missing or invalid` } as const);
   const transferId = headers[header.transfer];

@@ -3,6 +3,7 @@
  * node or cluster. The client rejects a response from any other node than the one it called, so that a process on a reused port
  * cannot swallow messages. Authentication comes before these checks (`authentication.ts`).
  */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { err, ok, type Result } from "../base/result.ts";
 import { isNodeId, type NodeId } from "../raft/types.ts";
@@ -15,6 +16,7 @@ import {
   parseIncarnation,
 } from "./incarnation.ts";
 import type { PeerCredentials } from "./peer-connection.ts";
+import type { Rejection } from "./rejection.ts";
 
 /** Raise it whenever `wire.ts` can produce a frame that the previous version cannot read. */
 export const protocolVersion = 3;
@@ -30,17 +32,6 @@ export type Identity = {
   readonly credentials?: PeerCredentials | undefined;
   readonly self: Incarnation;
 };
-
-export type HandshakeErrorCode =
-  | "unauthorized"
-  | "protocol_version_unsupported"
-  | "cluster_mismatch"
-  | "wrong_receiver"
-  | "sender_invalid"
-  | "certificate_mismatch";
-
-/** Sent as a problem document. */
-export type HandshakeError = { readonly status: number; readonly code: HandshakeErrorCode; readonly detail: string };
 
 export const memberRemovedCode = "member_removed";
 /** The rejected node must stop. No other response uses this status. */
@@ -101,7 +92,7 @@ export function checkCaller(
   headers: IncomingHttpHeaders,
   identity: Identity,
   certified?: string,
-): Result<PeerIncarnation, HandshakeError> {
+): Result<PeerIncarnation, Rejection> {
   const known = checkProtocol(headers);
   if (!known.ok) return known;
   const cluster = headers[header.cluster];
@@ -126,11 +117,7 @@ export function checkCaller(
 }
 
 /** As `checkCaller`, for a node that has not joined a cluster yet. */
-export function checkJoiner(
-  headers: IncomingHttpHeaders,
-  identity: Identity,
-  certified?: string,
-): Result<NodeId, HandshakeError> {
+export function checkJoiner(headers: IncomingHttpHeaders, identity: Identity, certified?: string): Result<NodeId, Rejection> {
   const known = checkProtocol(headers);
   return known.ok ? checkSender(headers, identity, certified) : known;
 }
@@ -146,14 +133,14 @@ export function rejectionOf({ forGood, code, detail }: Extract<PeerDecision, { k
 }
 
 /** The error for a request that has neither TLS nor a valid signature. It reveals nothing about the cluster. */
-export function unauthorized(access: PeerAccess): HandshakeError {
+export function unauthorized(access: PeerAccess): Rejection {
   const unset =
     "this node has no peer secret and accepts no peer connections: set KEYHOLD_PEER_SECRET (or KEYHOLD_PEER_SECRET_FILE)";
   const unproven = `peer authentication failed (peer protocol ${protocolVersion}): set the same peer secret on every node`;
   return { status: 401, code: "unauthorized", detail: access.kind === "closed" ? unset : unproven };
 }
 
-function checkProtocol(headers: IncomingHttpHeaders): Result<null, HandshakeError> {
+function checkProtocol(headers: IncomingHttpHeaders): Result<null, Rejection> {
   const protocol = headers[header.protocol];
   if (protocol !== String(protocolVersion)) {
     const detail = `peer protocol is ${quoted(protocol)}, but this node requires ${protocolVersion}`;
@@ -162,11 +149,7 @@ function checkProtocol(headers: IncomingHttpHeaders): Result<null, HandshakeErro
   return ok(null);
 }
 
-function checkSender(
-  headers: IncomingHttpHeaders,
-  identity: Identity,
-  certified: string | undefined,
-): Result<NodeId, HandshakeError> {
+function checkSender(headers: IncomingHttpHeaders, identity: Identity, certified: string | undefined): Result<NodeId, Rejection> {
   const from = headers[header.from];
   if (typeof from !== "string" || !isNodeId(from) || from === identity.nodeId) {
     return err(senderInvalid(`invalid sender id ${quoted(from)}`));
@@ -178,7 +161,7 @@ function checkSender(
   return ok(from);
 }
 
-function senderInvalid(detail: string): HandshakeError {
+function senderInvalid(detail: string): Rejection {
   return { status: 400, code: "sender_invalid", detail };
 }
 

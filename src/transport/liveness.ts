@@ -57,8 +57,10 @@ type Link = {
   onResponse: (response: ResponseHead) => void;
 };
 
-/** A handshake gets this many ticks. A failed connection is retried, and a failed worker restarted, after as many. */
+/** A failed connection is retried, and a failed worker restarted, after this many ticks. */
 const retryTicks = 8;
+/** Generous, because the first handshake includes the start of the worker. */
+const handshakeTicks = 40;
 
 export class Liveness {
   readonly #options: LivenessOptions;
@@ -76,7 +78,7 @@ export class Liveness {
   tick(): void {
     Atomics.add(this.#progress, 0, 1);
     for (const link of this.#links.values()) {
-      if (link.state === "open" || ++link.ticks < retryTicks) continue;
+      if (link.state === "open" || ++link.ticks < (link.state === "failed" ? retryTicks : handshakeTicks)) continue;
       if (link.state === "connecting") this.#fail(link, "the handshake timed out");
       // A peer that exits closes both connections. A failure is worth reporting only if the Raft stream has outlived it.
       this.#options.onEvent({ kind: "livenessFailed", peer: link.peer, reason: link.failure });

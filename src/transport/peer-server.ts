@@ -2,6 +2,7 @@
  * The peer port. It authenticates each request by secret or certificate before it processes anything, routes it, and signs the
  * response. A peer's newer stream replaces its older one, because the peer would not have reconnected if the older one worked.
  */
+
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { assert } from "../base/assert.ts";
@@ -34,6 +35,7 @@ import { IncomingStream, type OnMessage } from "./incoming-stream.ts";
 import { keepaliveHeaders, keepaliveMs } from "./keepalive.ts";
 import { livenessHeaders, livenessPath } from "./liveness.ts";
 import { challengePath } from "./peer-request.ts";
+import type { PeerRejection, Rejection } from "./rejection.ts";
 import { requireCertificates } from "./tls-listener.ts";
 
 /** Port 0 picks a free port. */
@@ -67,9 +69,6 @@ export type PeerServerOptions = {
   readonly onRefused: (rejection: PeerRejection) => void;
 };
 
-/** `remote` is the client's address. */
-export type PeerRejection = { readonly remote: string; readonly status: number; readonly code: string; readonly detail: string };
-
 /** Totals since the process started. */
 export type IncomingStats = { readonly receiving: boolean; readonly receivedFrames: number; readonly receivedBytes: number };
 
@@ -89,7 +88,6 @@ type AuthenticatedCall = { readonly request: IncomingMessage; readonly response:
 type Call = AuthenticatedCall & { readonly sender: NodeId; readonly incarnation: PeerIncarnation };
 type Handler = (call: Call) => void;
 type Admitted = { readonly incarnation: PeerIncarnation; readonly handle: Handler };
-type Refusal = Omit<PeerRejection, "remote">;
 
 /** More than any cluster needs. It limits the memory that unauthenticated clients can take. */
 const connectionsMax = 256;
@@ -272,7 +270,7 @@ export class PeerServer {
   }
 
   /** Validates the handshake and the incarnation, and finds the route. */
-  #admit(request: IncomingMessage): Result<Admitted, Refusal> {
+  #admit(request: IncomingMessage): Result<Admitted, Rejection> {
     const caller = checkCaller(request.headers, this.#options.identity, callerNodeOf(request.socket));
     if (!caller.ok) return caller;
     const incarnation = caller.value;
@@ -387,19 +385,19 @@ export class PeerServer {
   }
 
   /** Rejects an authenticated request, with a signed response. */
-  #reject(call: AuthenticatedCall, rejection: Refusal): void {
+  #reject(call: AuthenticatedCall, rejection: Rejection): void {
     const body = problemOf(rejection);
     this.#end(call, rejection, { headers: this.#headers(call, { status: rejection.status, type: problemType, body }), body });
   }
 
   /** The response reveals nothing about this node. */
-  #rejectUnauthenticated(call: Pick<Call, "request" | "response">, rejection: Refusal): void {
+  #rejectUnauthenticated(call: Pick<Call, "request" | "response">, rejection: Rejection): void {
     this.#end(call, rejection, { headers: { "content-type": problemType }, body: problemOf(rejection) });
   }
 
   #end(
     { request, response }: Pick<Call, "request" | "response">,
-    rejection: Refusal,
+    rejection: Rejection,
     { headers, body }: { readonly headers: Record<string, string>; readonly body: string },
   ): void {
     this.#options.onRefused({ remote: request.socket.remoteAddress ?? "unknown", ...rejection });
@@ -415,6 +413,6 @@ export class PeerServer {
 
 const problemType = "application/problem+json";
 
-function problemOf({ status, code, detail }: Refusal): string {
+function problemOf({ status, code, detail }: Rejection): string {
   return JSON.stringify({ type: "about:blank", status, code, detail, protocolVersion });
 }

@@ -1,3 +1,9 @@
+/** Why a request on the peer port is rejected. It is sent as a problem document. */
+export type Rejection = { readonly status: number; readonly code: string; readonly detail: string };
+
+/** For the log. `remote` is the client's address. */
+export type PeerRejection = Rejection & { readonly remote: string };
+
 /** One line for the log: the status, and the problem's detail or the beginning of the body. */
 export function describeRejection(statusCode: number | undefined, body: string): string {
   const problem = parseProblem(body);

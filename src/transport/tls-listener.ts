@@ -2,6 +2,7 @@
  * Authenticates clients of the peer port by certificate. If a peer secret is set, plain connections are accepted too, so that a
  * running cluster can switch from one to the other.
  */
+
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import type { UnauthenticatedConnections } from "../flow/net/unauthenticated-connections.ts";
@@ -9,6 +10,7 @@ import { nodeIn } from "../security/tls/certificate-names.ts";
 import type { ReplaceableCredentials } from "../security/tls/credentials.ts";
 import { terminateTls } from "../security/tls/tls-port.ts";
 import type { PeerAccess } from "./authentication.ts";
+import type { PeerRejection } from "./rejection.ts";
 
 export type TlsListenerOptions = {
   readonly credentials: ReplaceableCredentials;
@@ -16,10 +18,8 @@ export type TlsListenerOptions = {
   readonly plain: PeerAccess;
   readonly handshakeMsMax: number;
   readonly waiting: UnauthenticatedConnections;
-  readonly onRefused: (rejection: CallerRefusal) => void;
+  readonly onRefused: (rejection: PeerRejection) => void;
 };
-
-type CallerRefusal = { readonly remote: string; readonly status: number; readonly code: string; readonly detail: string };
 
 /** How long a rejected client has to read the response. */
 const lingerMs = 1_000;

@@ -3,6 +3,7 @@
  * single requests for snapshot chunks. It owns all peer sockets and the keepalive timer, and delivers nothing once `close` has
  * been called.
  */
+
 import { LogThrottle } from "../flow/log-throttle.ts";
 import type { MemberAddress, Message, NodeId } from "../raft/types.ts";
 import type { PeerAccess } from "./authentication.ts";
@@ -29,7 +30,8 @@ import { intervalsPerTimeout, keepaliveMs } from "./keepalive.ts";
 import { Liveness, type LivenessEvent } from "./liveness.ts";
 import { OutgoingStream } from "./outgoing-stream.ts";
 import type { PeerCredentials } from "./peer-connection.ts";
-import { type ListenAddress, type PeerRejection, PeerServer } from "./peer-server.ts";
+import { type ListenAddress, PeerServer } from "./peer-server.ts";
+import type { PeerRejection } from "./rejection.ts";
 import { encodeMessage } from "./wire.ts";
 
 export type HttpTransportOptions = {

@@ -1,6 +1,3 @@
-/**
- * This file tests that a node is asked about each claim it hears, and that its refusal reaches who made the claim.
- */
 import { afterEach, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../src/raft/types.ts";
 import type { OtherIncarnation, PeerDecision, PeerIncarnation } from "../../src/transport/incarnation.ts";
@@ -29,7 +26,7 @@ const refused = (forGood: boolean): PeerDecision => ({
   detail: "start 2 came after it",
 });
 
-test("both ends of a stream are asked about the other's claim", async () => {
+test("both ends of a stream check the other's incarnation", async () => {
   const claims: PeerIncarnation[] = [];
   const admit = (claim: PeerIncarnation) => {
     claims.push(claim);
@@ -50,7 +47,7 @@ for (const { forGood, status } of [
   { forGood: true, status: 410 },
   { forGood: false, status: 403 },
 ]) {
-  test(`a caller that is refused ${forGood ? "for good" : "for now"} is told so with ${status} and the code`, async () => {
+  test(`a client that is rejected ${forGood ? "permanently" : "temporarily"} receives ${status} and the code`, async () => {
     const told: string[] = [];
     const keeper = await open("n1", { admit: ({ nodeId }) => (nodeId === n2 ? refused(forGood) : admitted) });
     const caller = await open("n2", { onRefusedForGood: (by, code, detail) => told.push(`${by} ${code} ${detail}`) });
@@ -63,7 +60,7 @@ for (const { forGood, status } of [
   });
 }
 
-test("an answerer that is not admitted is sent nothing", async () => {
+test("a responder that is not accepted is sent nothing", async () => {
   const caller = await open("n1", { admit: ({ nodeId }) => (nodeId === n2 ? refused(true) : admitted) });
   const answerer = await open("n2");
   caller.transport.setPeers(new Map([[n2, answerer.address]]));
@@ -72,7 +69,7 @@ test("an answerer that is not admitted is sent nothing", async () => {
   expect(answerer.received).toEqual([]);
 });
 
-test("a node counts as alive in another run while that run's stream is heard, and no longer", async () => {
+test("another incarnation is alive only while its stream delivers data", async () => {
   const situations: OtherIncarnation[] = [];
   const { peerTimeoutMs, pass } = manualBeats();
   const keeper = await open("n1", {
@@ -99,7 +96,7 @@ test("a node counts as alive in another run while that run's stream is heard, an
   expect(situations.map(({ alive }) => alive)).toEqual([false, false, true, false]);
 });
 
-test("a node that is no known member cannot end this one: its refusal for good is not believed", async () => {
+test("a permanent rejection from a non-member is ignored", async () => {
   const told: string[] = [];
   const node = await open("n1", { onRefusedForGood: (by) => told.push(by) });
   const guest = await open("n2", { ownUrl: () => guest.address.peerUrl, isRemoved: (id) => id === n1 });

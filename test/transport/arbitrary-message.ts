@@ -1,5 +1,5 @@
 /**
- * This file makes random messages of every kind, as a node could send them.
+ * Generates valid random messages of every kind.
  */
 import fc from "fast-check";
 import { receivedIndexMax, termMax } from "../../src/raft/ceilings.ts";

@@ -1,6 +1,3 @@
-/**
- * This file proves who is believed on the peer port: who knows the secret, shows it afresh, and shows it for what it sends.
- */
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
 import {
@@ -35,14 +32,14 @@ afterEach(async () => {
 const guessed: PeerAccess = { kind: "secret", secret: "another-secret-of-thirty-two-characters" };
 const call = { method: "POST", path: streamPath, headers: rawHeaders("n1", "n2") };
 
-describe("a call", () => {
+describe("a request", () => {
   function prove(access: PeerAccess = testAccess) {
     const challenges = new Challenges(() => 0);
     const { headers, nonce } = signRequest(access, call, challenges.issue());
     return { challenges, nonce, call: { ...call, headers } };
   }
 
-  test("is believed once, under the secret, and its answer is proven for its nonce", () => {
+  test("authenticates once, and its response is signed for its nonce", () => {
     const { challenges, nonce, call: proven } = prove();
     expect(authenticateRequest(testAccess, proven, challenges)).toBe(nonce);
     expect(authenticateRequest(testAccess, proven, challenges)).toBe(undefined);
@@ -64,24 +61,24 @@ describe("a call", () => {
     { name: "no proof", change: ({ "keyhold-proof": _, ...headers }) => ({ headers }) },
   ];
   for (const { name, change } of changes) {
-    test(`with ${name} is not believed`, () => {
+    test(`with ${name} is rejected`, () => {
       const { challenges, call: proven } = prove();
       expect(authenticateRequest(testAccess, { ...proven, ...change(proven.headers) }, challenges)).toBe(undefined);
     });
   }
 
-  test("under another secret is not believed, and uses no challenge up", () => {
+  test("with another secret is rejected, and does not consume the challenge", () => {
     const { challenges, call: proven } = prove(guessed);
     expect(authenticateRequest(testAccess, proven, challenges)).toBe(undefined);
     expect(challenges.redeem(String(proven.headers["keyhold-challenge"]))).toBe(true);
   });
 
-  test("with a challenge of another run of the callee is not believed", () => {
+  test("with a challenge of another server process is rejected", () => {
     expect(authenticateRequest(testAccess, prove().call, new Challenges(() => 0))).toBe(undefined);
   });
 });
 
-test("a challenge is taken back for 30 s, however often others are given out", () => {
+test("a challenge is valid for 30 s, however many others are issued", () => {
   let nowMs = 1000;
   const challenges = new Challenges(() => nowMs);
   const [first, second] = [challenges.issue(), challenges.issue()];
@@ -94,7 +91,7 @@ test("a challenge is taken back for 30 s, however often others are given out", (
   for (const made of ["", ".", "1.2.3", `${"9".repeat(400)}.x.y`]) expect(challenges.redeem(made)).toBe(false);
 });
 
-describe("an answer", () => {
+describe("a response", () => {
   const answer = {
     status: 410,
     headers: identityHeaders({ clusterId: "test", nodeId: n2, access: testAccess, self: testClaim("n2") }),
@@ -102,7 +99,7 @@ describe("an answer", () => {
   const proven = { ...answer, body: '{"code":"member_removed"}' };
   const headers = signResponse(testAccess, proven, "nonce");
 
-  test("is believed for the nonce of its call", () => {
+  test("is accepted for the nonce of its request", () => {
     expect(isAuthenticResponse(testAccess, { ...proven, headers }, "nonce")).toBe(true);
   });
 
@@ -112,18 +109,18 @@ describe("an answer", () => {
     ["another claim", { headers: { ...headers, "keyhold-start": "9" } }],
     ["no proof", { headers: answer.headers }],
   ] as const) {
-    test(`with ${name} is not believed`, () => {
+    test(`with ${name} is rejected`, () => {
       expect(isAuthenticResponse(testAccess, { ...proven, headers, ...changed }, "nonce")).toBe(false);
     });
   }
 
-  test("to another call is not believed", () => {
+  test("to another request is rejected", () => {
     expect(isAuthenticResponse(testAccess, { ...proven, headers }, "other")).toBe(false);
   });
 });
 
 describe("the peer port", () => {
-  test("takes a captured call once", async () => {
+  test("rejects a replayed request", async () => {
     const node = await open("n2");
     const headers = await provenHeaders(node.address.peerUrl, call);
     const [first, again] = [
@@ -133,7 +130,7 @@ describe("the peer port", () => {
     expect([first.status, again.status]).toEqual([200, 401]);
   });
 
-  test("shows a caller without the secret nothing of the cluster, the node or the secret", async () => {
+  test("reveals to an unauthenticated client nothing about the cluster, the node or the secret", async () => {
     const node = await open("n2");
     const challenge = await bareRequest(node.address.peerUrl, { method: "GET", path: challengePath, headers: {} });
     const refused = await bareRequest(node.address.peerUrl, call);
@@ -147,13 +144,13 @@ describe("the peer port", () => {
     }
   });
 
-  test("of a node that was given no secret takes no calls, and says what to set", async () => {
+  test("of a node without a secret accepts no requests, and says what to set", async () => {
     const node = await open("n2", { access: { kind: "closed" } });
     const refused = await bareRequest(node.address.peerUrl, call);
     expect([refused.status, refused.body.includes("set KEYHOLD_PEER_SECRET")]).toEqual([401, true]);
   });
 
-  test("is open to whoever reaches it where the operator says so", async () => {
+  test("requires no authentication in insecure mode", async () => {
     const access: PeerAccess = { kind: "open" };
     const [a, b] = [await open("n1", { access }), await open("n2", { access })];
     await connect(a, "n2", b.address.peerUrl);
@@ -173,7 +170,7 @@ describe("the peer port", () => {
     expect([told, node.transport.stats().get(n2)?.connected]).toEqual([[], false]);
   });
 
-  test("gives the challenge for the next call with each answer", async () => {
+  test("sends the challenge for the next request with each response", async () => {
     const node = await open("n2");
     const bare = { ...call, method: "GET" };
     const first = await bareRequest(node.address.peerUrl, {

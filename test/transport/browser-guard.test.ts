@@ -1,6 +1,3 @@
-/**
- * This file proves that the peer port turns browsers away, and that callers who prove nothing take no place of a node's.
- */
 import { connect as connectTcp, type Socket } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
@@ -44,7 +41,7 @@ function openSocket(url: string): Socket {
   return socket;
 }
 
-describe("what a browser sends is refused before anything else, even where no secret is asked for,", () => {
+describe("a browser's request is rejected first, even in insecure mode,", () => {
   const cases: readonly { readonly name: string; readonly headers: Record<string, string>; readonly code: string }[] = [
     { name: "an origin", headers: { origin: "http://evil.example" }, code: "browser_refused" },
     { name: "the origin of the port itself", headers: { origin: "http://127.0.0.1:7101" }, code: "browser_refused" },
@@ -75,7 +72,7 @@ describe("what a browser sends is refused before anything else, even where no se
     });
   }
 
-  test("a call without a host, or with two", async () => {
+  test("a request without a host, or with two", async () => {
     const node = await open("n2", { access: { kind: "open" } });
     expect(await talk(node, `GET ${genesisPath} HTTP/1.1\r\n\r\n`)).toMatch(/^HTTP\/1\.1 400 .*host_invalid/s);
     expect(await talk(node, `GET ${genesisPath} HTTP/1.0\r\n\r\n`)).toMatch(/^HTTP\/1\.1 400 .*host_invalid/s);
@@ -83,7 +80,7 @@ describe("what a browser sends is refused before anything else, even where no se
   });
 });
 
-test("a node is called by its own name, an address or localhost where no secret is asked for, and by any name where one is", async () => {
+test("in insecure mode the host must be the node's name, an address or localhost; with a secret it may be any name", async () => {
   const ownUrl = () => "http://keyhold-2.internal:7101";
   const unproven = await open("n2", { access: { kind: "open" }, ownUrl });
   const proven = await open("n2", { ownUrl });
@@ -95,8 +92,8 @@ test("a node is called by its own name, an address or localhost where no secret 
   expect(await statusAt(proven, "alias.internal")).toBe(200);
 });
 
-describe("callers who prove nothing", () => {
-  test("take no place of a node's, however many they are: the oldest goes, not the newest", async () => {
+describe("unauthenticated clients", () => {
+  test("cannot crowd out a node, because the oldest connection is evicted", async () => {
     const node = await open("n2", { peerTimeoutMs: 60_000 });
     const silent = Array.from({ length: 300 }, () => openSocket(node.address.peerUrl));
     await until(() => node.transport.strangers().closed === 268);
@@ -111,7 +108,7 @@ describe("callers who prove nothing", () => {
     expect(node.transport.stats().get(n1)).toBe(undefined);
   });
 
-  test("are cut off when their headers do not come within the peer timeout", async () => {
+  test("are disconnected when their headers do not come within the peer timeout", async () => {
     const node = await open("n2", { peerTimeoutMs: 200 });
     const answer = talk(node, "POST /raft/v1/stream HTTP/1.1\r\nhost: 127.0.0.1\r\nx: ");
     expect(await answer).toContain("408");

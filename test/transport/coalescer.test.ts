@@ -1,6 +1,3 @@
-/**
- * This file tests when the news of a commit waits for further entries.
- */
 import { expect, test } from "vitest";
 import { type Entry, type Message, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { Coalescer } from "../../src/transport/coalescer.ts";
@@ -26,7 +23,7 @@ const cases = [
   { name: "waits again a second after they wrote", entriesAtMs: [1_000, 2_000, 2_003], forwardedAtMs: 1_001, patience: "short" },
 ];
 for (const { name, entriesAtMs, forwardedAtMs, patience } of cases) {
-  test(`the news of a commit ${name}`, () => {
+  test(`a commit notice ${name}`, () => {
     const companions = new Coalescer();
     for (const atMs of entriesAtMs) expect(companions.delayOf(append([entry]), atMs)).toBe("none");
     if (forwardedAtMs !== undefined)

@@ -1,6 +1,3 @@
-/**
- * This file proves that frames are found again in a stream however it is cut, and that a bad one is noticed.
- */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { MalformedBytes } from "../../src/base/byte-cursor.ts";
@@ -57,7 +54,7 @@ describe("frames", () => {
     expect(() => read([damaged])).toThrow(MalformedBytes);
   });
 
-  test("an oversize length is refused before its bytes come, in one chunk or in many", () => {
+  test("an oversize length is rejected before its bytes come, in one chunk or in many", () => {
     const header = Buffer.alloc(frameHeaderBytes);
     header.writeUInt32BE(frameBytesMax, 0);
     expect(() => read([header])).toThrow("frame of 16777224 bytes exceeds the limit of 16777216");

@@ -1,6 +1,3 @@
-/**
- * This file proves who may open a stream to a node, and whose answer is believed.
- */
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
 import type { PeerAccess } from "../../src/transport/authentication.ts";
@@ -36,7 +33,7 @@ afterEach(async () => {
 });
 
 describe("handshake", () => {
-  test("nodes of two clusters refuse each other, and each says why", async () => {
+  test("nodes of two clusters reject each other, and each says why", async () => {
     const a = await open("n1");
     const b = await open("n2", { clusterId: "other" });
     const [errorAtA, errorAtB] = await refusedBoth(a, b);
@@ -47,7 +44,7 @@ describe("handshake", () => {
     expect(b.events.some((event) => event.kind === "callerRefused" && event.code === "cluster_mismatch")).toBe(true);
   });
 
-  test("a node with another secret, or with none, is refused and learns nothing of the cluster", async () => {
+  test("a node with another secret, or with none, is rejected and learns nothing of the cluster", async () => {
     const a = await open("n1", { access: secretOf("correct") });
     const b = await open("n2", { access: secretOf("guessed") });
     const [errorAtA] = await refusedBoth(a, b);
@@ -84,7 +81,7 @@ describe("handshake", () => {
     { name: "another method", method: "GET", headers: {}, status: 405, code: "method_not_allowed" },
   ];
   for (const { name, method = "POST", path = streamPath, headers, status, code } of refusals) {
-    test(`${name} is refused with ${status} ${code}`, async () => {
+    test(`${name} is rejected with ${status} ${code}`, async () => {
       const a = await open("n1");
       const answer = await rawRequest(a.address.peerUrl, { method, path, headers: { ...rawHeaders("n2", "n1"), ...headers } });
       expect(answer.status).toBe(status);
@@ -98,7 +95,7 @@ describe("handshake", () => {
     { name: "another node of the cluster", headers: rawAnswer("n3"), error: 'response from node "n3" instead of n2' },
   ];
   for (const { name, headers, error } of strangers) {
-    test(`an answer of ${name} on the peer's port is not believed`, async () => {
+    test(`a response from ${name} on the peer's port is rejected`, async () => {
       const server = await deafServer(headers);
       try {
         const a = await open("n1");
@@ -117,7 +114,7 @@ describe("handshake", () => {
     expect(a.transport.stats().get(n2)?.lastError).toContain('address "not a url" cannot be used');
   });
 
-  test("a taken port is refused with an error that names host and port", async () => {
+  test("a taken port is rejected with an error that names host and port", async () => {
     const a = await open("n1");
     const { port } = a.transport.address;
     const again = HttpTransport.open({

@@ -1,6 +1,3 @@
-/**
- * This file tests what a stranger on the address of a member can answer: every outgoing call ends it within bounds of bytes and time.
- */
 import { afterEach, describe, expect, test } from "vitest";
 import { toNodeId, toTerm } from "../../src/raft/types.ts";
 import type { ChunkHeader } from "../../src/transport/chunk.ts";
@@ -49,9 +46,9 @@ const hostile: readonly {
 /** What the kernel and both ends' streams take on their way, beyond what is looked at. */
 const underWayBytesMax = 16 * 1024 * 1024;
 
-describe("a stranger that answers without end", () => {
+describe("a foreign server with an endless response", () => {
   for (const { name, head, unit, fault } of hostile) {
-    test(`with ${name} is called by a stream a few times, each ended at once`, async () => {
+    test(`with ${name} gets few connection attempts, each closed immediately`, async () => {
       const server = await stranger(head, unit);
       const node = await openRecorded("a", { peerTimeoutMs: 2_000 });
       cleanups.push(() => node.transport.close());

@@ -1,7 +1,6 @@
 /**
- * This file starts HTTP transports on loopback for tests, and waits for what they do.
+ * Starts HTTP transports on loopback, and waits for their events.
  */
-
 import { type Message, type NodeId, toNodeId } from "../../src/raft/types.ts";
 import type { PeerAccess } from "../../src/transport/authentication.ts";
 import type { Incarnation } from "../../src/transport/incarnation.ts";

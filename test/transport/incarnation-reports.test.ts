@@ -40,7 +40,7 @@ function memory(heard: PeerIncarnation[] = []): IncarnationRecords & { learn: (n
   };
 }
 
-test("known starts are sent first on each stream, and again before the next message when there are more", async () => {
+test("known incarnations are sent first on each stream, and again before the next message when there are more", async () => {
   const order: string[] = [];
   const heard: IncarnationRecords = {
     known: () => new Map(),
@@ -71,7 +71,7 @@ test("known starts are sent first on each stream, and again before the next mess
   expect(order).toEqual(["n1 knows n3 7", "message 1", "n1 knows n3 8", "message 2"]);
 });
 
-test("the stream of a run is cut when a later one was seen elsewhere", async () => {
+test("the stream of an incarnation is closed when a later one is reported", async () => {
   const node = await open("n1", { starts: memory() });
   const old = await open("n3", { self: { ...testClaim("n3"), start: 5 } });
   await connect(old, "n1", node.address.peerUrl);
@@ -106,7 +106,7 @@ test("a node that learns its own URL announces it, so that a peer that does not 
   });
 });
 
-test("a node can still respond to a caller that has dropped out of its membership", async () => {
+test("a node can still respond to a client that has dropped out of its membership", async () => {
   const lagging = await open("n1");
   const added: Recorded = await open("n4", { ownUrl: () => added.address.peerUrl });
   await connect(lagging, "n4", added.address.peerUrl);
@@ -118,7 +118,7 @@ test("a node can still respond to a caller that has dropped out of its membershi
   });
 });
 
-test("a node that has seen no start says so, and again to one that did not know it as a member", async () => {
+test("an empty report is sent, and repeated for a peer that did not know the sender as a member", async () => {
   const frames: number[] = [];
   const hearing: IncarnationRecords = {
     known: () => new Map(),
@@ -140,7 +140,7 @@ test("the headers and the report approve the start of a node of release 0.1", ()
   expect([...encodeReport(new Map()).subarray(frameHeaderBytes)]).toEqual([255, 1, 0]);
 });
 
-test("a frame of starts comes back as it was written, and a start that no node can have is refused", () => {
+test("a report survives encoding, and an invalid incarnation is rejected", () => {
   const starts = new Map([
     [n1, testClaim("n1")],
     [n2, { instanceId: "f", start: 2 ** 40, runId: "r", ancestors: ["p", "q"], forgotten: 2 ** 39 }],

@@ -1,5 +1,5 @@
 /**
- * This file lets a test say when transports beat, so that a stream is silent for as long as the test means and no longer.
+ * Lets a test control the keepalive timer, so that a stream is silent for exactly as long as the test intends.
  */
 import { onTestFinished, vi } from "vitest";
 

@@ -1,6 +1,3 @@
-/**
- * This file tests what the peer port does for nodes that are not, not yet, or no longer among the members it knows.
- */
 import { afterEach, expect, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
 import { type Genesis, genesisPath, requestGenesis } from "../../src/transport/genesis.ts";
@@ -37,12 +34,12 @@ const genesis: Genesis = {
 };
 const caller = { nodeId: toNodeId("n4"), access: testAccess, timeoutMs: 2000, expected: null };
 
-test("a node that knows no cluster is told with whom it began, which folders it knows and which ids are used up", async () => {
+test("a joining node receives the initial members, the instance ids and the removed ids", async () => {
   const member = await open("n1", { onGenesis: () => genesis });
   expect(await requestGenesis(member.address.peerUrl, caller)).toEqual({ ok: true, value: genesis });
 });
 
-test("a member of a cluster that has not begun says so, and whoever answers must be the one that was asked", async () => {
+test("a forming node reports its state, and the responder must be the expected node", async () => {
   const members = [{ id: n1, peerUrl: "http://n1:7101", apiUrl: "http://n1:7001" }];
   const forming = { instanceId: "folder-1", clusterName: "c", members };
   for (const answer of [{ kind: "new", ...forming } as const, { kind: "locked", ...forming, set: { n1: "folder-1" } } as const]) {
@@ -55,7 +52,7 @@ test("a member of a cluster that has not begun says so, and whoever answers must
   }
 });
 
-test("a stranger without the secret, under the asked node's name or in another protocol is told nothing", async () => {
+test("a client without the secret, with the server's own id or with another protocol learns nothing", async () => {
   const member = await open("n1", { onGenesis: () => genesis });
   const url = member.address.peerUrl;
   for (const [wrong, reason] of [
@@ -75,19 +72,19 @@ test("a stranger without the secret, under the asked node's name or in another p
   expect([answer.status, answer.body.includes("protocol_version_unsupported")]).toEqual([400, true]);
 });
 
-test("a node that does not know its cluster yet, or does not listen, may be asked again", async () => {
+test("a node that does not know its cluster yet, or does not listen, causes a retryable failure", async () => {
   const starting = await open("n1");
   expect(await requestGenesis(starting.address.peerUrl, caller)).toMatchObject({ ok: false, error: { kind: "unreachable" } });
   await starting.transport.close();
   expect(await requestGenesis(starting.address.peerUrl, caller)).toMatchObject({ ok: false, error: { kind: "unreachable" } });
 });
 
-test("an answer that does not name its own cluster is not believed", async () => {
+test("a response that does not name its own cluster is rejected", async () => {
   const member = await open("n1", { onGenesis: () => ({ ...genesis, clusterId: "another" }) });
   expect(await requestGenesis(member.address.peerUrl, caller)).toMatchObject({ ok: false, error: { kind: "refused" } });
 });
 
-test("a caller that is not among the peers is answered at the address it gives, until it goes", async () => {
+test("a non-member gets responses at its stated address until it disconnects", async () => {
   const known = await open("n1");
   const leader: Recorded = await open("n2", { ownUrl: () => leader.address.peerUrl });
   await connect(leader, "n1", known.address.peerUrl);
@@ -101,7 +98,7 @@ test("a caller that is not among the peers is answered at the address it gives, 
   expect(known.transport.stats().has(n2)).toBe(false);
 });
 
-test("a guest that goes is forgotten", async () => {
+test("a non-member that disconnects is forgotten", async () => {
   const known = await open("n1");
   const leader: Recorded = await open("n2", { ownUrl: () => leader.address.peerUrl });
   await connect(leader, "n1", known.address.peerUrl);
@@ -110,7 +107,7 @@ test("a guest that goes is forgotten", async () => {
   await until(() => !known.transport.stats().has(n2));
 });
 
-test("a node that was removed is told so by those who know, its open stream is cut, and others let it be", async () => {
+test("nodes that know of a removal report it and close the stream, and other nodes keep theirs", async () => {
   const removed = new Set<string>();
   const tellers: string[] = [];
   const knows = await open("n1", { isRemoved: (id) => removed.has(id) });
@@ -123,7 +120,7 @@ test("a node that was removed is told so by those who know, its open stream is c
   expect(outcast.transport.stats().get(n1)?.connected).toBe(false);
 });
 
-test("a stranger on a reused port cannot tell a node that it was removed", async () => {
+test("a foreign server on a reused port cannot tell a node that it was removed", async () => {
   const tellers: string[] = [];
   const stranger = await open("n9", { isRemoved: () => true });
   const node = await open("n2", { onRefusedForGood: (by, code) => tellers.push(`${by} ${code}`) });
@@ -133,7 +130,7 @@ test("a stranger on a reused port cannot tell a node that it was removed", async
   expect(tellers).toEqual([]);
 });
 
-test("an address that no header can carry costs the calls of its node, and not the node", async () => {
+test("an address that no header can carry fails the requests without crashing the node", async () => {
   const callee = await open("n2");
   const caller = await open("n1", { ownUrl: () => "http://\u0142:7101" });
   caller.transport.setPeers(new Map([[n2, callee.address]]));
@@ -141,7 +138,7 @@ test("an address that no header can carry costs the calls of its node, and not t
   expect(callee.received).toEqual([]);
 });
 
-test("a question to an address that cannot be called fails, and says so", async () => {
+test("a genesis request to an unusable address fails with the reason", async () => {
   for (const peerUrl of ["https://127.0.0.1:9", "http://300.1.1.1:9"]) {
     const answer = await requestGenesis(peerUrl, caller);
     expect(answer.ok ? "" : answer.error.kind).toBe("unreachable");

@@ -1,7 +1,3 @@
-/**
- * This file holds both networks to the one contract.
- */
-
 import type { Message, NodeId } from "../../src/raft/types.ts";
 import { MemoryHub } from "../contracts/memory-network.ts";
 import { type Endpoint, networkContract } from "../contracts/network-contract.ts";

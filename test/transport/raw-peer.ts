@@ -1,5 +1,5 @@
 /**
- * This file plays peers that misbehave: callers and servers made of bare HTTP and TCP, and a link that can be frozen.
+ * Faulty peers made of bare HTTP and TCP, and a link that can be frozen.
  */
 import { type ClientRequest, createServer as createHttpServer, type IncomingMessage, request } from "node:http";
 import { type AddressInfo, connect, createServer as createTcpServer, type Socket } from "node:net";

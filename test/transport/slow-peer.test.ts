@@ -1,6 +1,5 @@
 /**
- * This file tests what a node knows of a peer whose timeout is ten times its own, when another run of that peer calls: a copy of its folder,
- * or its next start after its machine has died.
+ * A peer's timeout is ten times this node's, and another incarnation of it connects: a copy of its data directory, or its restart.
  */
 import { expect, onTestFinished, test } from "vitest";
 import { toNodeId } from "../../src/raft/types.ts";
@@ -42,7 +41,7 @@ async function besideSlowPeer() {
   return { pass, send, situation };
 }
 
-test("it is alive between its pings, so that no copy is let in there; and each of them counts against the copy", async () => {
+test("a slow peer is alive between its pings, so a copy is rejected, and each ping is evidence against the copy", async () => {
   const { pass, send, situation } = await besideSlowPeer();
   for (const heardBeats of [1, 2, 3]) {
     pass(5);
@@ -51,7 +50,7 @@ test("it is alive between its pings, so that no copy is let in there; and each o
   }
 });
 
-test("once it has died nothing more counts against its next start, which is let in after the longer timeout", async () => {
+test("a dead peer is no evidence against its next incarnation, which is accepted after the longer timeout", async () => {
   const { pass, situation } = await besideSlowPeer();
   pass(12.5);
   expect(await situation()).toEqual({ alive: true, heardBeats: 1 });
@@ -59,7 +58,7 @@ test("once it has died nothing more counts against its next start, which is let 
   expect(await situation()).toEqual({ alive: false, heardBeats: 0 });
 });
 
-test("nor does a frame that trickles in, which may have been on its way when the sender died", async () => {
+test("a frame that trickles in is no evidence either, because the sender may have died meanwhile", async () => {
   const { pass, send, situation } = await besideSlowPeer();
   pass(0.25);
   for (const byte of pingFrame.subarray(0, -1)) {

@@ -1,6 +1,3 @@
-/**
- * This file proves how chunks of snapshots travel: what arrives, what is refused, and what a lost or hostile peer can do.
- */
 import { type ClientRequest, createServer, type IncomingMessage, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, test } from "vitest";
@@ -99,7 +96,7 @@ afterEach(async () => {
 });
 
 describe("a chunk", () => {
-  test("arrives whole, with its name and its sender, and the answer comes back", async () => {
+  test("arrives complete with its header and sender, and gets a response", async () => {
     const b = await openReceiver(async () => ({ kind: "next", sequence: 4, complete: true }));
     const a = await openSender(b.address.peerUrl);
     const chunk = new Uint8Array(3_000_000).map((_, position) => position % 251);
@@ -109,7 +106,7 @@ describe("a chunk", () => {
     expect(Buffer.compare(b.taken[0]?.chunk ?? new Uint8Array(), chunk)).toBe(0);
   });
 
-  test("that the receiver wants none of is answered with the reason", async () => {
+  test("that the receiver rejects gets the reason in the response", async () => {
     const b = await openReceiver(async () => ({ kind: "refused", reason: "of an old term" }));
     const a = await openSender(b.address.peerUrl);
     const answer = await a.transport.sendChunk(n2, chunkName, new Uint8Array(10), 5000);
@@ -131,7 +128,7 @@ describe("a chunk", () => {
     expect([...portsOf(snapshotPath)].some((port) => portsOf(streamPath).has(port))).toBe(false);
   });
 
-  test("to a node that does not accept snapshots is refused", async () => {
+  test("to a node that does not accept snapshots is rejected", async () => {
     const b = await open("n2");
     const a = await openSender(b.address.peerUrl);
     const answer = await a.transport.sendChunk(n2, chunkName, new Uint8Array(10), 5000);
@@ -139,7 +136,7 @@ describe("a chunk", () => {
   });
 });
 
-describe("a chunk is not delivered, and its sender is told why,", () => {
+describe("a chunk is not delivered, and its sender gets the reason,", () => {
   const cases: readonly { name: string; serve: () => Promise<string>; timeoutMs?: number; reason: string | RegExp }[] = [
     {
       name: "to a foreign cluster",
@@ -254,7 +251,7 @@ describe("the chunk route", () => {
     { name: "in the receiver's own name", headers: { "keyhold-from": "n2" }, status: 400, code: "sender_invalid" },
   ];
   for (const { name, headers, status, code } of hostile) {
-    test(`refuses a chunk ${name} with ${status} ${code}, without reading it`, async () => {
+    test(`rejects a chunk ${name} with ${status} ${code}, without reading it`, async () => {
       const b = await openReceiver();
       const sent = Object.entries<string | undefined>({ ...good, ...headers }).flatMap(([key, value]) =>
         value === undefined ? [] : [[key, value] as const],
@@ -267,7 +264,7 @@ describe("the chunk route", () => {
     });
   }
 
-  test("answers a GET with 405", async () => {
+  test("responds to a GET with 405", async () => {
     const b = await openReceiver();
     const call = { method: "GET", path: snapshotPath, headers: rawHeaders("n1", "n2") };
     const answer = await rawRequest(b.address.peerUrl, call);
@@ -285,7 +282,7 @@ describe("the chunk route", () => {
     expect(b.taken.map(({ chunk }) => chunk.byteLength)).toEqual([4]);
   });
 
-  test("takes four chunks at a time and turns the fifth away", async () => {
+  test("takes four chunks at a time and rejects the fifth", async () => {
     const answers: ((answer: ChunkResponse) => void)[] = [];
     const b = await openReceiver(() => new Promise((resolve) => answers.push(resolve)));
     const calls = await Promise.all([0, 1, 2, 3].map(() => post(b.address.peerUrl, good, new Uint8Array(4))));
@@ -297,7 +294,7 @@ describe("the chunk route", () => {
     expect(b.taken).toHaveLength(4);
   });
 
-  test("turns a large chunk away without reading it, and the sender's next one comes through", async () => {
+  test("rejects an oversized chunk without reading it, and the sender's next one comes through", async () => {
     const answers: ((answer: ChunkResponse) => void)[] = [];
     const b = await openReceiver(() => new Promise((resolve) => answers.push(resolve)));
     const calls = await Promise.all([0, 1, 2, 3].map(() => post(b.address.peerUrl, good, new Uint8Array(4))));
@@ -314,7 +311,7 @@ describe("the chunk route", () => {
     expect(await sent).toEqual(next(4));
   });
 
-  test("hands nothing over after close", async () => {
+  test("delivers nothing after close", async () => {
     const b = await openReceiver();
     const half = await post(b.address.peerUrl, { ...good, "content-length": "8" });
     half.write(new Uint8Array(4));
@@ -325,7 +322,7 @@ describe("the chunk route", () => {
   });
 });
 
-describe("the answer to a chunk", () => {
+describe("the response to a chunk", () => {
   const bodies: readonly { body: string; answer: ChunkResponse | undefined }[] = [
     { body: '{"kind":"next","sequence":5,"complete":false}', answer: { kind: "next", sequence: 5, complete: false } },
     { body: '{"kind":"refused","reason":"no"}', answer: { kind: "refused", reason: "no" } },

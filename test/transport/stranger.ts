@@ -1,5 +1,5 @@
 /**
- * This file plays a stranger that listens on the address of a node and answers whatever it likes, for as long as it is taken.
+ * A foreign server on a node's address that sends an endless response.
  */
 import { type AddressInfo, createServer, type Socket } from "node:net";
 

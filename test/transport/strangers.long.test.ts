@@ -1,7 +1,3 @@
-/**
- * This file tests what callers without the secret can make of the peer port: a bounded share of each turn of the event loop, and one
- * unanswered request on each of their connections.
- */
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { connect as connectTcp, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
@@ -49,7 +45,7 @@ for (const { path, total } of [
   // Refused, and the connection with it.
   { path: "/", total: 8 },
 ]) {
-  test(`pipelined requests for ${path} get a little of each turn, and peers are heard beside them`, async () => {
+  test(`pipelined requests for ${path} get a small share of each event-loop iteration, and peer messages still arrive`, async () => {
     const [a, b] = [await open("n1"), await open("n2")];
     await connect(a, "n2", b.address.peerUrl);
     const { seen, stop } = countRequests();
@@ -71,7 +67,7 @@ for (const { path, total } of [
   });
 }
 
-test("a stranger that reads no answers is asked for no more requests", async () => {
+test("no more requests are read from a client that reads no responses", async () => {
   const node = await open("n1");
   const { seen, stop } = countRequests();
   try {

@@ -1,6 +1,3 @@
-/**
- * This file proves what happens to a stream under load, at its limits, and when the other side misbehaves or dies.
- */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect as connectTcp } from "node:net";
@@ -195,7 +192,7 @@ describe("when the other side misbehaves", () => {
     await until(() => a.unreachable.length > 0);
   });
 
-  test("a caller that goes silent is cut off and reported", async () => {
+  test("a client that goes silent is disconnected and reported", async () => {
     const { peerTimeoutMs, pass } = manualBeats();
     const b = await open("n2", { peerTimeoutMs });
     const stream = await rawStream(b.address.peerUrl, rawHeaders("n1", "n2"));
@@ -253,7 +250,7 @@ describe("when the other side misbehaves", () => {
     await expect.poll(() => b.received).toEqual(sent);
   });
 
-  test("the news of a commit that waits for further entries arrives without them, long before a beat", async () => {
+  test("a commit notice that waits for further entries arrives without them, long before the next keepalive", async () => {
     const [a, b] = [await open("n1", { peerTimeoutMs: 600_000 }), await open("n2", { peerTimeoutMs: 600_000 })];
     await connect(a, "n2", b.address.peerUrl);
     const place = { from: n1, to: n2, term: toTerm(1), prevLogIndex: toLogIndex(0), prevLogTerm: toTerm(0) };

@@ -1,6 +1,3 @@
-/**
- * This file proves who gets in at a peer port with TLS, and whom a node talks to by it.
- */
 import { connect as connectPlain } from "node:net";
 import { connect as connectTls, createServer, type TLSSocket } from "node:tls";
 import { afterEach, expect, test } from "vitest";
@@ -55,7 +52,7 @@ const wrongCallers: readonly { readonly name: string; readonly shown: Issued; re
   },
 ];
 for (const { name, shown, says } of wrongCallers) {
-  test(`a caller whose certificate was signed by ${name} is told why it is refused, and delivers nothing`, async () => {
+  test(`a client whose certificate was signed by ${name} is rejected with the reason, and delivers nothing`, async () => {
     const receiver = await open("n2");
     const caller = await open("n1", { credentials: credentialsFrom(shown) });
     caller.transport.setPeers(new Map([[n2, receiver.address]]));
@@ -94,7 +91,7 @@ test("a node sends nothing to a server that has the certificate of another node"
   }
 });
 
-test("chunks and questions about the cluster go by TLS as well", async () => {
+test("chunks and genesis requests use TLS too", async () => {
   const genesis = { kind: "new", instanceId: "i", clusterName: "c", members: [] } as const;
   const receiver = await open("n2", {
     onGenesis: () => genesis,
@@ -114,7 +111,7 @@ test("chunks and questions about the cluster go by TLS as well", async () => {
   expect(other.ok ? "" : other.error.detail).toContain("certificate_mismatch");
 });
 
-test("calls without TLS are let in with the secret, and refused where there is none", async () => {
+test("plain connections are accepted with the secret, and rejected if none is set", async () => {
   const [both, tlsOnly] = [await open("n2", { access: testAccess }), await open("n3")];
   const plainUrl = ({ address }: Recorded) => address.peerUrl.replace("https", "http");
   const caller = await open("n1", { access: testAccess, credentials: undefined });
@@ -125,7 +122,7 @@ test("calls without TLS are let in with the secret, and refused where there is n
   expect(refused).toMatchObject({ status: 401, body: expect.stringContaining("tls_required") });
 });
 
-test("a replaced certificate counts for new connections, and open ones stay", async () => {
+test("a replaced certificate applies to new connections, and open ones stay", async () => {
   const shown = replaceable(await certificateOf("n2"));
   const receiver = await open("n2", { credentials: shown });
   const caller = await open("n1");
@@ -154,7 +151,7 @@ const strangers = [
   { name: "sends noise as a handshake", bytes: `\x16\x03\x01\x00\x40${"x".repeat(64)}` },
 ];
 for (const { name, bytes } of strangers) {
-  test(`a stranger that ${name} is cut off, and takes no node's place`, async () => {
+  test(`an unauthenticated client that ${name} is disconnected, and does not crowd out a node`, async () => {
     const receiver = await open("n2", { peerTimeoutMs: 1000 });
     const sockets = Array.from({ length: 60 }, () => {
       const socket = connectPlain(receiver.transport.address.port, "127.0.0.1", () => socket.write(Buffer.from(bytes, "latin1")));

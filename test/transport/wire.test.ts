@@ -1,6 +1,3 @@
-/**
- * This file proves that every message survives the wire, and that nothing which is not a message does harm.
- */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { InvariantViolation } from "../../src/base/assert.ts";
@@ -70,18 +67,18 @@ describe("what is sent is what arrives", () => {
     }
   });
 
-  test("the layout is the one that running nodes speak", () => {
+  test("the layout is the one that released nodes use", () => {
     const bytes = payloadOf({ ...header, kind: "heartbeat", leaderCommit: toLogIndex(5), round: 2 ** 53 - 1 });
     expect(bytes.toString("hex")).toBe("07026e31026e320705ffffffffffffff0f");
   });
 
-  test("entries that are no piece of a log are our mistake and are not sent", () => {
+  test("entries that are not contiguous violate an invariant and are not sent", () => {
     expect(() => encodeMessage(append([entry(11)]))).toThrow(InvariantViolation);
     expect(() => encodeMessage(append([entry(10), entry(12)]))).toThrow("index 12 after 10");
   });
 });
 
-describe("what is not a message is refused", () => {
+describe("what is not a message is rejected", () => {
   test("random bytes throw MalformedBytes and nothing else", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => void decodeOrRefuse(Buffer.from(bytes))),
@@ -102,7 +99,7 @@ describe("what is not a message is refused", () => {
       );
     });
 
-    test(`${kind} cut short or continued is refused`, () => {
+    test(`${kind} cut short or continued is rejected`, () => {
       fc.assert(
         fc.property(arbitraryMessage(kind), fc.nat(), (message, at) => {
           const payload = payloadOf(message);
@@ -176,13 +173,13 @@ describe("what is not a message is refused", () => {
     },
   ];
   for (const { name, make, message } of cases) {
-    test(`${name} is refused by name`, () => {
+    test(`${name} is rejected by name`, () => {
       expect(() => decodeMessage(make())).toThrow(MalformedBytes);
       expect(() => decodeMessage(make())).toThrow(message);
     });
   }
 
-  test("a voter named twice is refused", () => {
+  test("a voter named twice is rejected", () => {
     const n1 = toNodeId("n1");
     const membership = { voters: [n1, n1], votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
     const bytes = payloadOf(append([{ ...entry(10), payload: { kind: "membership", membership } }]));
@@ -202,7 +199,7 @@ describe("what is not a message is refused", () => {
     },
   ];
   for (const { name, membership, message } of memberships) {
-    test(`a membership in which ${name} is refused`, () => {
+    test(`a membership in which ${name} is rejected`, () => {
       const bytes = payloadOf(append([{ ...entry(10), payload: { kind: "membership", membership } }]));
       expect(() => decodeMessage(bytes)).toThrow(message);
     });
