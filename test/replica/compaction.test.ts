@@ -1,6 +1,3 @@
-/**
- * This file tests where the log is cut, and for whom it is kept.
- */
 import { describe, expect, test } from "vitest";
 import { toLogIndex, toNodeId } from "../../src/raft/types.ts";
 import { type CompactedCore, compactionIndex, type FollowerProgress, LogSize } from "../../src/replica/snapshots/compaction.ts";
@@ -15,7 +12,7 @@ type Follower = {
   readonly recentActive?: boolean;
 };
 
-/** A leader whose log begins after `base`, with these followers; or a follower, when there is no list. */
+/** A leader with these followers, or a follower if none are given. Its log starts after `base`. */
 function core(options: {
   readonly base?: number;
   readonly applied?: number;
@@ -45,7 +42,7 @@ function cut(
   return compactionIndex(raft, limits, { cuttableIndex: toLogIndex(durable), sending: sending.map(toLogIndex), size });
 }
 
-describe("by count", () => {
+describe("compaction by entry count", () => {
   const cases = [
     { name: "a log at its limit is left alone", base: 50, durable: 150, index: undefined },
     { name: "a log beyond its limit is cut to what is kept", base: 50, durable: 151, index: 131 },
@@ -53,12 +50,12 @@ describe("by count", () => {
   ];
   for (const { name, base, durable, index } of cases) test(name, () => expect(cut(core({ base }), { durable })).toBe(index));
 
-  test("nothing is cut that the core does not know to be applied", () => {
+  test("keeps entries that the core has not seen applied", () => {
     expect(cut(core({ applied: 90 }), { durable: 1000 })).toBe(90);
   });
 });
 
-describe("for followers", () => {
+describe("compaction with lagging followers", () => {
   const cases: readonly { name: string; follower: Follower; index: number | undefined }[] = [
     { name: "one that replicates keeps what it has not acknowledged", follower: { matchIndex: 100, nextIndex: 400 }, index: 100 },
     { name: "one that is up to date keeps nothing", follower: { matchIndex: 400, nextIndex: 401 }, index: 380 },
@@ -79,29 +76,29 @@ describe("for followers", () => {
     test(name, () => expect(cut(core({ followers: [follower] }), { durable: 400 })).toBe(index));
   }
 
-  test("one whose entries are gone already keeps nothing", () => {
+  test("ignores a follower whose entries are already compacted", () => {
     expect(cut(core({ base: 60, followers: [{ matchIndex: 50, nextIndex: 51 }] }), { durable: 400 })).toBe(380);
   });
 
-  test("a snapshot on its way keeps what follows it", () => {
+  test("keeps the entries after a snapshot in flight", () => {
     expect(cut(core({ followers: [] }), { durable: 400, sending: [250] })).toBe(250);
   });
 
-  test("a log ten times its limit is cut all the same", () => {
+  test("compacts anyway when the log reaches ten times its limit", () => {
     const raft = core({ applied: 2000, followers: [{ matchIndex: 500, nextIndex: 501 }] });
     expect(cut(raft, { durable: 1000, sending: [600] })).toBe(500);
     expect(cut(raft, { durable: 1001, sending: [600] })).toBe(981);
   });
 });
 
-describe("by size", () => {
+describe("compaction by size", () => {
   const MIB = 1024 * 1024;
-  /** What an entry weighs beside its command: head, proposal, and the name of its run. */
+  /** The size of an entry without its command: the header, the proposal ID and the run ID. */
   const aroundCommand = 64 + 16 + 5;
   const large = (from: number, to: number) =>
     Array.from({ length: to - from + 1 }, (_, i) => command(from + i, 1, MIB - aroundCommand));
 
-  test("few large entries are cut to half of the limit", () => {
+  test("compacts a few large entries to half the limit", () => {
     const size = new LogSize();
     size.add(large(1, 8));
     expect(cut(core({ applied: 8 }), { durable: 8, size })).toBe(undefined);
@@ -109,7 +106,7 @@ describe("by size", () => {
     expect(cut(core({ applied: 9 }), { durable: 9, size })).toBe(5);
   });
 
-  test("what was cut does not weigh any more", () => {
+  test("no longer counts compacted entries", () => {
     const size = new LogSize();
     size.add(large(1, 12));
     expect(size.bytesAfter(toLogIndex(0))).toBe(12 * MIB);
@@ -119,22 +116,22 @@ describe("by size", () => {
     expect(size.bytesAfter(toLogIndex(12))).toBe(0);
   });
 
-  test("nothing that is not on disk is cut for its size", () => {
+  test("keeps entries that are not checkpointed", () => {
     const size = new LogSize();
     size.add(large(1, 20));
     expect(cut(core({ applied: 20 }), { durable: 3, size })).toBe(3);
   });
 
-  test("many small entries share marks, and the total stays exact", () => {
+  test("shares marks between small entries and keeps the total exact", () => {
     const size = new LogSize();
     size.add(Array.from({ length: 10_000 }, (_, i) => command(i + 1, 1, 128 - aroundCommand)));
     expect(size.bytesAfter(toLogIndex(0))).toBe(1_280_000);
-    // 2048 entries of 128 bytes are one mark.
+    // 2048 entries of 128 bytes make one mark.
     expect(size.indexBefore(600_000)).toBe(6144);
     expect(size.bytesAfter(toLogIndex(6144))).toBe(1_280_000 - 6144 * 128);
   });
 
-  test("a log of which nothing is known weighs nothing", () => {
+  test("counts an empty log as zero bytes", () => {
     const size = new LogSize();
     expect(size.bytesAfter(toLogIndex(10))).toBe(0);
     expect(size.indexBefore(100)).toBe(0);

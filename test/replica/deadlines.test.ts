@@ -1,7 +1,4 @@
-/**
- * This file tests that whatever waits in a driver ends: at its deadline, and when the node stops. Each kind of wait is begun at a leader
- * that has lost its majority, or at a node that knows no leader, so nothing else would end it.
- */
+// Each request is made on a leader without a quorum, or on a node without a leader, so only a deadline or a shutdown can settle it.
 
 import { describe, expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
@@ -13,7 +10,7 @@ import { DriverCluster, type Machine } from "./driver-cluster.ts";
 type Tell = (end: string) => void;
 type Kind = {
   readonly name: string;
-  /** Where it waits; n1 leads. */
+  /** The node that gets the request. n1 is the leader. */
   readonly at: "n1" | "n3";
   readonly begin: (machine: Machine, deadlineMs: number, tell: Tell) => void;
   readonly expires: string;
@@ -29,7 +26,7 @@ const write = (machine: Machine, deadlineMs: number, tell: Tell) =>
     deadlineMs,
     settle: ({ kind }) => tell(kind),
   });
-/** One turn for each, so that each has a command of its own until as many are under way as may be. */
+/** One step per renewal, so that each gets its own command until the in-flight limit is reached. */
 const renew =
   (times: number) =>
   (machine: Machine, deadlineMs: number, tell: Tell): void => {
@@ -83,12 +80,12 @@ const kinds: readonly Kind[] = [
   },
 ];
 
-/** Begins one wait of `kind` that nothing answers, due in 40 ms. */
+/** Starts a request of `kind` that can never complete, with a deadline in 40 ms. */
 function waiting(kind: Kind): { readonly machine: Machine; readonly ends: readonly string[]; readonly run: () => void } {
   const cluster = new DriverCluster();
   cluster.fill(1, 2);
   if (kind.at === "n3") {
-    // Its election timeout passes while it is cut off, and with it its leader.
+    // It forgets its leader when its election timeout passes during the partition.
     cluster.n3.away = true;
     for (let tick = 0; tick < 30; tick++) cluster.n3.tick();
   }
@@ -104,7 +101,7 @@ function waiting(kind: Kind): { readonly machine: Machine; readonly ends: readon
   return { machine, ends, run };
 }
 
-describe("what waits ends", () => {
+describe("a pending request settles", () => {
   test.each(kinds)("at its deadline: $name", (kind) => {
     const { machine, ends, run } = waiting(kind);
     for (let tick = 0; tick < 3; tick++) [machine.tick(), run()];
@@ -113,7 +110,7 @@ describe("what waits ends", () => {
     expect(ends).toEqual([kind.expires]);
   });
 
-  test.each(kinds)("when the node stops: $name", (kind) => {
+  test.each(kinds)("at shutdown: $name", (kind) => {
     const { machine, ends } = waiting(kind);
     expect(ends).toEqual([]);
     machine.driver.stop();
@@ -122,7 +119,7 @@ describe("what waits ends", () => {
     expect(ends).toHaveLength(1);
   });
 
-  test("when the node stops: a place in the queue of a lock, which is kept for a wait at another node", () => {
+  test("at shutdown: a lock wait, which can be resumed on another node", () => {
     const waits = new LockWaits();
     let lost = 0;
     const wait = { name: "l", ticket: 1 as Ticket, leaseId: "l1" as LeaseId, ownTtlMs: null };

@@ -1,7 +1,4 @@
-/**
- * This file runs drivers in memory: their turns, writes and messages happen one by one, when the test lets them. Snapshots
- * travel when the test says so.
- */
+// Runs drivers in memory. Steps, disk writes, messages and snapshot transfers happen one at a time, under the test's control.
 
 import { anyone } from "../../src/machine/caller.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
@@ -14,7 +11,7 @@ import { MemoryHub } from "../contracts/memory-network.ts";
 import { type DurableImage, emptyImage, type MemorySnapshot, MemoryStorage } from "../contracts/memory-storage.ts";
 import { stateHash } from "../machine/state-hash.ts";
 
-/** A state on its way; `deliver` brings it to its receiver, `done` tells the sender that it is there or not. */
+/** A snapshot in flight. `Machine.offer` delivers it, and `done` reports the result to the sender. */
 export type Transfer = {
   readonly from: Machine;
   readonly to: NodeId;
@@ -32,19 +29,18 @@ type World = {
 
 const limits = { logEntriesMax: 20, logEntriesKept: 5, logBytesMax: 1_000_000_000, logBytesCeiling: 10_000_000_000 };
 
-/** One node. */
 export class Machine {
   readonly id: NodeId;
   storage: MemoryStorage;
   store: Store;
-  /** In the order in which they happened: `replaced`, or the number of batches that were published. */
+  /** The events that the store reported, in order. */
   readonly told: string[] = [];
-  /** Whether offered snapshots were taken. */
+  /** Whether each offered snapshot was installed. */
   readonly settled: boolean[] = [];
   readonly fatal: unknown[] = [];
-  /** Holds writes back while set. */
+  /** Blocks disk writes while set. */
   diskStands = false;
-  /** Cut off: its messages are lost, and its time stands still. */
+  /** While set, the node is partitioned and gets no ticks. */
   away = false;
   turns = 0;
   nowMs = 0;
@@ -92,7 +88,7 @@ export class Machine {
     this.driver.start();
   }
 
-  /** The process ends, and begins again with `software` on what is on disk. Call it at rest. */
+  /** Restarts the node from its disk with `software`. The node must be idle. */
   restart(software: SoftwareVersion): void {
     this.driver.stop();
     this.#turnsDue = [];
@@ -100,10 +96,7 @@ export class Machine {
     this.driver.start();
   }
 
-  /**
-   * The process ends, and its disk is found damaged: it begins again on an empty state with `genesis`, of which it keeps
-   * its vote and the end of the log that it lost.
-   */
+  /** Restarts the node as after disk corruption: the state is empty, and only the vote and the lost log's last index survive. */
   loseState(genesis: Membership): void {
     const { hardState, log } = this.storage;
     this.driver.stop();
@@ -134,7 +127,7 @@ export class Machine {
     this.driver.tick();
   }
 
-  /** One turn, or one write; false when there is nothing to do. */
+  /** Runs one step or completes one write. Returns false if the node is idle. */
   stepOnce(): boolean {
     const turn = this.#turnsDue.shift();
     if (turn !== undefined) {
@@ -148,14 +141,14 @@ export class Machine {
     return write !== undefined;
   }
 
-  /** Takes a whole state that was sent to this node. */
+  /** Delivers a complete snapshot to this node. */
   offer({ from, term, snapshot }: Pick<Transfer, "from" | "term" | "snapshot">): void {
     this.storage.receiveSnapshot(snapshot);
     this.driver.snapshotReceived({ from: from.id, term, snapshot: snapshot.meta });
   }
 }
 
-/** Three nodes, of which n1 leads. */
+/** Three nodes, with n1 as the leader. */
 export class DriverCluster {
   readonly transfers: Transfer[] = [];
   readonly n1: Machine;
@@ -165,7 +158,6 @@ export class DriverCluster {
   readonly genesis: Membership;
   readonly #hub = new MemoryHub();
 
-  /** `software` is what all of them run. */
   constructor(software: SoftwareVersion = softwareVersion) {
     const voters = ["n1", "n2", "n3"].map(toNodeId);
     const addresses = Object.fromEntries(voters.map((id) => [id, { peerUrl: `memory:${id}`, apiUrl: "" }]));
@@ -184,20 +176,20 @@ export class DriverCluster {
     return [this.n1, this.n2, this.n3];
   }
 
-  /** Until nothing is left to do without time passing. */
+  /** Runs until nothing more can happen without a tick. */
   settle(): void {
     for (let steps = 0; this.stepOnce(); steps++) {
       if (steps > 100_000) throw new Error("the cluster does not come to rest");
     }
   }
 
-  /** One turn or write of each machine, and one message; false when there is nothing to do. */
+  /** Advances each node once and delivers one message. Returns false if the cluster is idle. */
   stepOnce(): boolean {
     const busy = this.machines.filter((machine) => machine.stepOnce()).length > 0;
     return this.#hub.deliverOne() || busy;
   }
 
-  /** Lets time pass, and everything happen that follows. */
+  /** Ticks every connected node, and settles after each tick. */
   tick(count = 1): void {
     for (let tick = 0; tick < count; tick++) {
       for (const machine of this.machines) if (!machine.away) machine.tick();
@@ -213,7 +205,7 @@ export class DriverCluster {
     }
   }
 
-  /** n3 is away for so long that the log does not reach back to it; then n1 wants to send it a state. */
+  /** Partitions n3 until the log is compacted past it, and returns the snapshot that n1 then sends. */
   leaveBehind(): Transfer {
     this.n3.away = true;
     this.fill(1, 40);
@@ -224,7 +216,7 @@ export class DriverCluster {
     return transfer;
   }
 
-  /** Writes `key` at `machine`; the end comes when it comes. */
+  /** Proposes a put. The result is appended to the returned array when it arrives. */
   put(machine: Machine, key: string): CommandResult[] {
     return this.propose(machine, {
       kind: "configPut",
@@ -238,7 +230,7 @@ export class DriverCluster {
     });
   }
 
-  /** Proposes `body` at `machine`; the end comes when it comes. */
+  /** The result is appended to the returned array when it arrives. */
   propose(machine: Machine, body: CommandBody): CommandResult[] {
     const ends: CommandResult[] = [];
     machine.store.propose({
@@ -252,7 +244,7 @@ export class DriverCluster {
   }
 }
 
-/** Options of a driver whose log is cut early. `run` counts the starts of the node. */
+/** Options that make the log compact early. `run` is the node's incarnation number. */
 export function driverOptions(id: NodeId, run: number) {
   return {
     ...limits,
@@ -274,7 +266,7 @@ export function driverOptions(id: NodeId, run: number) {
       earlierPromiseMs: 0,
     },
     storeId: "test",
-    // With each tick, so that the log is cut early, too.
+    // Checkpoint on every tick, because compaction waits for checkpoints.
     stateWrites: { changeAgeMsMax: 0, rowsMax: 1_000, valueBytesMax: 1_000_000 },
     forwardBytesMax: 10_000,
     renewalsPerCommandMax: 100,

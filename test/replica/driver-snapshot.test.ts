@@ -1,7 +1,3 @@
-/**
- * This file tests a driver while a snapshot replaces its state: what applies, what is read, and what becomes of a snapshot
- * that is not wanted.
- */
 import { describe, expect, test } from "vitest";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { toRevision } from "../../src/machine/types.ts";
@@ -15,8 +11,8 @@ function expectHealthy(cluster: DriverCluster): void {
   expect(cluster.machines.map((machine) => machine.fatal)).toEqual([[], [], []]);
 }
 
-describe("a follower that the log does not reach back to", () => {
-  test("takes the state, then the log, and holds what the others hold", () => {
+describe("a follower behind the compacted log", () => {
+  test("installs a snapshot, replays the log, and reaches the same state as the others", () => {
     const cluster = new DriverCluster();
     const { n1, n2, n3 } = cluster;
     const transfer = cluster.leaveBehind();
@@ -33,7 +29,7 @@ describe("a follower that the log does not reach back to", () => {
     expectHealthy(cluster);
   });
 
-  test("is sent a state again when the first one did not arrive", () => {
+  test("is sent another snapshot if the first is lost", () => {
     const cluster = new DriverCluster();
     const { n1, n3 } = cluster;
     cluster.leaveBehind().done(false);
@@ -48,7 +44,7 @@ describe("a follower that the log does not reach back to", () => {
     expectHealthy(cluster);
   });
 
-  test("needs no second state when much was written while the first was under way", () => {
+  test("needs no second snapshot after many writes during the transfer", () => {
     const cluster = new DriverCluster();
     const { n1, n3 } = cluster;
     const transfer = cluster.leaveBehind();
@@ -58,7 +54,7 @@ describe("a follower that the log does not reach back to", () => {
     cluster.tick(10);
     expect(cluster.transfers).toEqual([]);
     expect(n3.hash).toBe(n1.hash);
-    // And once it is there the log is cut again.
+    // Compaction resumes once the snapshot has arrived.
     cluster.fill(141, 170);
     expect(n1.driver.appliedIndex - n1.driver.raft.status.baseIndex).toBeLessThan(30);
     expectHealthy(cluster);
@@ -66,7 +62,7 @@ describe("a follower that the log does not reach back to", () => {
 });
 
 describe("while a snapshot is being installed", () => {
-  /** n3 was offered a state, and its disk has not finished with it. */
+  /** n3 has received a snapshot, and its disk has not finished installing it. */
   function installing() {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
@@ -78,7 +74,7 @@ describe("while a snapshot is being installed", () => {
     return { cluster, transfer, ...cluster };
   }
 
-  test("the old state is read, and the next entries wait for the new one", () => {
+  test("reads see the old state, and later entries wait for the new one", () => {
     const { cluster, n1, n3, transfer } = installing();
     const before = { revision: revisionOf(n3), hash: n3.hash, applied: n3.driver.appliedIndex };
     cluster.fill(41, 50);
@@ -89,13 +85,13 @@ describe("while a snapshot is being installed", () => {
     expect(n3.settled).toEqual([true]);
     expect(n3.hash).toBe(n1.hash);
     expect(n3.driver.appliedIndex).toBeGreaterThan(transfer.snapshot.meta.lastIncludedIndex);
-    // Watches go on from memory only after the replacement.
+    // Changes are published only after the replacement has been reported.
     expect(n3.told[0]).toBe("1 published");
     expect(n3.told.indexOf("replaced")).toBeLessThan(n3.told.lastIndexOf("1 published"));
     expectHealthy(cluster);
   });
 
-  test("the node comes to rest, however long it takes", () => {
+  test("the node does not spin while it waits for the disk", () => {
     const { cluster, n3 } = installing();
     cluster.fill(41, 43);
     const { turns } = n3;
@@ -103,7 +99,7 @@ describe("while a snapshot is being installed", () => {
     expect(n3.turns).toBe(turns);
   });
 
-  test("waits for a revision or a read are served from the new state", () => {
+  test("revision waits and reads are served from the new state", () => {
     const { cluster, n1, n3 } = installing();
     const seen: unknown[] = [];
     const wanted = revisionOf(n1);
@@ -119,7 +115,7 @@ describe("while a snapshot is being installed", () => {
     expectHealthy(cluster);
   });
 
-  test("a write through the node ends once, by being applied", () => {
+  test("a write through the node is applied and settles once", () => {
     const { cluster, n1, n3 } = installing();
     const ends = cluster.put(n3, "through-n3");
     cluster.tick(3);
@@ -129,11 +125,11 @@ describe("while a snapshot is being installed", () => {
     expect(n3.hash).toBe(n1.hash);
   });
 
-  test("a write whose entry may be part of the snapshot ends as unknown", () => {
+  test("a write that the snapshot may contain has an unknown outcome", () => {
     const cluster = new DriverCluster();
     const { n3 } = cluster;
     const ends = cluster.put(n3, "fate");
-    // It reaches the leader's log, and everything that comes back is lost.
+    // The write reaches the leader's log, and all responses are lost.
     const isWriting = ({ lastIndex, durableIndex }: RaftStatus) => lastIndex > durableIndex;
     while (!isWriting(cluster.n1.driver.raft.status)) cluster.stepOnce();
     const transfer = cluster.leaveBehind();
@@ -145,7 +141,7 @@ describe("while a snapshot is being installed", () => {
     expectHealthy(cluster);
   });
 
-  test("a write to disk that was under way before is finished first", () => {
+  test("a disk write that is already in flight completes first", () => {
     const cluster = new DriverCluster();
     const { n1, n3 } = cluster;
     n3.diskStands = true;
@@ -163,8 +159,8 @@ describe("while a snapshot is being installed", () => {
   });
 });
 
-describe("a snapshot that is not wanted is given up,", () => {
-  test("because its sender led an older term", () => {
+describe("a snapshot is discarded", () => {
+  test("if its sender's term is stale", () => {
     const cluster = new DriverCluster();
     const { n1, n3 } = cluster;
     const transfer = cluster.leaveBehind();
@@ -183,7 +179,7 @@ describe("a snapshot that is not wanted is given up,", () => {
     expect([n3.settled, n3.hash]).toEqual([[false, true], n1.hash]);
   });
 
-  test("because the node is further by itself", () => {
+  test("if the node has caught up without it", () => {
     const cluster = new DriverCluster();
     const { n1, n2 } = cluster;
     const transfer = cluster.leaveBehind();
@@ -198,7 +194,7 @@ describe("a snapshot that is not wanted is given up,", () => {
 });
 
 describe("the sender", () => {
-  test("keeps the log that follows a snapshot on its way", () => {
+  test("keeps the entries after a snapshot in flight", () => {
     const cluster = new DriverCluster();
     const { n1 } = cluster;
     const transfer = cluster.leaveBehind();
@@ -207,7 +203,7 @@ describe("the sender", () => {
     expectHealthy(cluster);
   });
 
-  test("sends what is on disk, not what is applied", () => {
+  test("sends the checkpoint on disk, not the applied state", () => {
     const cluster = new DriverCluster();
     const { n1 } = cluster;
     const transfer = cluster.leaveBehind();
@@ -215,7 +211,7 @@ describe("the sender", () => {
     expect(transfer.snapshot.meta.lastIncludedIndex).toBeLessThanOrEqual(n1.driver.appliedIndex);
   });
 
-  test("that lost its leadership meanwhile does not mind the end of the transfer", () => {
+  test("ignores the result of a transfer after losing leadership", () => {
     const cluster = new DriverCluster();
     const { n1, n2, n3 } = cluster;
     const transfer = cluster.leaveBehind();

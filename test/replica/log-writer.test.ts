@@ -1,12 +1,8 @@
-/**
- * This file tests what is written when: the orders of several turns become one write of the log, of which nothing is lost, reordered
- * or split; and the state follows the log, never ahead of it.
- */
 import { describe, expect, test } from "vitest";
 import { readMeta, writeInitialState } from "../../src/machine/state/meta.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
-import { type Effect, type HardState, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
-import { LogWriter } from "../../src/replica/log-writer.ts";
+import { type Effect, type Entry, type HardState, toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
+import { LogWriter, PendingWrite } from "../../src/replica/log-writer.ts";
 import type { Disk, LogWrite } from "../../src/replica/ports.ts";
 import { baseAt, command, membership, noop } from "../contracts/entries.ts";
 import { emptyImage, MemoryStorage } from "../contracts/memory-storage.ts";
@@ -22,7 +18,7 @@ function vote(term: number, votedFor: string | null): HardState {
   return { currentTerm: toTerm(term), votedFor: votedFor === null ? null : toNodeId(votedFor), lostLog: null };
 }
 
-/** A writer on a disk that carries out a write when it is told to. `persisted` are the sequences that were answered. */
+/** A writer whose disk completes writes on request. `persisted` collects the acknowledged sequences. */
 function setUp() {
   const image = emptyImage(membership);
   const scheduled: (() => void)[] = [];
@@ -62,12 +58,12 @@ function setUp() {
   return {
     ...{ writer, storage, tables, logWrites, persisted, underWay },
     complete: (kind: "log" | "tables") => underWay[kind].shift()?.(),
-    /** As after applying entry `index`, which changes a row. */
+    /** Changes a row as if entry `index` had been applied. */
     apply: (index: number, term: number) => {
       tables.put("meta", "state", { ...readMeta(tables), appliedIndex: toLogIndex(index), appliedTerm: toTerm(term) });
       tables.put("requestOrder", "last", String(index));
     },
-    /** So much later, in ticks of 50 ms. */
+    /** Advances time in ticks of 50 ms. */
     pass: (ms: number) => {
       for (const endMs = nowMs + ms; nowMs < endMs; ) {
         nowMs += 50;
@@ -78,7 +74,7 @@ function setUp() {
   };
 }
 
-test("what several turns ordered while a write was under way is one write, with the newest vote and the newest log", () => {
+test("effects queued during a write become one write with the newest vote and entries", () => {
   const { writer, storage, logWrites, persisted, complete } = setUp();
   writer.enqueue(order(1, { hardState: vote(1, null), entries: [noop(1, 1)] }));
   writer.write();
@@ -96,7 +92,7 @@ test("what several turns ordered while a write was under way is one write, with 
   expect(storage.log.lastIndex).toBe(3);
 });
 
-test("orders share a write up to some megabytes, so that the disk answers however much waits", () => {
+test("a group commit is limited to a few megabytes, however long the queue is", () => {
   const { writer, logWrites, persisted, complete } = setUp();
   for (let index = 1; index <= 7; index++) {
     writer.enqueue(order(index, { hardState: vote(index, null), entries: [command(index, 1, 850_000)] }));
@@ -108,7 +104,7 @@ test("orders share a write up to some megabytes, so that the disk answers howeve
   expect(persisted).toEqual([2, 4, 6, 7]);
 });
 
-test("a snapshot takes the place of everything that was ordered before it, however much that is", () => {
+test("a snapshot supersedes everything queued before it, regardless of size", () => {
   const { writer, storage, logWrites, persisted, complete } = setUp();
   writer.enqueue(order(1, { entries: [noop(1, 1)] }));
   writer.write();
@@ -121,15 +117,15 @@ test("a snapshot takes the place of everything that was ordered before it, howev
   expect(persisted).toEqual([1, 5]);
 });
 
-describe("the state", () => {
-  /** Entries up to `index` are in the log on disk. */
+describe("a checkpoint", () => {
+  /** Makes the entries up to `index` durable. */
   const logged = ({ writer, complete }: ReturnType<typeof setUp>, index: number) => {
     writer.enqueue(order(index, { entries: Array.from({ length: index }, (_, i) => noop(i + 1, 1)) }));
     writer.write();
     complete("log");
   };
 
-  test("is written some time after its first change, in one transaction with its applied index, and then no more", () => {
+  test("is written once, after a delay, in one transaction with its applied index", () => {
     const world = setUp();
     const { writer, storage, apply, pass, underWay, complete } = world;
     logged(world, 2);
@@ -146,7 +142,7 @@ describe("the state", () => {
     expect(underWay.tables).toHaveLength(0);
   });
 
-  test("is written at once when much has changed", () => {
+  test("is written immediately when much has changed", () => {
     const world = setUp();
     logged(world, 1);
     world.apply(1, 1);
@@ -158,11 +154,11 @@ describe("the state", () => {
     expect(world.underWay.tables).toHaveLength(1);
   });
 
-  test("waits until the log on disk holds the very entries that it contains, while newer changes go on", () => {
+  test("waits until the durable log has the same entries that it contains, while apply continues", () => {
     const world = setUp();
     const { writer, storage, apply, pass, underWay, complete } = world;
     logged(world, 3);
-    // A new leader replaced entries 2 and 3, and they were committed by the others before this disk had them.
+    // A new leader replaced entries 2 and 3, and the others committed them before this disk had them.
     writer.enqueue(order(4, { entries: [noop(2, 2), noop(3, 2)] }));
     writer.write();
     apply(3, 2);
@@ -176,7 +172,7 @@ describe("the state", () => {
     expect([storage.tables.get("requestOrder", "last"), writer.durableAppliedIndex]).toEqual(["3", 3]);
   });
 
-  test("lets the log be cut up to the last but one transaction, since the disk may lose the newest", () => {
+  test("permits compaction only up to the previous checkpoint, because the disk may lose the newest", () => {
     const world = setUp();
     const { writer, apply, pass, complete } = world;
     logged(world, 9);
@@ -193,7 +189,7 @@ describe("the state", () => {
     expect(() => writer.compact(baseAt(6, 1))).toThrow("a cut at 6, but the state may go back to 5");
   });
 
-  test("is replaced by a snapshot once its write has ended, and what waited for the log is not written over that", () => {
+  test("completes before a snapshot is installed, and a waiting one does not overwrite the snapshot", () => {
     const world = setUp();
     const { writer, storage, apply, pass, underWay, complete } = world;
     logged(world, 1);
@@ -213,7 +209,7 @@ describe("the state", () => {
   });
 });
 
-test("entries that were ordered before a snapshot are not written after it, those ordered after it are", () => {
+test("only the entries queued after a snapshot are written after it", () => {
   const { writer, storage, persisted, complete } = setUp();
   storage.receiveSnapshot({ meta: baseAt(7, 3), tables: new MemoryTables() });
   writer.enqueue(order(1, { hardState: vote(3, null), entries: [noop(1, 1), noop(2, 1)] }));
@@ -222,4 +218,49 @@ test("entries that were ordered before a snapshot are not written after it, thos
   complete("log");
   expect([persisted, storage.log.base.lastIncludedIndex, storage.log.lastIndex]).toEqual([[2], 7, 8]);
   expect(storage.hardState).toEqual(vote(3, null));
+});
+
+describe("a pending write", () => {
+  const entry = (index: number, term: number): Entry => ({
+    index: toLogIndex(index),
+    term: toTerm(term),
+    clusterTimeMs: toClusterTimeMs(0),
+    wallTimeMs: 0,
+    payload: { kind: "noop" },
+  });
+  const persist = (sequence: number, entries: Entry[]) =>
+    ({ kind: "persist", sequence, hardState: undefined, entries, snapshot: undefined }) as const;
+
+  test("has the newest entry for each index, and the newest sequence", () => {
+    const pending = new PendingWrite();
+    pending.add(persist(1, [entry(4, 1), entry(5, 1), entry(6, 1)]));
+    pending.add(persist(2, [entry(5, 2)]));
+    expect(pending.sequence).toBe(2);
+    expect(pending.write.entries.map(({ index, term }) => [index, term])).toEqual([
+      [4, 1],
+      [5, 2],
+    ]);
+  });
+
+  test("with a snapshot drops the entries queued before it and keeps those after it", () => {
+    const pending = new PendingWrite();
+    const snapshot = {
+      lastIncludedIndex: toLogIndex(9),
+      lastIncludedTerm: toTerm(2),
+      clusterTimeMs: toClusterTimeMs(0),
+      membership: { voters: [], votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] },
+    };
+    pending.add(persist(1, [entry(4, 1)]));
+    pending.add({ ...persist(2, []), snapshot });
+    pending.add(persist(3, [entry(10, 2)]));
+    expect(pending.snapshot).toBe(snapshot);
+    expect(pending.write.entries.map(({ index }) => index)).toEqual([10]);
+  });
+
+  test("keeps the newest hard state even if a later effect has none", () => {
+    const pending = new PendingWrite();
+    pending.add({ ...persist(1, []), hardState: { currentTerm: toTerm(3), votedFor: toNodeId("n2"), lostLog: null } });
+    pending.add(persist(2, [entry(1, 3)]));
+    expect(pending.write.hardState).toEqual({ currentTerm: 3, votedFor: "n2", lostLog: null });
+  });
 });

@@ -1,6 +1,3 @@
-/**
- * This file tests how each membership change and each transfer of leadership comes to exactly one end.
- */
 import { describe, expect, test } from "vitest";
 import { type Membership, type MembershipChange, toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import type { LeadershipTransferResult } from "../../src/replica/leadership-transfers.ts";
@@ -24,7 +21,7 @@ const noop = { kind: "noop" } as const;
 const holding = (membership: Membership) => ({ kind: "membership", membership }) as const;
 
 describe("a membership change", () => {
-  /** One change, accepted at index 5 in term 2 unless told otherwise. */
+  /** One change, accepted at index 5 in term 2 by default. */
   function begin({ accepted = true, changed = true } = {}): { changes: MembershipChanges; ends: ChangeResult[]; id: number } {
     const changes = new MembershipChanges();
     const ends: ChangeResult[] = [];
@@ -33,7 +30,7 @@ describe("a membership change", () => {
     return { changes, ends, id };
   }
 
-  test("is made when its joint phase is over, and not before", () => {
+  test("completes when its joint configuration ends, and not before", () => {
     const { changes, ends } = begin();
     changes.applied({ ...at(5, 2), payload: holding(joint) });
     changes.applied({ ...at(6, 2), payload: noop });
@@ -42,7 +39,7 @@ describe("a membership change", () => {
     expect(ends).toEqual([{ kind: "made", membership: settled }]);
   });
 
-  test("is made even if another leader ends its joint phase", () => {
+  test("completes even if another leader ends its joint configuration", () => {
     const { changes, ends } = begin();
     changes.applied({ ...at(5, 2), payload: holding(joint) });
     changes.applied({ ...at(6, 3), payload: noop });
@@ -66,19 +63,19 @@ describe("a membership change", () => {
     }
   }
 
-  test("is not made by a later change, where its own place was never seen", () => {
+  test("is not completed by a later change if its own entry was never seen", () => {
     const { changes, ends } = begin();
     changes.applied({ ...at(9, 2), payload: holding(settled) });
     expect(ends).toEqual([{ kind: "outcomeUnknown" }]);
   });
 
-  test("does not end with what was applied before it", () => {
+  test("is not settled by earlier entries", () => {
     const { changes, ends } = begin();
     changes.applied({ ...at(4, 2), payload: holding(settled) });
     expect(ends).toEqual([]);
   });
 
-  test("that is made already is unchanged once the entry that confirms it is applied, and lost if another is there", () => {
+  test("that is already in effect is unchanged once its confirming entry is applied, and lost if that is overwritten", () => {
     const confirmed = begin({ changed: false });
     confirmed.changes.applied({ ...at(4, 2), payload: holding(settled) });
     expect(confirmed.ends).toEqual([]);
@@ -89,13 +86,13 @@ describe("a membership change", () => {
     expect(overwritten.ends).toEqual([{ kind: "lost" }]);
   });
 
-  test("is refused with the core's reason", () => {
+  test("fails with the core's reason", () => {
     const { changes, ends, id } = begin({ accepted: false });
     changes.decided({ kind: "membershipRefused", changeId: id, refusal: { kind: "notCaughtUp", lagEntries: 9 } });
     expect(ends).toEqual([{ kind: "refused", refusal: { kind: "notCaughtUp", lagEntries: 9 } }]);
   });
 
-  test("is unknown once a snapshot holds its place, or its deadline passed", () => {
+  test("has an unknown outcome once a snapshot covers its index or its deadline passes", () => {
     const first = begin();
     first.changes.replaced(toLogIndex(4));
     expect(first.ends).toEqual([]);
@@ -109,7 +106,7 @@ describe("a membership change", () => {
     expect(second.ends).toEqual([{ kind: "outcomeUnknown" }]);
   });
 
-  test("ends with the node: as unknown when it was in a log, otherwise as not made", () => {
+  test("settles at shutdown, with an unknown outcome only if it was appended", () => {
     const first = begin();
     first.changes.close();
     const second = begin({ accepted: false });
@@ -118,7 +115,7 @@ describe("a membership change", () => {
   });
 });
 
-describe("on a cluster of drivers", () => {
+describe("in a cluster of drivers", () => {
   function change(cluster: DriverCluster, machine: Machine, what: MembershipChange): ChangeResult[] {
     const ends: ChangeResult[] = [];
     machine.driver.changeMembership({ change: what, deadlineMs: machine.nowMs + 10_000, settle: (end) => ends.push(end) });
@@ -131,7 +128,7 @@ describe("on a cluster of drivers", () => {
     return ends;
   }
 
-  test("a voter is removed by the leader alone, and its id never comes back", () => {
+  test("only the leader removes a voter, whose ID cannot be reused", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     expect(change(cluster, cluster.n2, remove)).toEqual([{ kind: "refused", refusal: { kind: "notLeader", leaderId: n1 } }]);
@@ -143,7 +140,7 @@ describe("on a cluster of drivers", () => {
     ]);
   });
 
-  test("a learner that never answered is refused its promotion with the length of the log", () => {
+  test("promoting a learner that never responded fails with its lag", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 3);
     const address = { peerUrl: "memory:n4", apiUrl: "" };
@@ -154,7 +151,7 @@ describe("on a cluster of drivers", () => {
     ]);
   });
 
-  test("leadership goes to the voter that was named, and the end tells its term", () => {
+  test("leadership goes to the named voter, and the result has the new term", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     const { currentTerm } = cluster.n1.driver.raft.status;
@@ -164,7 +161,7 @@ describe("on a cluster of drivers", () => {
     expect(cluster.n3.driver.raft.status.role).toBe("leader");
   });
 
-  test("a second transfer is refused while the first is under way, and so is one by a follower or to nobody", () => {
+  test("a transfer fails during another transfer, on a follower, or without a target", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     const first = transfer(cluster.n1, null);
@@ -180,7 +177,7 @@ describe("on a cluster of drivers", () => {
     expect(leader.driver.raft.status.role).toBe("leader");
   });
 
-  test("a transfer to a voter that does not answer is given up, and the leader goes on", () => {
+  test("a transfer to an unresponsive voter is aborted, and the leader continues", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     cluster.n3.away = true;
@@ -192,7 +189,7 @@ describe("on a cluster of drivers", () => {
     expect(written.map((end) => end.kind)).toEqual(["applied"]);
   });
 
-  test("a transfer whose deadline comes first may still happen", () => {
+  test("a transfer can still complete after its deadline", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     cluster.n3.away = true;
@@ -201,7 +198,7 @@ describe("on a cluster of drivers", () => {
     expect(hasty).toEqual([{ kind: "outcomeUnknown" }]);
   });
 
-  test("nothing is handed to a voter that was not heard for an election timeout, though its log is as long as any", () => {
+  test("a voter that was silent for an election timeout is not selected, even with the longest log", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     cluster.n2.away = true;
@@ -212,7 +209,7 @@ describe("on a cluster of drivers", () => {
     expect(ends).toMatchObject([{ kind: "transferred", leaderId: n3 }]);
   });
 
-  test("nothing is handed to a voter whose stream broke, until it is heard again", () => {
+  test("a voter whose connection broke is not selected until it responds again", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     cluster.n1.driver.unreachable(n2);
@@ -224,7 +221,7 @@ describe("on a cluster of drivers", () => {
     expect(ends).toMatchObject([{ kind: "transferred", leaderId: n2 }]);
   });
 
-  test("of those that are heard, the one that holds the most takes over", () => {
+  test("the responsive voter with the longest log takes over", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     cluster.n2.diskStands = true;
@@ -235,7 +232,7 @@ describe("on a cluster of drivers", () => {
     expect(ends).toMatchObject([{ kind: "transferred", leaderId: n3 }]);
   });
 
-  test("a change that a cut off leader took is lost when others made another in its place", () => {
+  test("a change accepted by a partitioned leader is lost when the majority commits another", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     cluster.n2.away = true;
@@ -256,7 +253,7 @@ describe("on a cluster of drivers", () => {
     expect(cluster.n1.driver.raft.status.membership.learners).toEqual([n5]);
   });
 
-  test("a repeated change is answered as unchanged only once a majority has agreed on it", () => {
+  test("a retried change is reported as unchanged only after a quorum has confirmed it", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     const address = { peerUrl: "memory:n4", apiUrl: "" };
@@ -275,7 +272,7 @@ describe("on a cluster of drivers", () => {
     expect(change(cluster, cluster.n1, { kind: "promote", id: n2 })).toEqual([{ kind: "unchanged" }]);
   });
 
-  test("a deposed leader does not answer that a change is unchanged", () => {
+  test("a deposed leader does not report a change as unchanged", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 2);
     const address = { peerUrl: "memory:n4", apiUrl: "" };
@@ -286,7 +283,7 @@ describe("on a cluster of drivers", () => {
     expect(change(cluster, cluster.n1, add)).toEqual([]);
   });
 
-  test("a node that stops ends both", () => {
+  test("shutdown settles pending changes and transfers", () => {
     const cluster = new DriverCluster();
     cluster.fill(1, 1);
     cluster.n2.away = true;

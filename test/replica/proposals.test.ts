@@ -1,6 +1,3 @@
-/**
- * This file tests that every proposal comes to exactly one of its ends, and to the right one.
- */
 import { describe, expect, test } from "vitest";
 import { ok } from "../../src/base/result.ts";
 import { toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
@@ -26,7 +23,7 @@ function setUp() {
 }
 
 describe("a proposal", () => {
-  test("ends as applied when its entry is applied here", () => {
+  test("settles when its entry is applied on this node", () => {
     const { proposals, ends, add, take } = setUp();
     add("a");
     expect(take()).toEqual([1]);
@@ -37,7 +34,7 @@ describe("a proposal", () => {
     expect(ends).toEqual(["a: applied"]);
   });
 
-  test("is proposed again, under a new number, when a later term is applied without it", () => {
+  test("is retried with a new sequence number when a later term is applied without it", () => {
     const { proposals, ends, add, take } = setUp();
     add("a");
     take();
@@ -51,7 +48,7 @@ describe("a proposal", () => {
     expect(ends).toEqual(["a: applied"]);
   });
 
-  test("is proposed again when a node that leads no more refuses it, but not before a tick", () => {
+  test("is retried at the next tick when a former leader rejects it", () => {
     const { proposals, add, take } = setUp();
     add("a");
     take();
@@ -63,7 +60,7 @@ describe("a proposal", () => {
     expect(take()).toEqual([2, 3]);
   });
 
-  test("that a leader refused waits for no tick when a later leader is known, before or after", () => {
+  test("is retried immediately if a newer leader is known before or after the rejection", () => {
     const { proposals, add, take } = setUp();
     const leaderId = toNodeId("n2");
     add("a");
@@ -80,7 +77,7 @@ describe("a proposal", () => {
     expect(take()).toEqual([3]);
   });
 
-  test("that was refused ends at its deadline, and with its node", () => {
+  test("that was rejected settles at its deadline or at shutdown", () => {
     const { proposals, ends, add, take } = setUp();
     add("a");
     add("b", { deadlineMs: 2000 });
@@ -91,7 +88,7 @@ describe("a proposal", () => {
     expect(ends).toEqual(["a: noLeader", "b: shuttingDown"]);
   });
 
-  test("a late refusal of an earlier placement does not touch the new one", () => {
+  test("is not affected by a late rejection of an earlier attempt", () => {
     const { proposals, ends, add, take } = setUp();
     add("a");
     take();
@@ -104,7 +101,7 @@ describe("a proposal", () => {
     expect(proposals.count).toBe(1);
   });
 
-  test("ends as overloaded when the leader's limit refuses it", () => {
+  test("fails as overloaded when it exceeds the leader's limit", () => {
     const { proposals, ends, add, take } = setUp();
     add("a");
     take();
@@ -112,7 +109,7 @@ describe("a proposal", () => {
     expect(ends).toEqual(["a: overloaded"]);
   });
 
-  test("past its deadline it ends as noLeader while it is nowhere, and as outcomeUnknown once it may be in a log", () => {
+  test("times out as noLeader if no log can contain it, and otherwise as outcomeUnknown", () => {
     const { proposals, ends, add, take } = setUp();
     add("placed", { deadlineMs: 50 });
     take();
@@ -125,7 +122,7 @@ describe("a proposal", () => {
     expect(proposals.count).toBe(0);
   });
 
-  test("a replaced state leaves the fate of what it may contain unknown", () => {
+  test("has an unknown outcome if a snapshot may contain it", () => {
     const { proposals, ends, add, take } = setUp();
     add("a");
     take();
@@ -134,7 +131,7 @@ describe("a proposal", () => {
     expect(ends).toEqual(["a: outcomeUnknown"]);
   });
 
-  test("closing tells what never left and what may have", () => {
+  test("fails at shutdown as shuttingDown if it was never sent, and otherwise as outcomeUnknown", () => {
     const { proposals, ends, add, take } = setUp();
     add("a");
     take();
@@ -144,7 +141,7 @@ describe("a proposal", () => {
     expect(ends).toEqual(["b: shuttingDown", "a: outcomeUnknown"]);
   });
 
-  test("take hands out a few chunks of about the size asked for, in order, and the others next time", () => {
+  test("is taken in order, a few size-limited chunks per step", () => {
     const { proposals, add } = setUp();
     for (const name of ["a", "b", "c", "d", "e"]) add(name);
     const chunks = () => proposals.take(20).map((chunk) => chunk.map((proposal) => proposal.id.sequence));
@@ -158,11 +155,11 @@ describe("a proposal", () => {
   });
 });
 
-describe("a proposal that may be lost on its way to the leader", () => {
+describe("a proposal that may have been lost on the way to the leader", () => {
   const ticks = { silenceMax: 10, repeat: 3 };
   const term = toTerm(2);
   const at = (index: number) => toLogIndex(index);
-  /** Ticks until the leader is to be asked; the epochs under which. */
+  /** Ticks, and returns the epochs of the flushes that were requested. */
   function ask(proposals: Proposals, count: number, inTerm: ReturnType<typeof toTerm> | null = term): number[] {
     const asked: number[] = [];
     for (let tick = 0; tick < count; tick += 1) {
@@ -179,7 +176,7 @@ describe("a proposal that may be lost on its way to the leader", () => {
     return set;
   }
 
-  test("is asked about when it takes as long as an election, and asked again until there is an answer", () => {
+  test("triggers a flush after an election timeout, which is retried until there is a response", () => {
     const { proposals } = placed();
     expect(ask(proposals, 9)).toEqual([]);
     expect(ask(proposals, 7)).toEqual([1, 1, 1]);
@@ -187,14 +184,14 @@ describe("a proposal that may be lost on its way to the leader", () => {
     expect(ask(proposals, 7)).toEqual([]);
   });
 
-  test("is asked about at the next tick when something was lost, once a leader is known again", () => {
+  test("triggers a flush at the first tick with a known leader after a connection broke", () => {
     const { proposals } = placed();
     proposals.suspectLoss();
     expect(ask(proposals, 5, null)).toEqual([]);
     expect(ask(proposals, 1)).toEqual([1]);
   });
 
-  test("is proposed again when the answer's index is applied without it, not before", () => {
+  test("is retried once the flush's index is applied without it, and not before", () => {
     const { proposals, ends, take } = placed();
     proposals.suspectLoss();
     ask(proposals, 1);
@@ -207,13 +204,13 @@ describe("a proposal that may be lost on its way to the leader", () => {
     expect(ends).toEqual(["a: applied"]);
   });
 
-  test("is not proposed again for an answer that nobody asked for", () => {
+  test("is not retried for an unsolicited flush response", () => {
     const { proposals } = placed();
     proposals.barrierReached({ epoch: 1, term, index: at(0) }, at(8));
     expect(proposals.waiting).toBe(false);
   });
 
-  test("is not proposed again when it came by", () => {
+  test("is not retried if it was applied", () => {
     const { proposals, ends } = placed();
     proposals.suspectLoss();
     ask(proposals, 1);
@@ -223,7 +220,7 @@ describe("a proposal that may be lost on its way to the leader", () => {
     expect([ends, proposals.waiting]).toEqual([["a: applied"], false]);
   });
 
-  test("stays where it is when it was placed after the question, or in another term", () => {
+  test("is not retried if it was sent after the flush or in another term", () => {
     const { proposals, add, take } = placed();
     proposals.suspectLoss();
     ask(proposals, 1);
@@ -240,7 +237,7 @@ describe("a proposal that may be lost on its way to the leader", () => {
     expect(take()).toEqual([5]);
   });
 
-  test("an answer to an older question still counts for what it was about", () => {
+  test("is covered by the response to an older flush that included it", () => {
     const { proposals, add, take } = placed();
     ask(proposals, 10);
     add("b");
@@ -252,7 +249,7 @@ describe("a proposal that may be lost on its way to the leader", () => {
   });
 });
 
-test("an urgent proposal that the leader has no room for is proposed again at the next tick", () => {
+test("an urgent proposal that an overloaded leader rejects is retried at the next tick", () => {
   const { proposals, ends, add, take } = setUp();
   add("put");
   proposals.add({

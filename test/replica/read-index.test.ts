@@ -1,6 +1,3 @@
-/**
- * This file tests that a linearizable read is served at the right index, and always ends.
- */
 import { describe, expect, test } from "vitest";
 import { toLogIndex, toNodeId } from "../../src/raft/types.ts";
 import { ReadIndexQueue } from "../../src/replica/read-index.ts";
@@ -13,7 +10,7 @@ function setUp(readTicksMax = 5) {
 }
 
 describe("a linearizable read", () => {
-  test("is served at once when its index is applied already", () => {
+  test("is served immediately if its index is already applied", () => {
     const { reads, ends, add } = setUp();
     add("a");
     expect(reads.nextRequest()).toBe(100);
@@ -32,7 +29,7 @@ describe("a linearizable read", () => {
     expect(ends).toEqual(["a: ready"]);
   });
 
-  test("that comes while a request is out shares the next request, not this one", () => {
+  test("that arrives during a request shares the next request, not the current one", () => {
     const { reads, ends, add } = setUp();
     add("a");
     expect(reads.nextRequest()).toBe(100);
@@ -43,7 +40,7 @@ describe("a linearizable read", () => {
     expect(reads.nextRequest()).toBe(101);
   });
 
-  test("asks again when its request was dropped or stays without an answer, and a late answer is void", () => {
+  test("is retried if its request is dropped or times out, and ignores a late response", () => {
     const { reads, ends, add } = setUp(2);
     add("a");
     reads.nextRequest();
@@ -60,7 +57,7 @@ describe("a linearizable read", () => {
     expect(ends).toEqual(["a: ready"]);
   });
 
-  test("that was refused is asked again at a tick or when a leader is known, not before", () => {
+  test("that was rejected is retried only at a tick or when a leader becomes known", () => {
     const { reads, ends, add } = setUp();
     add("a");
     reads.nextRequest();
@@ -76,7 +73,7 @@ describe("a linearizable read", () => {
     expect(ends).toEqual(["a: shuttingDown", "b: shuttingDown"]);
   });
 
-  test("ends at its deadline also while it waits for an answer, or for its index to be applied", () => {
+  test("times out while it waits for a response or for apply", () => {
     const { reads, ends, add } = setUp();
     add("indexed", 10);
     reads.nextRequest();
@@ -90,7 +87,7 @@ describe("a linearizable read", () => {
     expect(reads.count).toBe(0);
   });
 
-  test("ends as noLeader at its deadline, as shuttingDown at the end", () => {
+  test("fails as noLeader at its deadline, and as shuttingDown at shutdown", () => {
     const { reads, ends, add } = setUp();
     add("a", 10);
     add("b", 20);

@@ -1,17 +1,15 @@
-/**
- * This file tests that what was refused is not repeated before time passes: two nodes that each take the other for the leader
- * would keep each other and the network busy with it.
- */
+// Two nodes that each take the other for the leader must not forward requests back and forth in a busy loop.
+
 import { expect, test } from "vitest";
 import { type NodeId, type Term, toLogIndex, toTerm } from "../../src/raft/types.ts";
 import { DriverCluster, type Machine } from "./driver-cluster.ts";
 
-/** `machine` hears a heartbeat of `from`, as of a leader of `term`. */
+/** Delivers a heartbeat in which `from` claims to lead `term`. */
 function hear(machine: Machine, from: NodeId, term: Term): void {
   machine.driver.receive({ kind: "heartbeat", from, to: machine.id, term, leaderCommit: toLogIndex(0), round: 0 });
 }
 
-/** Two followers that each take the other for the leader, and the messages that they have heard since. */
+/** Two followers that each take the other for the leader, and the messages that they receive from then on. */
 function mistaken() {
   const cluster = new DriverCluster();
   const { n1, n2, n3 } = cluster;
@@ -32,10 +30,10 @@ function mistaken() {
   return { cluster, n2, n3, heard };
 }
 
-/** How far the first exchange has come when the second begins: only some keep each other going. */
+/** The offset between the two exchanges. Only some offsets would make them sustain each other. */
 const headStarts = [0, 1, 2, 3];
 
-test.each(headStarts)("a proposal that was refused for want of a leader is proposed once a tick (%d steps apart)", (steps) => {
+test.each(headStarts)("a proposal rejected for lack of a leader is retried once per tick (%d steps apart)", (steps) => {
   const { cluster, n2, n3, heard } = mistaken();
   const a = cluster.put(n2, "a");
   for (let step = 0; step < steps; step += 1) cluster.stepOnce();
@@ -48,7 +46,7 @@ test.each(headStarts)("a proposal that was refused for want of a leader is propo
   expect([heard.length, a, b]).toEqual([8, [], []]);
 });
 
-test.each(headStarts)("a read that was refused for want of a leader is asked for once a tick (%d steps apart)", (steps) => {
+test.each(headStarts)("a read rejected for lack of a leader is retried once per tick (%d steps apart)", (steps) => {
   const { cluster, n2, n3, heard } = mistaken();
   const read = ({ driver, nowMs }: Machine) => driver.readIndex({ deadlineMs: nowMs + 1000, settle: () => undefined });
   read(n2);
@@ -62,7 +60,7 @@ test.each(headStarts)("a read that was refused for want of a leader is asked for
   expect(heard.length).toBe(8);
 });
 
-test("refused proposals and reads are tried again when a leader is known", () => {
+test("rejected proposals and reads are retried when a leader becomes known", () => {
   const { cluster, n2, n3 } = mistaken();
   const put = cluster.put(n2, "a");
   const reads: string[] = [];

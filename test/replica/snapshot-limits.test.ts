@@ -1,7 +1,3 @@
-/**
- * This file tests what a node takes of snapshots that no leader sends, or that have no end: only a possible leader's, no
- * more bytes than its map holds, and not for ever. And that the end of a node waits for no delay of a transfer, and leaves no timer.
- */
 import { expect, test, vi } from "vitest";
 import { toTerm } from "../../src/raft/types.ts";
 import type { ChunkHeader } from "../../src/replica/snapshots/snapshot-transfer.ts";
@@ -11,7 +7,7 @@ const none = async () => Promise.reject(new Error("not connected"));
 const header = (transferId: string, sequence: number, term = 5): ChunkHeader => ({ transferId, sequence, term: toTerm(term) });
 const one = Uint8Array.of(1);
 
-test("a chunk of this term is taken from its leader alone, of a later term from anybody", async () => {
+test("a chunk is accepted only from the current leader, or from any node with a later term", async () => {
   const peer = new Peer(n2, none);
   peer.leaderId = n1;
   const refused = { kind: "refused", reason: "another node leads this term" };
@@ -24,7 +20,7 @@ test("a chunk of this term is taken from its leader alone, of a later term from 
   expect(await peer.transfer.receiveChunk(n1, header("b", 0, 6), one)).toMatchObject({ kind: "next", sequence: 1 });
 });
 
-test("another node, or another term, adds nothing to a transfer under its id", async () => {
+test("a chunk from another node or term cannot extend a transfer with the same ID", async () => {
   const { transfer, store } = new Peer(n2, none);
   await transfer.receiveChunk(n1, header("a", 0), one);
   const refused = { kind: "refused", reason: "the transfer belongs to another node or term" };
@@ -33,7 +29,7 @@ test("another node, or another term, adds nothing to a transfer under its id", a
   expect(store.received).toEqual([1]);
 });
 
-test("what was received is discarded when its term is over", async () => {
+test("a partial snapshot is discarded when its term ends", async () => {
   const peer = new Peer(n2, none);
   await peer.transfer.receiveChunk(n1, header("a", 0), one);
   peer.term = toTerm(6);
@@ -42,7 +38,7 @@ test("what was received is discarded when its term is over", async () => {
   expect(peer.events.at(-1)).toMatchObject({ kind: "receivingEnded", reason: "the term is stale" });
 });
 
-test("a transfer that brings more than fits is given up", async () => {
+test("a snapshot that exceeds the size limit is discarded", async () => {
   const { transfer, store } = new Peer(n2, none, { receivedBytesMax: 3 });
   for (const sequence of [0, 1, 2]) await transfer.receiveChunk(n1, header("a", sequence), one);
   expect(store.received).toEqual([1, 1, 1]);
@@ -51,7 +47,7 @@ test("a transfer that brings more than fits is given up", async () => {
   expect(store.received).toBe(undefined);
 });
 
-test("a transfer that repeats a chunk, or goes on for ever, is given up", async () => {
+test("a transfer that repeats a chunk or never finishes times out", async () => {
   vi.useFakeTimers();
   try {
     const { transfer, store, events } = new Peer(n2, none, { idleMsMax: 100, transferMsMax: 1000 });
@@ -76,7 +72,7 @@ test("a transfer that repeats a chunk, or goes on for ever, is given up", async 
 
 const refuse = async () => ({ kind: "refused", reason: "no space left on device" }) as const;
 
-test("closing waits for no transfer that failed and is reported later", async () => {
+test("closing does not wait for the backoff of a failed transfer", async () => {
   const sender = new Peer(n1, refuse, { chunks: [1, 0], retryDelayMs: 60_000, failureDelayMsMax: 60_000 });
   const sent = sender.send();
   await vi.waitFor(() => expect(sender.events.at(-1)).toMatchObject({ kind: "sendingEnded" }));
@@ -85,7 +81,7 @@ test("closing waits for no transfer that failed and is reported later", async ()
   expect(await sent).toBe(false);
 });
 
-test("a newer transfer ends the delay of the one before, and being replaced is no failure", async () => {
+test("a newer transfer cancels the previous backoff, and being superseded is not a failure", async () => {
   vi.useFakeTimers();
   try {
     let answers = false;
@@ -110,7 +106,7 @@ test("a newer transfer ends the delay of the one before, and being replaced is n
   }
 });
 
-test("a chunk that is written while its node closes leaves no timer", async () => {
+test("a chunk written during shutdown leaves no timer behind", async () => {
   vi.useFakeTimers();
   try {
     for (const chunks of [1, 2]) {

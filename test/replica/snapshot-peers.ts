@@ -1,7 +1,4 @@
-/**
- * This file holds what the tests of snapshot transfers put around them: a store of chunks in memory, and two nodes of which
- * one sends and the other receives.
- */
+// Fixtures for snapshot transfers: an in-memory store, a sender and a receiver.
 
 import {
   type NodeId,
@@ -23,10 +20,9 @@ import {
 } from "../../src/replica/snapshots/snapshot-transfer.ts";
 import { realTime } from "../../src/server/real-time.ts";
 
-/** The ids of the nodes in these tests. */
 export const [n1, n2, n3] = [toNodeId("n1"), toNodeId("n2"), toNodeId("n3")];
 const membership = { voters: [n1, n2, n3], votersOutgoing: [], learners: [], learnersNext: [], addresses: {}, removed: [] };
-/** What every state here is said to be of. */
+/** The metadata of every snapshot in these tests. */
 export const meta: SnapshotMeta = {
   lastIncludedIndex: toLogIndex(40),
   lastIncludedTerm: toTerm(3),
@@ -34,15 +30,15 @@ export const meta: SnapshotMeta = {
   membership,
 };
 
-/** A store whose states are lists of chunks of one byte each; a chunk 255 is damaged, and the last is 0. */
+/** A store whose snapshots are lists of one-byte chunks. Chunk 255 is corrupt, and chunk 0 is the last. */
 export class FakeStore implements SnapshotStore {
   readonly chunks: readonly number[];
-  /** What was received, chunk by chunk; undefined when nothing is being received. */
+  /** The chunks received so far, or undefined if there is no incoming transfer. */
   received: number[] | undefined;
   readonly openSources = new Set<object>();
   discards = 0;
   readonly fail = { read: -1, write: -1 };
-  /** Set to hold up writes. */
+  /** Set it to block writes. */
   gate: Promise<void> = Promise.resolve();
 
   constructor(chunks: readonly number[] = []) {
@@ -93,7 +89,7 @@ export class FakeStore implements SnapshotStore {
 
 type Sent = { readonly sequence: number; readonly transferId: string };
 
-/** One node's transfer, and what it told. */
+/** One node's `SnapshotTransfer` and the events that it reported. */
 export class Peer {
   readonly store: FakeStore;
   readonly received: { readonly from: NodeId; readonly term: Term; readonly snapshot: SnapshotMeta }[] = [];
@@ -144,7 +140,7 @@ export class Peer {
     return this.sent.map(({ sequence }) => sequence);
   }
 
-  /** What a restart leaves: nothing of a transfer. */
+  /** A restart loses the partial snapshot. */
   restart(): void {
     this.store.received = undefined;
     this.transfer = this.#open();
@@ -168,10 +164,10 @@ export class Peer {
   }
 }
 
-/** What happens to one chunk: `deliver` brings it to the receiver. */
+/** Decides what happens to one chunk. `deliver` passes it to the receiver. */
 export type Step = (deliver: () => Promise<ChunkResponse>, header: ChunkHeader, chunk: Uint8Array) => Promise<ChunkResponse>;
 
-/** A sender n1 with `chunks` and a receiver n2; the nth chunk that is sent goes the way of `steps[n]`, or just arrives. */
+/** Sender n1 and receiver n2. `steps[n]` handles the nth chunk sent. Without a step, the chunk is delivered. */
 export function pair(
   chunks: number[],
   steps: Readonly<Record<number, Step>> = {},
@@ -191,9 +187,9 @@ export function pair(
   return { sender, receiver };
 }
 
-/** A step in which the chunk does not arrive. */
+/** Drops the chunk. */
 export const chunkLost: Step = () => Promise.reject(new Error("connection refused"));
-/** A step in which the chunk arrives, but not its answer. */
+/** Delivers the chunk and drops the response. */
 export const answerLost: Step = async (deliver) => {
   await deliver();
   throw new Error("connection reset");

@@ -1,13 +1,10 @@
-/**
- * This file tests that the core hears of the end of each transfer of a state that it ordered, and of no other.
- */
 import { expect, test } from "vitest";
 import type { Input } from "../../src/raft/types.ts";
 import { toTerm } from "../../src/raft/types.ts";
 import { SnapshotSends } from "../../src/replica/snapshots/snapshot-sends.ts";
 import { meta, n2 } from "./snapshot-peers.ts";
 
-test("the end of a transfer is not told when a newer one took its place, even of the very same state", () => {
+test("a superseded transfer's result is not reported, even if the new one sends the same snapshot", () => {
   const sends = new SnapshotSends();
   const ends: ((delivered: boolean) => void)[] = [];
   const told: Input[] = [];

@@ -1,13 +1,10 @@
-/**
- * This file proves that a snapshot arrives whole or not at all, whatever is lost, repeated, damaged or restarted on its way.
- */
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { toTerm } from "../../src/raft/types.ts";
 import type { ChunkHeader, ChunkResponse, SnapshotChannel } from "../../src/replica/snapshots/snapshot-transfer.ts";
 import { answerLost, chunkLost, meta, n1, n2, n3, Peer, pair, type Step } from "./snapshot-peers.ts";
 
 describe("a transfer", () => {
-  test("brings all chunks in order, and offers the state once it is whole", async () => {
+  test("delivers all chunks in order, and offers the snapshot once it is complete", async () => {
     const { sender, receiver } = pair([1, 2, 3, 0]);
     expect(await sender.send()).toBe(true);
     expect(receiver.store.received).toEqual([1, 2, 3, 0]);
@@ -16,27 +13,27 @@ describe("a transfer", () => {
     expect(sender.store.openSources.size).toBe(0);
   });
 
-  test("sends a chunk again that was lost, and goes on there", async () => {
+  test("resends a lost chunk and continues from there", async () => {
     const { sender, receiver } = pair([1, 2, 3, 0], { 2: chunkLost });
     expect(await sender.send()).toBe(true);
     expect(sender.sequences).toEqual([0, 1, 2, 2, 3]);
     expect(receiver.store.received).toEqual([1, 2, 3, 0]);
   });
 
-  test("takes a chunk once whose answer was lost", async () => {
+  test("stores a chunk once if its response was lost", async () => {
     const { sender, receiver } = pair([1, 2, 3, 0], { 1: answerLost });
     expect(await sender.send()).toBe(true);
     expect(sender.sequences).toEqual([0, 1, 1, 2, 3]);
     expect(receiver.store.received).toEqual([1, 2, 3, 0]);
   });
 
-  test("is delivered also when the last answer was lost, and offered once", async () => {
+  test("succeeds, and is offered once, if the last response was lost", async () => {
     const { sender, receiver } = pair([1, 0], { 1: answerLost });
     expect(await sender.send()).toBe(true);
     expect(receiver.received).toHaveLength(1);
   });
 
-  test("is delivered also when the last answer was lost and the state is installed by then", async () => {
+  test("succeeds if the last response was lost and the snapshot is already installed", async () => {
     const { sender, receiver } = pair([1, 0], {
       1: async (deliver) => {
         await deliver();
@@ -50,7 +47,7 @@ describe("a transfer", () => {
     expect(receiver.store.received).toBe(undefined);
   });
 
-  test("starts over when the receiver was restarted", async () => {
+  test("starts over if the receiver restarts", async () => {
     const { sender, receiver } = pair([1, 2, 3, 0], {
       2: (deliver) => {
         receiver.restart();
@@ -62,7 +59,7 @@ describe("a transfer", () => {
     expect(receiver.store.received).toEqual([1, 2, 3, 0]);
   });
 
-  test("ends after three starts over in vain", async () => {
+  test("fails after three restarts", async () => {
     const restart: Step = (deliver) => {
       receiver.restart();
       return deliver();
@@ -73,20 +70,20 @@ describe("a transfer", () => {
     expect(receiver.received).toEqual([]);
   });
 
-  test("ends after three attempts when the receiver cannot be reached", async () => {
+  test("fails after three attempts if the receiver is unreachable", async () => {
     const { sender } = pair([1, 0], { 0: chunkLost, 1: chunkLost, 2: chunkLost });
     expect(await sender.send()).toBe(false);
     expect(sender.sequences).toEqual([0, 0, 0]);
     expect(sender.events.at(-1)).toEqual({ kind: "sendingEnded", peer: n2, chunks: 0, bytes: 0, reason: "connection refused" });
   });
 
-  test("counts attempts anew for each chunk", async () => {
+  test("counts attempts per chunk", async () => {
     const { sender } = pair([1, 2, 0], { 0: chunkLost, 1: chunkLost, 3: chunkLost, 4: chunkLost, 6: chunkLost });
     expect(await sender.send()).toBe(true);
     expect(sender.sequences).toEqual([0, 0, 0, 1, 1, 1, 2, 2]);
   });
 
-  test("ends when a chunk arrives damaged, and the next one begins with nothing of it", async () => {
+  test("fails on a corrupt chunk, and the next transfer starts clean", async () => {
     const { sender, receiver } = pair([1, 2, 0], {
       1: (_deliver, header) => receiver.transfer.receiveChunk(n1, header, Uint8Array.of(255)),
     });
@@ -98,7 +95,7 @@ describe("a transfer", () => {
     expect(receiver.store.received).toEqual([1, 2, 0]);
   });
 
-  test("ends when the sender's disk fails, and the source is closed", async () => {
+  test("fails and closes its source if the sender's disk fails", async () => {
     const { sender } = pair([1, 2, 3, 0]);
     sender.store.fail.read = 2;
     expect(await sender.send()).toBe(false);
@@ -106,7 +103,7 @@ describe("a transfer", () => {
     expect(sender.store.openSources.size).toBe(0);
   });
 
-  test("ends when the receiver's disk fails", async () => {
+  test("fails if the receiver's disk fails", async () => {
     const { sender, receiver } = pair([1, 2, 3, 0]);
     receiver.store.fail.write = 2;
     expect(await sender.send()).toBe(false);
@@ -126,7 +123,7 @@ describe("a transfer", () => {
     });
   }
 
-  test("ends when the receiver has the last chunk and still asks for more", async () => {
+  test("fails if the receiver requests a chunk after the last", async () => {
     const { sender } = pair([1], { 0: async () => ({ kind: "next", sequence: 1, complete: false }) });
     expect(await sender.send()).toBe(false);
   });
@@ -136,7 +133,7 @@ describe("the receiver", () => {
   const header = (transferId: string, sequence: number, term = 5): ChunkHeader => ({ transferId, sequence, term: toTerm(term) });
   const none = async () => Promise.reject(new Error("not connected"));
 
-  test("refuses a transfer the term is stale, also in its middle", async () => {
+  test("rejects a transfer with a stale term, even midway", async () => {
     const { sender, receiver } = pair([1, 2, 3, 0], {
       2: (deliver) => {
         receiver.term = toTerm(6);
@@ -148,7 +145,7 @@ describe("the receiver", () => {
     expect(receiver.received).toEqual([]);
   });
 
-  test("follows a newer term, and turns the older transfer away", async () => {
+  test("switches to a newer term and rejects the older transfer", async () => {
     const receiver = new Peer(n2, none);
     const { transfer } = receiver;
     await transfer.receiveChunk(n1, header("a", 0), Uint8Array.of(1));
@@ -166,7 +163,7 @@ describe("the receiver", () => {
     expect(receiver.received).toMatchObject([{ from: n3, term: 6 }]);
   });
 
-  test("lets a newer transfer of the same term take the place of the older one", async () => {
+  test("replaces a transfer with a newer one of the same term", async () => {
     const receiver = new Peer(n2, none);
     const { transfer } = receiver;
     await transfer.receiveChunk(n1, header("a", 0), Uint8Array.of(1));
@@ -184,7 +181,7 @@ describe("the receiver", () => {
     ]);
   });
 
-  test("takes chunks that come at once one after the other", async () => {
+  test("stores concurrent chunks one at a time", async () => {
     const receiver = new Peer(n2, none);
     const answers = await Promise.all([
       receiver.transfer.receiveChunk(n1, header("a", 0), Uint8Array.of(1)),
@@ -196,7 +193,7 @@ describe("the receiver", () => {
     expect(receiver.store.received).toEqual([1, 2]);
   });
 
-  test("refuses other transfers while the node decides, and takes them after it was installed", async () => {
+  test("rejects other transfers until the offered snapshot is installed", async () => {
     const { sender, receiver } = pair([1, 0]);
     expect(await sender.send()).toBe(true);
     const refused = await receiver.transfer.receiveChunk(n3, header("c", 0, 6), Uint8Array.of(1));
@@ -207,7 +204,7 @@ describe("the receiver", () => {
     expect(await receiver.transfer.receiveChunk(n3, header("c", 0, 6), Uint8Array.of(1))).toMatchObject({ sequence: 1 });
   });
 
-  test("discards what the node does not want, and takes the next transfer", async () => {
+  test("discards a snapshot that the driver declines, and accepts the next", async () => {
     const { sender, receiver } = pair([1, 0]);
     await sender.send();
     receiver.transfer.settle(false);
@@ -216,7 +213,7 @@ describe("the receiver", () => {
     expect(receiver.store.received).toEqual([1, 0]);
   });
 
-  test("goes on after its store could not discard", async () => {
+  test("continues after the store fails to discard a snapshot", async () => {
     const { sender, receiver } = pair([1, 0]);
     await sender.send();
     const { discardSnapshot } = receiver.store;
@@ -229,7 +226,7 @@ describe("the receiver", () => {
     receiver.store.discardSnapshot = discardSnapshot;
   });
 
-  test("refuses when it cannot begin", async () => {
+  test("rejects a transfer that it cannot start", async () => {
     const { sender, receiver } = pair([1, 0]);
     receiver.store.beginSnapshot = () => {
       throw new Error("no space left on device");
@@ -238,7 +235,7 @@ describe("the receiver", () => {
     expect(sender.events.at(-1)).toMatchObject({ reason: "refused: no space left on device" });
   });
 
-  test("gives up a transfer whose sender went away", async () => {
+  test("discards a transfer whose sender has gone silent", async () => {
     vi.useFakeTimers();
     try {
       const receiver = new Peer(n2, none, { idleMsMax: 60_000 });
@@ -258,7 +255,7 @@ describe("the receiver", () => {
 });
 
 describe("the sender", () => {
-  test("ends an older transfer to the same node when a newer one begins", async () => {
+  test("aborts an older transfer to the same node when a newer one starts", async () => {
     let answer: ((answer: ChunkResponse) => void) | undefined;
     const sender = new Peer(
       n1,
@@ -285,7 +282,7 @@ describe("the sender", () => {
     ]);
   });
 
-  test("never calls back within the call", async () => {
+  test("never calls back synchronously", async () => {
     const { sender } = pair([]);
     let within = true;
     const done = new Promise<boolean>((resolve) =>
@@ -295,7 +292,7 @@ describe("the sender", () => {
     expect(await done).toBe(false);
   });
 
-  test("shows how far each transfer is", async () => {
+  test("reports the progress of each transfer", async () => {
     const { sender, receiver } = pair([1, 2, 3, 0], {
       2: async (deliver) => {
         expect(sender.transfer.progress()).toEqual({ sending: [{ peer: n2, chunks: 2, bytes: 2 }], receiving: null });
@@ -317,8 +314,8 @@ describe("the sender", () => {
   });
 });
 
-describe("a transfer that does not succeed", () => {
-  test("is reported later with each failure in a row, so that the next one begins later", async () => {
+describe("a failing transfer", () => {
+  test("is reported with exponential backoff, which delays the next one", async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     const options = { chunks: [1, 0], attemptsMax: 1, retryDelayMs: 20, failureDelayMsMax: 80 };
@@ -333,7 +330,7 @@ describe("a transfer that does not succeed", () => {
     expect(delays).toEqual([20, 40, 80, 80]);
   });
 
-  test("is given up when it takes too long, whatever the receiver takes", async () => {
+  test("times out even while the receiver accepts chunks", async () => {
     const slow: SnapshotChannel["sendChunk"] = async (_, { sequence }) => {
       await new Promise((resolve) => setTimeout(resolve, 15));
       return { kind: "next", sequence: sequence + 1, complete: false };
@@ -346,7 +343,7 @@ describe("a transfer that does not succeed", () => {
 });
 
 describe("closing", () => {
-  test("ends a transfer at once that waits for an answer, and closes its source", async () => {
+  test("aborts a transfer that waits for a response, and closes its source", async () => {
     const sender = new Peer(n1, () => new Promise(() => undefined), { chunks: [1, 0], chunkTimeoutMs: 60_000 });
     const sent = sender.send();
     await sender.transfer.close();
@@ -355,7 +352,7 @@ describe("closing", () => {
     expect(sender.events.at(-1)).toMatchObject({ kind: "sendingEnded", reason: "shutting down" });
   });
 
-  test("ends a transfer at once that waits to try again", async () => {
+  test("aborts a transfer that waits to retry", async () => {
     const sender = new Peer(n1, () => Promise.reject(new Error("down")), { chunks: [1, 0], retryDelayMs: 60_000 });
     const sent = sender.send();
     await vi.waitFor(() => expect(sender.sent).toHaveLength(1));
@@ -363,7 +360,7 @@ describe("closing", () => {
     expect(await sent).toBe(false);
   });
 
-  test("waits for the chunk that is being written, and takes no other", async () => {
+  test("waits for the chunk being written, and accepts no more", async () => {
     const receiver = new Peer(n2, () => Promise.reject(new Error("not connected")));
     let open: () => void = () => undefined;
     receiver.store.gate = new Promise((resolve) => {
@@ -387,7 +384,7 @@ describe("closing", () => {
     expect(receiver.store.received).toEqual([1]);
   });
 
-  test("ends a transfer that is ordered afterwards", async () => {
+  test("fails a transfer that starts afterwards", async () => {
     const { sender } = pair([1, 0]);
     await sender.transfer.close();
     expect(await sender.send()).toBe(false);

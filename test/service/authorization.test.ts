@@ -1,7 +1,3 @@
-/**
- * This file tests who a token belongs to on a node that remembers whom it has seen: what is remembered counts as long as it is true.
- */
-
 import { expect, test } from "vitest";
 import { ok } from "../../src/base/result.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
@@ -28,7 +24,7 @@ function start() {
   return { machine, access, asked, setTime, isKnown: (token: string) => access.callerOf(token).ok };
 }
 
-test("a revoked token does not count, also when its id was given again with another secret", () => {
+test("a revoked token stays invalid even if its ID is reused with another secret", () => {
   const { machine, isKnown } = start();
   machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(first), ...none });
   expect([isKnown(tokenText("t", first)), isKnown(tokenText("t", first)), isKnown(tokenText("t", second))]).toEqual([
@@ -42,7 +38,7 @@ test("a revoked token does not count, also when its id was given again with anot
   expect([isKnown(tokenText("t", first)), isKnown(tokenText("t", second))]).toEqual([false, true]);
 });
 
-test("a token ends at its time, between two requests", () => {
+test("a token expires between two requests", () => {
   const { machine, isKnown, setTime } = start();
   machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(first), label: null, expiresAtMs: 2_000 });
   setTime(1_999);
@@ -51,7 +47,7 @@ test("a token ends at its time, between two requests", () => {
   expect(isKnown(tokenText("t", first))).toBe(false);
 });
 
-test("a right that was taken away is gone for a caller that is remembered", () => {
+test("a revoked permission is denied to a cached caller", () => {
   const { machine, access } = start();
   machine.do({ kind: "tokenCreate", id: "t", principal: "ada", digest: digestOf(first), ...none });
   const caller = access.callerOf(tokenText("t", first));
@@ -64,7 +60,7 @@ test("a right that was taken away is gone for a caller that is remembered", () =
   expect(access.rights(caller.value, [])).toMatchObject({ ok: false, error: { kind: "unauthenticated" } });
 });
 
-test("tokens that nobody knows make the node ask the leader for a bounded number at a time", async () => {
+test("unknown tokens cause only a limited number of concurrent ReadIndex requests", async () => {
   const { access, asked } = start();
   const answers = Array.from({ length: 300 }, (_, i) => access.identify(tokenText(`t${i}`, first), { timeoutMs: 1_000 }));
   expect(asked).toHaveLength(256);
@@ -74,7 +70,7 @@ test("tokens that nobody knows make the node ask the leader for a bounded number
 test.each([
   [1_300, { ok: true, value: 200 }],
   [1_500, { ok: false, error: { kind: "noLeader" } }],
-])("a write with 500 ms from 1000 on, whose right becomes known at %i, has only the rest of its time", async (knownAtMs, end) => {
+])("a write at 1000 with a 500 ms timeout, whose permission arrives at %i, keeps its deadline", async (knownAtMs, end) => {
   const { machine, access, asked, setTime } = start();
   const caller = { kind: "principal", name: "new", credential: { kind: "certificate" } } as const;
   const answer = access.whenAllowed(make.put("k", "1"), { caller, timeoutMs: 500 }, async ({ timeoutMs }) => ok(timeoutMs));

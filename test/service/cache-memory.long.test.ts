@@ -8,17 +8,17 @@ import { MemoryTables } from "../contracts/memory-tables.ts";
 import { cutFromHead, heapKeptBy } from "../kept-memory.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
-test("a key that is remembered does not keep the request that it was cut out of", () => {
+test("a cached token does not retain the request that it was sliced from", () => {
   const staged = new StagedTables(new MemoryTables());
   const bytes = heapKeptBy(() => {
     for (let i = 0; i < 2_000; i++) staged.get("tokens", cutFromHead(`a-token-that-nobody-has-${i}`));
   });
-  // With their requests they would take 32 MiB.
+  // The requests would take 32 MiB.
   expect(bytes).toBeLessThan(8 * 1024 * 1024);
   expect(staged.dirty).toBe(false);
 });
 
-test("an entry that is remembered does not keep the request that its key was cut out of", () => {
+test("a cached entry does not retain the request that its key was sliced from", () => {
   const tables = new StagedTables(new MemoryTables());
   const machine = new MachineFixture(tables);
   const keys = Array.from({ length: 2_000 }, (_, i) => `a-key-that-is-read-${i}`);
@@ -34,7 +34,7 @@ test("an entry that is remembered does not keep the request that its key was cut
   const bytes = heapKeptBy(() => {
     for (const key of keys) read(cutFromHead(key));
   });
-  // With their requests they would take 32 MiB.
+  // The requests would take 32 MiB.
   expect(bytes).toBeLessThan(8 * 1024 * 1024);
   expect(read("a-key-that-is-read-0")).toMatchObject({ ok: true, value: { key: "a-key-that-is-read-0" } });
 });

@@ -1,6 +1,3 @@
-/**
- * This file tests who may change the cluster at a node whose state lags: a right that was given a moment ago through another node counts.
- */
 import { expect, test } from "vitest";
 import { anyone, type Caller } from "../../src/machine/caller.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
@@ -11,10 +8,10 @@ const ada: Caller = { kind: "principal", name: "ada", credential: { kind: "certi
 const bob: Caller = { ...ada, name: "bob" };
 const remove = { kind: "remove", id: toNodeId("n2") } as const;
 
-test("a refusal counts only once the node has what was committed before", async () => {
+test("a denial is final only after the node has applied everything committed before", async () => {
   const cluster = new NodeCluster();
   const [leader, follower] = [cluster.member(0), cluster.member(2)];
-  // Until all have published their versions, the cluster knows no principals.
+  // Principals need a cluster version that is reached only after every node has published its own.
   await cluster.tick(100);
   follower.away = true;
   const grant: CommandBody = { kind: "principalPut", name: "ada", roles: ["admin"] };

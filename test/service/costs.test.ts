@@ -1,8 +1,5 @@
-/**
- * This file holds what an operation costs the cluster, counted and not timed, so that it is the same on every machine: messages and
- * their bytes between three nodes, writes to their disks, and promises. Each bound is what the code needs now, with a few percent to
- * spare. Who makes something cheaper lowers its bound; a higher one needs a reason in the commit.
- */
+// Counts what an operation costs the cluster: messages, bytes, disk writes and promises. Counts are the same on every machine.
+// Each limit is the current cost plus a few percent. Lower it after an optimization, and explain any increase in the commit.
 
 import { createHook } from "node:async_hooks";
 import { afterEach, expect, test, vi } from "vitest";
@@ -13,7 +10,7 @@ import { encodeMessage } from "../../src/transport/wire.ts";
 import { MemoryStorage } from "../contracts/memory-storage.ts";
 import { NodeCluster } from "./node-cluster.ts";
 
-/** Of all three nodes together. */
+/** Summed over the three nodes. */
 type Costs = {
   messages: number;
   messageBytes: number;
@@ -23,7 +20,7 @@ type Costs = {
 };
 
 const operations = 1_024;
-/** Callers at a time, spread over the nodes; each begins again when all are answered. */
+/** Concurrent callers, spread over the nodes. A round starts when the previous one has completed. */
 const callers = 64;
 const options = { caller: anyone, requestId: null, timeoutMs: 5_000 } as const;
 const value = new Uint8Array(256).fill(120);
@@ -34,7 +31,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** What 1,000 of `operation` cost. It is given the node that is asked, and a number of its own. */
+/** The cost of 1,000 calls of `operation`, each with a node and a unique number. */
 async function costsOf(
   operation: (node: KeyholdNode, index: number) => Promise<{ readonly ok: boolean }>,
   limits: ConstructorParameters<typeof NodeCluster>[0] = {},
@@ -90,12 +87,12 @@ function expectWithin(costs: Costs, bounds: Costs): void {
   expect(Object.fromEntries(over), `of 1,000 operations: ${JSON.stringify(costs)}`).toEqual({});
 }
 
-test("1,000 puts cost no more than they did", async () => {
+test("1,000 puts stay within their recorded cost", async () => {
   const costs = await costsOf((node, index) => node.execute<"configPut">({ ...put, key: `k/${index}` }, options));
   expectWithin(costs, { messages: 510, messageBytes: 840_000, diskWrites: 190, tableRows: 3_100, promises: 2_100 });
 });
 
-test("1,000 linearizable gets cost no more than they did, and write nothing", async () => {
+test("1,000 linearizable gets stay within their recorded cost and write nothing", async () => {
   const read = { caller: anyone, consistency: "linearizable", minRevision: null, timeoutMs: 5_000 } as const;
   const costs = await costsOf((node, index) => node.read<"config">({ kind: "config", key: `k/${index}`, revision: null }, read));
   expectWithin(costs, { messages: 255, messageBytes: 4_700, diskWrites: 0, tableRows: 0, promises: 2_100 });
@@ -112,13 +109,13 @@ async function lockAndUnlock(node: KeyholdNode, index: number): Promise<{ readon
   return node.execute<"lockRelease">({ kind: "lockRelease", name, leaseId, fence }, options);
 }
 
-test("1,000 locks that are taken and given back cost no more than they did", async () => {
+test("1,000 acquire and release pairs stay within their recorded cost", async () => {
   const costs = await costsOf(lockAndUnlock);
   expectWithin(costs, { messages: 1_020, messageBytes: 209_000, diskWrites: 380, tableRows: 18_500, promises: 6_250 });
 });
 
-test("1,000 locks that are held for less time than the state waits for the disk leave few rows there", async () => {
-  // The other tests write the state with each tick.
+test("1,000 locks released within one checkpoint interval write few rows", async () => {
+  // The other tests checkpoint on every tick.
   const costs = await costsOf(lockAndUnlock, { stateWrites: { ...stateWriteLimits, changeAgeMsMax: 100 } });
   expect(costs.tableRows).toBeGreaterThan(0);
   expectWithin(costs, { messages: 1_020, messageBytes: 209_000, diskWrites: 295, tableRows: 1_320, promises: 6_250 });

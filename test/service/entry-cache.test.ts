@@ -1,6 +1,3 @@
-/**
- * This file tests that an entry which is kept because it is read often is never older than the state.
- */
 import { describe, expect, test } from "vitest";
 import { toRevision } from "../../src/machine/types.ts";
 import { EntryCache } from "../../src/service/reads/entry-cache.ts";
@@ -28,8 +25,8 @@ const batch = (...changes: readonly (ReturnType<typeof put> | { kind: "configDel
   { revision: toRevision(2), wallTimeMs: 0, changes },
 ];
 
-describe("an entry that is kept", () => {
-  test("is the same object until its key is written or deleted, whatever happens to others", () => {
+describe("a cached entry", () => {
+  test("is the same object until its own key is written or deleted", () => {
     const hot = new EntryCache();
     const [a, b, c] = [entry("a"), entry("b"), entry("c")];
     for (const one of [a, b, c]) hot.keep(one);
@@ -38,27 +35,27 @@ describe("an entry that is kept", () => {
     expect(hot.get("a")).toBe(a);
   });
 
-  test("is gone with the state that it was read from", () => {
+  test("is dropped when a snapshot replaces the state", () => {
     const hot = new EntryCache();
     hot.keep(entry("a"));
     hot.stateReplaced();
     expect(hot.get("a")).toBeUndefined();
   });
 
-  test("hangs on no lease, since it could end before a change says so, and is not large", () => {
+  test("is never large, and never has a lease, which could expire before a change says so", () => {
     const hot = new EntryCache();
     hot.keep(entry("leased", { lease: leaseId }));
     hot.keep(entry("large", { bytes: 64 * 1024 }));
     expect([hot.get("leased"), hot.get("large")]).toEqual([undefined, undefined]);
   });
 
-  test("gives way to every sixteenth newer one once all take 16 MiB", () => {
+  test("is evicted by every sixteenth new entry once the cache holds 16 MiB", () => {
     const hot = new EntryCache();
-    // 31 KiB each, with its text.
+    // 31 KiB each, including the JSON.
     for (let i = 0; i < 1_000; i++) hot.keep(entry(`${i}`, { bytes: 10 * 1024 }));
     const isKept = Array.from({ length: 1_000 }, (_, i) => hot.get(`${i}`) !== undefined);
     expect(isKept.filter(Boolean)).toHaveLength(528);
-    // 472 came when there was no room.
+    // 472 were offered to a full cache.
     expect(isKept.slice(528).filter(Boolean)).toHaveLength(29);
     expect([isKept[0], isKept[28], isKept[29], isKept[543]]).toEqual([false, false, true, true]);
   });

@@ -1,7 +1,3 @@
-/**
- * This file begins a driver anew from the membership that the cluster began with, after its state was set aside: what it
- * then applies, or is sent, makes it equal to the others, although the cluster has other members by now.
- */
 import { describe, expect, test } from "vitest";
 import { readMeta } from "../../src/machine/state/meta.ts";
 import { type MembershipChange, toNodeId } from "../../src/raft/types.ts";
@@ -19,7 +15,7 @@ function change(cluster: DriverCluster, wanted: MembershipChange): void {
   expect(ends).toMatchObject([{ kind: "made" }]);
 }
 
-/** Three nodes that know each other's data folders, hold two keys, and have seen a member come and go. */
+/** Three nodes with published instances and two keys. A fourth member has been added and removed. */
 function grown(): DriverCluster {
   const cluster = new DriverCluster();
   cluster.propose(cluster.n2, {
@@ -45,8 +41,8 @@ function expectEqualAndWell({ machines, n1, n3 }: DriverCluster): void {
   expect(n3.storage.hardState.lostLog).toBe(null);
 }
 
-describe("a driver whose state was set aside", () => {
-  test("applies the log from the first entry, and becomes what it was", () => {
+describe("a driver that lost its state", () => {
+  test("replays the log from the first entry and reaches its former state", () => {
     const cluster = grown();
     const { n1, n3 } = cluster;
     const before = published(n3);
@@ -55,12 +51,12 @@ describe("a driver whose state was set aside", () => {
     cluster.tick(3);
     expectEqualAndWell(cluster);
     expect(cluster.transfers).toEqual([]);
-    // Watches on this node begin anew, too: every change is sent once more.
+    // Every change is published again.
     expect(published(n3)).toBe(2 * before);
     expect(genesisOf(n3.driver.tables)).toEqual(genesisOf(n1.driver.tables));
   });
 
-  test("gets the state of the others when their log was cut, and with it the genesis", () => {
+  test("receives a snapshot that includes the genesis if the others have compacted their logs", () => {
     const cluster = grown();
     const { n1, n3 } = cluster;
     cluster.fill(3, 40);
@@ -78,7 +74,7 @@ describe("a driver whose state was set aside", () => {
     expect(genesisOf(n3.driver.tables)?.membership).toEqual(cluster.genesis);
   });
 
-  test("begins no second time: what it has back it keeps over the next start", () => {
+  test("keeps the recovered state across the next restart", () => {
     const cluster = grown();
     const { n1, n3 } = cluster;
     n3.loseState(cluster.genesis);
@@ -89,7 +85,7 @@ describe("a driver whose state was set aside", () => {
     expectEqualAndWell(cluster);
   });
 
-  test("would not become what it was if it began from the membership of today", () => {
+  test("would reach a different state if it started from the current membership", () => {
     const cluster = grown();
     const { n1, n3 } = cluster;
     n3.loseState(n1.driver.raft.status.memberships.at(-1)?.membership ?? cluster.genesis);
@@ -99,14 +95,14 @@ describe("a driver whose state was set aside", () => {
   });
 });
 
-describe("the answer to a node that is not in the cluster yet", () => {
-  test("is nothing while the state was never written to", () => {
+describe("the genesis for a joining node", () => {
+  test("is undefined while the state is empty", () => {
     const tables = new MemoryTables();
     expect(genesisOf(tables)).toBe(undefined);
     expect(isRemoved(tables, n9)).toBe(false);
   });
 
-  test("is the first membership, the data folders, and who was removed", () => {
+  test("has the initial membership, the instance IDs and the removed nodes", () => {
     const cluster = grown();
     const { tables } = cluster.n3.driver;
     expect(genesisOf(tables)).toEqual({

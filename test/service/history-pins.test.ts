@@ -1,13 +1,10 @@
-/**
- * This file tests when a node asks the cluster to keep history for its watchers.
- */
 import { expect, test } from "vitest";
 import { pinMs, revisionsKeptMax } from "../../src/machine/limits.ts";
 import { toRevision } from "../../src/machine/types.ts";
 import { toNodeId } from "../../src/raft/types.ts";
 import { historyPins } from "../../src/service/watches/history-pins.ts";
 
-test("history is pinned for a watcher that lags, at once for a slower one, again in time, and no more once all keep up", () => {
+test("history is pinned for a lagging watch, immediately for a slower one, renewed in time, and left once all keep up", () => {
   const published = toRevision(revisionsKeptMax);
   const pinned: number[] = [];
   let slowest = published;

@@ -1,7 +1,3 @@
-/**
- * This file tests that a data folder is known as soon as the log holds it: before that a second folder under the same id could vote
- * in its place.
- */
 import { expect, test } from "vitest";
 import { encodeCommand } from "../../src/codec/command-codec.ts";
 import type { CommandBody } from "../../src/machine/command.ts";
@@ -24,7 +20,7 @@ const hello = (id: string, instanceId: string): CommandBody => ({
 });
 const other: CommandBody = { kind: "lockBreak", name: "memberHello" };
 
-/** A node that came up with these commands in its log, none of which it knows to be committed. */
+/** A node that starts with these commands in its log, none of them known to be committed. */
 function withLog(commands: readonly Uint8Array[]): RaftView {
   const disk = createMemoryDisk(membershipWith({ voters: [n1, n2] }));
   disk.entries = commands.map(
@@ -40,7 +36,7 @@ function withLog(commands: readonly Uint8Array[]): RaftView {
   return createRaftNode(options, { hardState: disk.hardState, log: readerOf(disk), appliedIndex: toLogIndex(0) });
 }
 
-test("a folder that is logged is known before it is applied, and the first one under an id stays", () => {
+test("a logged instance is known before it is applied, and the first one for an ID wins", () => {
   const raft = withLog([other, hello("n4", "first"), hello("n2", "folder"), hello("n4", "second")].map(encode));
   expect(loggedInstances({ raft, appliedIndex: 0 })).toEqual(
     new Map([
@@ -50,13 +46,13 @@ test("a folder that is logged is known before it is applied, and the first one u
   );
 });
 
-test("applied entries are left to the state, and entries without a command are passed over", () => {
+test("applied entries and malformed commands are skipped", () => {
   const raft = withLog([encode(hello("n4", "first")), Buffer.from([2, 9]), encode(hello("n2", "folder"))]);
   expect(loggedInstances({ raft, appliedIndex: 1 })).toEqual(new Map([[n2, "folder"]]));
   expect(loggedInstances({ raft, appliedIndex: 3 })).toEqual(new Map());
 });
 
-test("a log of many megabytes is read in portions", () => {
+test("a log of many megabytes is read in chunks", () => {
   const large = make.put("k", "x".repeat(700_000));
   const raft = withLog([encode(large), encode(large), encode(large), encode(hello("n4", "f"))]);
   expect(loggedInstances({ raft, appliedIndex: 0 })).toEqual(new Map([[n4, "f"]]));

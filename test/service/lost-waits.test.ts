@@ -1,8 +1,3 @@
-/**
- * This file tests what becomes of a client that waits for a lock at a node whose state is replaced: its grant was among what the
- * node never applied, so only the end of the wait lets it ask again.
- */
-
 import { expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import { NodeCluster } from "./node-cluster.ts";
@@ -13,7 +8,7 @@ const rest = { contentType: "text/plain", precondition: { kind: "none" }, leaseI
 const put = { kind: "configPut", key: "k", value: new Uint8Array(), ...rest } as const;
 const write = { caller: anyone, requestId: null, timeoutMs: 5_000 };
 
-test("a wait whose grant came by a snapshot ends with it, and whoever asks again is told of the grant", async () => {
+test("a wait whose grant arrives in a snapshot ends, and a retry returns the grant", async () => {
   const cluster = new NodeCluster();
   const [leader, waiting] = [cluster.member(0), cluster.member(2)];
   const held = { holdMs: 60_000, signal: new AbortController().signal };

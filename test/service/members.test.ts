@@ -1,7 +1,3 @@
-/**
- * This file tests the rules of members at the service: a program that embeds a node gets the same answers as a client of the API.
- */
-
 import { expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import type { MembershipChange, NodeId } from "../../src/service/service.ts";
@@ -16,13 +12,13 @@ const add = (id: NodeId, at = address): MembershipChange => ({ kind: "addLearner
 
 async function started() {
   const running = await startRealNode();
-  // Before something of its own term is agreed on, a leader changes nothing.
+  // A leader changes no membership until it has committed an entry of its own term.
   await until(() => running.node.status().commitIndex > 0);
   const change = (what: MembershipChange) => running.node.changeMembership(what, soon);
   return { ...running, change };
 }
 
-test("the same change twice has the same end, and nobody takes the id or an address of a member", async () => {
+test("a retried change has the same result, and a member's ID or address cannot be reused", async () => {
   const { node, change, stop } = await started();
   try {
     expect(await change(add(n4))).toMatchObject({ kind: "made", membership: { learners: ["n4"] } });
@@ -43,7 +39,7 @@ test("the same change twice has the same end, and nobody takes the id or an addr
   }
 });
 
-test("a node that is no member is not promoted, removed or replaced", async () => {
+test("a non-member cannot be promoted, removed or replaced", async () => {
   const { change, stop } = await started();
   try {
     for (const what of [
@@ -59,7 +55,7 @@ test("a node that is no member is not promoted, removed or replaced", async () =
   }
 });
 
-test("a member has addresses that others can call", async () => {
+test("a member's addresses must be HTTP or HTTPS URLs", async () => {
   const { change, stop } = await started();
   const cases = [
     { given: { peerUrl: "http://127.0.0.1:70000" }, field: "peerUrl", fault: "is not a valid URL" },
@@ -79,7 +75,7 @@ test("a member has addresses that others can call", async () => {
   }
 });
 
-test("a transfer to the node that leads already ends at once, and there is no other target", async () => {
+test("a transfer to the current leader succeeds immediately, and there is no other target", async () => {
   const { node, stop } = await started();
   try {
     const { term } = node.status();

@@ -1,7 +1,5 @@
-/**
- * This file runs whole nodes in memory: their time passes, and their messages and writes arrive, when the test says so. Snapshots
- * travel at once.
- */
+// Runs whole nodes in memory. Time, messages and disk writes advance under the test's control. Snapshots arrive immediately.
+
 import { at } from "../../src/base/at.ts";
 import { Scheduler } from "../../src/flow/scheduler.ts";
 import { type Membership, toNodeId } from "../../src/raft/types.ts";
@@ -13,12 +11,11 @@ import { driverOptions } from "../replica/driver-cluster.ts";
 
 const tickMs = 10;
 
-/** One node. */
 export type Member = {
   readonly node: KeyholdNode;
-  /** Cut off: its messages are lost, and its time stands still. */
+  /** While set, the node is partitioned and its clock stands still. */
   away: boolean;
-  /** How many whole states it was sent. */
+  /** The number of snapshots that it has received. */
   snapshots: number;
 };
 type Place = Member & {
@@ -29,13 +26,13 @@ type Place = Member & {
 
 type DriverLimits = Omit<ReturnType<typeof driverOptions>, "raft">;
 
-/** Three nodes, of which the first leads. Their logs are cut after twenty entries, unless the limits say otherwise. */
+/** Three nodes, with the first as the leader. By default their logs are compacted after twenty entries. */
 export class NodeCluster {
   readonly #hub = new MemoryHub();
   readonly #places: readonly Place[];
   readonly #limits: Partial<DriverLimits>;
 
-  /** `limits` replace those of `driverOptions`. */
+  /** `limits` override `driverOptions`. */
   constructor(limits: Partial<DriverLimits> = {}) {
     this.#limits = limits;
     const voters = ["n1", "n2", "n3"].map(toNodeId);
@@ -49,12 +46,12 @@ export class NodeCluster {
     }
   }
 
-  /** The nodes, the leader first. */
+  /** The leader comes first. */
   member(index: number): Member {
     return at(this.#places, index);
   }
 
-  /** Lets time pass, and everything happen that follows, what is awaited as well. */
+  /** Advances time and runs everything that follows, including promise callbacks. */
   async tick(count: number): Promise<void> {
     for (let tick = 0; tick < count; tick += 1) {
       for (const place of this.#places) if (!place.away) place.tick();
@@ -118,7 +115,7 @@ export class NodeCluster {
             ticks.push(act);
             return () => void ticks.splice(0);
           },
-          // As long as a test lasts, nothing is given up.
+          // Long enough that nothing times out during a test.
           after: () => () => undefined,
         },
       },

@@ -1,8 +1,3 @@
-/**
- * This file tests that reads which come, or become possible, at the same moment are answered some at a time: peers and timers get
- * their turn in between, whatever a read costs.
- */
-
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import { type Query, type ReadOptions, toRevision } from "../../src/service/service.ts";
@@ -30,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(() => real.stop());
 
-/** The most answers that came in one turn of the event loop, when all reads are asked for in one. */
+/** Issues all reads at once, and returns the most results that arrived in one event-loop iteration. */
 async function mostInATurn(count: number, query: Query, options: ReadOptions, release?: () => Promise<void>): Promise<number> {
   let turn = 0;
   let running = true;
@@ -51,20 +46,20 @@ async function mostInATurn(count: number, query: Query, options: ReadOptions, re
   return Math.max(...perTurn.values());
 }
 
-describe("reads of one moment", () => {
+describe("simultaneous reads", () => {
   for (const consistency of ["linearizable", "stale"] as const) {
-    test(`are answered a list a turn, ${consistency}`, async () => {
-      // The one that is given at once, and the first of the next slice, may share a turn.
+    test(`are served one list per iteration, ${consistency}`, async () => {
+      // The immediate result and the first of the next slice may share an iteration.
       expect(await mostInATurn(16, list, { caller: anyone, consistency, minRevision: null, timeoutMs })).toBeLessThanOrEqual(2);
     });
 
-    test(`are answered a list a turn when one write released them, ${consistency}`, async () => {
+    test(`are served one list per iteration when one write unblocks them, ${consistency}`, async () => {
       const minRevision = toRevision(real.node.position().revision + 1);
       const most = await mostInATurn(16, list, { caller: anyone, consistency, minRevision, timeoutMs }, () => put("other", 1));
       expect(most).toBeLessThanOrEqual(2);
     });
 
-    test(`are answered some of a turn when one write released a thousand small ones, ${consistency}`, async () => {
+    test(`are spread over iterations when one write unblocks a thousand small ones, ${consistency}`, async () => {
       const minRevision = toRevision(real.node.position().revision + 1);
       const most = await mostInATurn(1_000, one, { caller: anyone, consistency, minRevision, timeoutMs }, () => put("other", 1));
       expect(most).toBeLessThanOrEqual(128);

@@ -1,6 +1,3 @@
-/**
- * This file tests when a node is ready for traffic, and what it says when it is not.
- */
 import { describe, expect, test } from "vitest";
 import { toLogIndex, toNodeId, toTerm } from "../../src/raft/types.ts";
 import { type ReadinessCheck, readinessOf } from "../../src/service/cluster/readiness.ts";
@@ -31,7 +28,7 @@ const check = (name: ReadinessCheck["name"], status: Partial<Status>, options: P
   readinessOf({ ...led, ...status }, { ...open, ...options }).find((one) => one.name === name);
 
 describe("a node", () => {
-  test("is ready when it follows a leader, has applied what is committed, is complete and takes requests", () => {
+  test("is ready if it has a leader, is up to date, has its whole log and is not shutting down", () => {
     expect(readinessOf(led, open)).toEqual([
       { name: "leader", ok: true, detail: "n2 in term 3" },
       { name: "applied", ok: true, detail: "0 entries behind commit, at most 1000 allowed" },
@@ -40,24 +37,24 @@ describe("a node", () => {
     ]);
   });
 
-  test("is not ready without a leader, and gives the advice there is", () => {
+  test("is not ready without a leader, and includes any advice", () => {
     expect(check("leader", { leaderId: null })).toEqual({ name: "leader", ok: false, detail: "none known in term 3" });
     const advised = readinessOf({ ...led, leaderId: null }, { ...open, noLeaderAdvice: () => "start it with the old addresses" });
     expect(advised[0]?.detail).toBe("none known in term 3: start it with the old addresses");
   });
 
-  test("says why it withholds its vote", () => {
+  test("reports why it withholds its vote", () => {
     const { detail } = check("leader", { leaderId: null, voteWithheld: "its disk hangs" }) ?? {};
     expect(detail).toBe("none known in term 3; this node does not vote: its disk hangs");
   });
 
-  test("may apply a thousand entries later than they were committed, and not one more", () => {
+  test("is ready with an apply lag of 1,000 entries, but not 1,001", () => {
     expect(check("applied", { appliedIndex: toLogIndex(1_000) })?.ok).toBe(true);
     const lagging = check("applied", { appliedIndex: toLogIndex(999) });
     expect(lagging).toEqual({ name: "applied", ok: false, detail: "1001 entries behind commit, at most 1000 allowed" });
   });
 
-  test("is not ready from the moment it shuts down", () => {
+  test("is not ready once shutdown has started", () => {
     expect(check("open", {}, { closing: true })).toEqual({ name: "open", ok: false, detail: "shutting down" });
   });
 });
@@ -81,7 +78,7 @@ describe("a node that lost part of its log", () => {
     { others: "nobody else", members: [member("n1")] },
     { others: "learners only", members: [member("n1"), member("n2", "learner")] },
   ]) {
-    test(`says that nobody can bring it back, what that means and the way out, when beside it there is ${others}`, () => {
+    test(`explains that the log is unrecoverable, and what to do, when the cluster has ${others}`, () => {
       const { ok, detail } = check("state", { quarantined: true, leaderId: null, members }) ?? {};
       expect(ok).toBe(false);
       expect(detail).toMatch(/^part of the log was lost, and no other node can restore it, .* no other voter/);

@@ -1,7 +1,3 @@
-/**
- * This file tests that an error in the work for one client ends that request, and nothing else.
- */
-
 import { expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import type { Query, ReadOptions } from "../../src/service/service.ts";
@@ -10,7 +6,7 @@ import { startRealNode } from "../api/real-node.ts";
 
 const fresh: ReadOptions = { caller: anyone, consistency: "linearizable", minRevision: null, timeoutMs: 5_000 };
 
-test("a question that cannot be read fails alone, and a node that serves it goes on", async () => {
+test("a query that throws fails alone, and the node keeps running", async () => {
   const { node, stop } = await startRealNode();
   try {
     const hostile: readonly Query[] = [
@@ -35,7 +31,7 @@ test("a question that cannot be read fails alone, and a node that serves it goes
   }
 });
 
-test("a watcher that throws when it is called is reported, and the others hear what happened", async () => {
+test("a watch callback that throws is reported, and the other watches are still notified", async () => {
   const { node, failures, stop } = await startRealNode();
   try {
     const targets = [{ kind: "config" as const, prefix: "" }];

@@ -1,7 +1,3 @@
-/**
- * This file tests how often a command that a client named is encoded and decoded on its way through a cluster.
- */
-
 import { expect, test, vi } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import { frameHeaderBytes } from "../../src/transport/frame.ts";
@@ -27,10 +23,10 @@ vi.mock("../../src/codec/command-codec.ts", async (original) => {
 const body = { kind: "lockBreak", name: "l" } as const;
 
 for (const by of ["n1", "n2"] as const) {
-  test(`proposed at ${by === "n1" ? "the leader" : "a follower"}, it is written once, and read once by each node`, () => {
+  test(`proposed at ${by === "n1" ? "the leader" : "a follower"}, a command with a request ID is encoded once, and decoded once per node`, () => {
     const cluster = new DriverCluster();
     for (const { driver } of [cluster.n1, cluster.n2, cluster.n3]) {
-      // They share no bytes, as if there were a network between them.
+      // Copy each message, as a network would.
       const receive = driver.receive.bind(driver);
       driver.receive = (message) => receive(decodeMessage(encodeMessage(message).subarray(frameHeaderBytes)));
     }

@@ -1,6 +1,3 @@
-/**
- * This file tests what becomes of calls that are under way when their caller loses the right to them.
- */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createWatchEncoder } from "../../api/watch/watch-encoder.ts";
 import { anyone, type Caller } from "../../src/machine/caller.ts";
@@ -16,7 +13,7 @@ const giveBack: CommandBody = { kind: "principalPut", name: "ada", roles: ["admi
 let cluster: NodeCluster;
 beforeEach(async () => {
   cluster = new NodeCluster({ logEntriesMax: 1_000 });
-  // Until all have published their versions, the cluster knows no principals.
+  // Principals need a cluster version that is reached only after every node has published its own.
   await cluster.tick(100);
   await run(giveBack);
 });
@@ -31,7 +28,7 @@ async function run(body: CommandBody): Promise<void> {
   expect(await settled(cluster.member(0).node.execute(body, write))).toMatchObject({ ok: true });
 }
 
-/** Ada asks a follower for a lock that is taken. */
+/** Ada requests a held lock through a follower. */
 function waitForLock(ttlMs: number) {
   const acquire = {
     kind: "lockAcquire",
@@ -45,7 +42,7 @@ function waitForLock(ttlMs: number) {
   return cluster.member(2).node.acquire(acquire, options);
 }
 
-test("a waiter that has lost its right is not told of its grant, until it asks again with one", async () => {
+test("a waiter that lost its permission learns of its grant only by retrying with the permission", async () => {
   await run(make.acquire("l", { ttlMs: 60_000 }));
   const waiting = waitForLock(60_000);
   await cluster.tick(10);
@@ -56,7 +53,7 @@ test("a waiter that has lost its right is not told of its grant, until it asks a
   expect(await settled(waitForLock(60_000))).toMatchObject({ value: { kind: "granted" } });
 });
 
-test("the node does not keep the place of a waiter that has lost its right", async () => {
+test("the node stops renewing the lease of a waiter that lost its permission", async () => {
   await run(make.acquire("l", { ttlMs: 60_000 }));
   const waiting = waitForLock(500);
   const queueLength = () => cluster.member(0).node.inside.tables.get("locks", "l")?.queueLength;
@@ -68,7 +65,7 @@ test("the node does not keep the place of a waiter that has lost its right", asy
   expect(await waiting).toMatchObject({ value: { kind: "queued" } });
 });
 
-test("a node that lags tells nobody without the right which values break a schema", async () => {
+test("a lagging node does not reveal schema violations to a caller without permission", async () => {
   await run(make.put("n/1", '"text"'));
   const follower = cluster.member(2);
   follower.away = true;
@@ -78,7 +75,7 @@ test("a node that lags tells nobody without the right which values break a schem
   expect(await settled(checked)).toMatchObject({ error: { kind: "permissionDenied" } });
 });
 
-test("watches that take long to judge are woken over several ticks, and can read nothing meanwhile", async () => {
+test("watches that are expensive to check are woken over several ticks, and can read nothing meanwhile", async () => {
   const grants = Array.from({ length: 64 }, (_, i) => ({ kind: "config", verbs: ["read"], prefix: `p${i}/` }) as const);
   await run({ kind: "rolePut", name: "wide", grants });
   await run({ kind: "principalPut", name: "ada", roles: ["wide"] });
@@ -95,7 +92,7 @@ test("watches that take long to judge are woken over several ticks, and can read
   expect(woken).toBe(200);
 });
 
-test("targets are narrowed no further once they are too many", async () => {
+test("narrowing stops once there are too many targets", async () => {
   await run({ kind: "rolePut", name: "two", grants: ["a", "b"].map((prefix) => ({ kind: "config", verbs: ["read"], prefix })) });
   await run({ kind: "principalPut", name: "ada", roles: ["two"] });
   const targets = Array.from({ length: 100 }, () => ({ kind: "config", prefix: "" }) as const);
@@ -103,7 +100,7 @@ test("targets are narrowed no further once they are too many", async () => {
   expect(visible.ok && visible.value.length).toBe(6);
 });
 
-test("a snapshot ends with the right to it, also where its pages were written for somebody else", async () => {
+test("a snapshot fails when its permission is revoked, even if its pages were read for another caller", async () => {
   await run(make.put("k", "1"));
   const writer = createWatchEncoder(1_000_000);
   const targets = [{ kind: "config", prefix: "" }] as const;

@@ -1,6 +1,3 @@
-/**
- * This file tests what is held against schemas for one command, where that needs no cluster.
- */
 import { beforeEach, expect, test } from "vitest";
 import { SchemaValidator } from "../../src/service/writes/schema-validator.ts";
 import { memorySchemaChecks } from "../contracts/memory-schema-checks.ts";
@@ -14,7 +11,7 @@ beforeEach(() => {
   machine.apply({ kind: "clusterVersion", version: 5 });
 });
 
-test("each list of a transaction has its own schema for what is there", async () => {
+test("each branch of a transaction checks existing values against its own schema", async () => {
   machine.do(make.put("p/a", '"text"'));
   const { writes: otherwise } = make.transaction([], { "_schemas/p/": numbers });
   const body = { ...make.transaction([], { "_schemas/p/": '{"type":"string"}' }), otherwise };
@@ -23,7 +20,7 @@ test("each list of a transaction has its own schema for what is there", async ()
   expect(examined).toMatchObject({ violations: [{ key: "p/a", message: "must be number" }] });
 });
 
-test("values that were not checked break nothing, and one that took too long is refused with those after it", async () => {
+test("unchecked values are not violations, and a value that times out is rejected with those after it", async () => {
   machine.do(make.put("_schemas/p/", numbers));
   const slow = '"slow"';
   let isResting = false;
@@ -44,13 +41,13 @@ test("values that were not checked break nothing, and one that took too long is 
   expect(await examine({ "p/a": "1" })).toEqual({ kind: "overloaded", limit: "schemaRestMs", max: 9_001, retryMs: 9_001 });
 });
 
-test("a schema is not held for ever against values that change, once its client has gone", async () => {
+test("the scan of changing values stops once its client has gone", async () => {
   machine.do(make.put("p/a", "1"));
   let begun = 0;
   const busy: typeof checks = {
     check: (...asked) => {
       begun += 1;
-      // Others write as fast as values are checked.
+      // Other clients write as fast as the values are checked.
       if (begun < 100) machine.do(make.put("p/a", "1"));
       return checks.check(...asked);
     },

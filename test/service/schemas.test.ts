@@ -1,6 +1,3 @@
-/**
- * This file tests that values are held against the schemas that count when they are written, whatever the node knows that takes them.
- */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Result } from "../../src/base/result.ts";
 import { anyone } from "../../src/machine/caller.ts";
@@ -19,7 +16,7 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 type End = Result<unknown, ServiceError>;
-/** What a command ends with at the node of a number, with its time. */
+/** Executes a command on the node with this number, and returns its result. */
 async function run(node: number, body: CommandBody, force = false): Promise<End | undefined> {
   let end: End | undefined;
   const options = { caller: anyone, requestId: null, timeoutMs: 60_000, force };
@@ -33,18 +30,18 @@ async function run(node: number, body: CommandBody, force = false): Promise<End 
 
 const violation = { ok: false, error: { kind: "schemaViolation", violations: [{ key: "n/1", prefix: "n/", path: "" }] } };
 
-test("a node that has not heard of the first schema refuses by it all the same", async () => {
+test("a node that has not applied the first schema still enforces it", async () => {
   cluster.member(2).away = true;
   expect(await run(0, make.put("_schemas/n/", '{"type":"number"}'))).toMatchObject({ ok: true });
   expect(cluster.member(2).node.position().revision).toBe(0);
-  // Its proposal reaches the leader before the schema reaches it.
+  // The node's proposal reaches the leader before the schema reaches the node.
   const late = run(2, make.put("n/1", '"text"'));
   cluster.member(2).away = false;
   expect(await late).toMatchObject(violation);
   expect(await run(2, make.put("n/1", "1"))).toMatchObject({ ok: true });
 });
 
-test("a node that has not heard that a schema was deleted does not refuse by it", async () => {
+test("a node that has not applied a schema's deletion does not enforce the schema", async () => {
   await run(0, make.put("_schemas/n/", '{"type":"number"}'));
   expect(await run(2, make.put("n/1", '"text"'))).toMatchObject(violation);
   cluster.member(2).away = true;
@@ -54,7 +51,7 @@ test("a node that has not heard that a schema was deleted does not refuse by it"
   expect(await late).toMatchObject({ ok: true });
 });
 
-test("a schema is held against what is there, page by page, and against what is written meanwhile", async () => {
+test("a new schema is checked against existing values page by page, and against concurrent writes", async () => {
   for (let i = 0; i < 150; i++) await run(0, make.put(`n/${String(i).padStart(3, "0")}`, i === 149 ? '"last"' : "1"));
   const numbers = make.put("_schemas/n/", '{"type":"number"}');
   expect(await run(1, numbers)).toMatchObject({
@@ -63,11 +60,11 @@ test("a schema is held against what is there, page by page, and against what is 
   });
   await run(0, make.put("n/149", "1"));
   const [schema, value] = await Promise.all([run(1, numbers), run(0, make.put("n/new", '"text"'))]);
-  // One of them came first, and the other one is refused.
+  // One of them was first, and the other is rejected.
   expect([schema?.ok, value?.ok].toSorted()).toEqual([false, true]);
 });
 
-test("policies that are set together, or at the same time, stay within their limit", async () => {
+test("policies set together or concurrently stay within their limit", async () => {
   const policies = (from: number, count: number) =>
     make.transaction([], Object.fromEntries(Array.from({ length: count }, (_, i) => [`_policies/${from + i}/`, "{}"])));
   expect(await run(0, policies(0, 62))).toMatchObject({ ok: true });
@@ -77,7 +74,7 @@ test("policies that are set together, or at the same time, stay within their lim
   expect(await run(0, make.transaction([], { "_policies/0/": null, "_policies/new/": "{}" }))).toMatchObject({ ok: true });
 });
 
-test("a schema under which others write all the time is refused with the way out, and set with force", async () => {
+test("a schema under constant writes is rejected with a hint, and can be set with force", async () => {
   for (let i = 0; i < 100; i++) await run(0, make.put(`n/${i}`, "1"));
   let isOver = false;
   const others = (async () => {
@@ -96,7 +93,7 @@ test("a schema under which others write all the time is refused with the way out
   await others;
 });
 
-test("policies that are set together, or at the same time, count against their limit together", async () => {
+test("policies set together or concurrently count toward the same limit", async () => {
   const policies = (name: string, length: number) =>
     make.transaction([], Object.fromEntries(Array.from({ length }, (_, i) => [`_policies/${name}${i}`, "{}"])));
   const ends = await Promise.all([run(0, policies("a", 20)), run(0, policies("b", 20)), run(0, policies("c", 25))]);

@@ -1,6 +1,3 @@
-/**
- * This file tests that an entry which was just read is given to others who may read it, and to nobody else.
- */
 import { expect, test } from "vitest";
 import type { Caller } from "../../src/machine/caller.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
@@ -12,7 +9,7 @@ import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
 const callerNamed = (name: string): Caller => ({ kind: "principal", name, credential: { kind: "certificate" } });
 
-test("an entry that is remembered is the same for all who may read it, as long as they may", () => {
+test("a cached entry is shared by all callers for as long as they may read it", () => {
   const tables = new StagedTables(new MemoryTables());
   const machine = new MachineFixture(tables);
   machine.do(make.put("a", "1"));

@@ -1,13 +1,10 @@
-/**
- * This file tests how stale a node says that it is.
- */
 import { describe, expect, test } from "vitest";
 import type { Input } from "../../src/raft/types.ts";
 import { stalenessMs } from "../../src/service/cluster/status.ts";
 import { createNodeFixture, hears, index, n2 } from "../raft/node-fixture.ts";
 
 describe("the staleness of a node", () => {
-  test("is unknown until it hears a leader, and counts from the last time it did", () => {
+  test("is unknown before the first contact with a leader, and then counts from the last contact", () => {
     const { node, turn } = createNodeFixture({ term: 1 });
     expect(stalenessMs(node.status, 500)).toBeNull();
     const beat: Input = hears(n2, 1, { kind: "heartbeat", leaderCommit: index(0), round: 0 });
@@ -19,7 +16,7 @@ describe("the staleness of a node", () => {
     expect(stalenessMs(node.status, 1100)).toBe(0);
   });
 
-  test("is nothing on the leader", () => {
+  test("is zero on the leader", () => {
     const { node, lead } = createNodeFixture({ voters: ["n1"] });
     lead();
     expect(stalenessMs(node.status, 12_345)).toBe(0);

@@ -1,7 +1,5 @@
-/**
- * This file holds the watch hub against the simplest hub there is: one that asks every watch about every change. Same
- * events, same order, no gap, no repeat; and it counts what a revision costs.
- */
+// Compares the hub with a reference model that checks every watch against every change.
+
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { err, ok } from "../../src/base/result.ts";
@@ -38,7 +36,7 @@ const action = fc.oneof(
       kind: fc.constant("open" as const),
       targets: fc.array(target, { minLength: 1, maxLength: 4 }),
       from: fc.option(fc.nat(30)),
-      /** Takes the targets of a watch that is open. */
+      /** Reuses the targets of an open watch. */
       twinOf: fc.option(fc.nat()),
     }),
   },
@@ -57,7 +55,7 @@ type Open = {
   dead: boolean;
 };
 
-/** A hub over an array, and the watches that are open on it. */
+/** A hub over an array, with its open watches. */
 class World {
   readonly log: ChangeBatch[] = [];
   readonly watches: Open[] = [];
@@ -129,7 +127,7 @@ class World {
     }
   }
 
-  /** What the simplest hub would have told: every change held against every target. */
+  /** The reference model: compares every change with every target. */
   expected({ targets, after, watch }: Open): readonly ChangeBatch[] {
     return this.log
       .filter(({ revision }) => revision > after && revision <= watch.revision)
@@ -149,7 +147,7 @@ class World {
   }
 }
 
-/** A target that adds its prefix to `seen` whenever that is looked at. */
+/** A target that adds its prefix to `seen` on every access. */
 function notedTarget(prefix: string, seen: Set<string>): WatchTarget {
   return {
     kind: "config",
@@ -161,7 +159,7 @@ function notedTarget(prefix: string, seen: Set<string>): WatchTarget {
 }
 
 describe("the watch hub", () => {
-  test("tells what a hub that asks every watch would tell", () => {
+  test("delivers the same changes as a hub that checks every watch", () => {
     fc.assert(
       fc.property(
         fc.array(action, { maxLength: 60, size: "max" }),
@@ -185,7 +183,7 @@ describe("the watch hub", () => {
               expect(one.seen).toEqual(world.expected(one));
             }
           }
-          // Whoever only reads when called gets everything.
+          // A reader that reads only when notified still gets everything.
           for (let rounds = 0; rounds < 50; rounds++) {
             world.run();
             for (const one of world.watches) if (one.called > 0) world.read(one, 2);
@@ -205,7 +203,7 @@ describe("the watch hub", () => {
   });
 
   const sizes = [10, 1_000, 10_000, 20_000];
-  test.each(sizes)("asks one watch about a change that one of %i selects", (count) => {
+  test.each(sizes)("visits one watch for a change that one of %i matches", (count) => {
     const world = new World(10);
     for (let i = 0; i < count; i++) {
       world.open(i % 2 === 0 ? [{ kind: "config", prefix: `service-${i}/` }] : [{ kind: "lock", key: `lock-${i}` }], null);
@@ -215,7 +213,7 @@ describe("the watch hub", () => {
     expect(world.watches.map(({ watch }) => watch.revision).filter((revision) => revision === 1)).toHaveLength(count - 1);
   });
 
-  test("asks a watch once for each of its targets, however many changes come before it reads", () => {
+  test("visits a watch once per target, however many changes arrive before it reads", () => {
     const world = new World(10);
     const nested = ["", "a", "ab"].map((prefix) => ({ kind: "config", prefix }) as const);
     for (let i = 0; i < 100; i++) world.open(nested, null);
@@ -227,7 +225,7 @@ describe("the watch hub", () => {
   test.each([
     [100, 512],
     [1_024, 50],
-  ])("looks for a watch with %i targets at %i revisions at a time", (count, revisions) => {
+  ])("scans for a watch with %i targets %i revisions at a time", (count, revisions) => {
     const world = new World(10);
     const others = Array.from({ length: 600 }, (): Change[] => [{ kind: "configDeleted", key: "a", reason: "deleted" }]);
     world.hub.publish(world.append(others));
@@ -237,7 +235,7 @@ describe("the watch hub", () => {
     expect(world.watches.map(({ watch }) => watch.revision)).toEqual([revisions]);
   });
 
-  test("does not look at the targets of a watch that comes and goes beside one with the same", () => {
+  test("does not index the targets of a watch that shares them with another", () => {
     const world = new World(10);
     const seen = new Set<string>();
     const targets = [notedTarget("a", seen)];
@@ -249,7 +247,7 @@ describe("the watch hub", () => {
     expect(seen.size).toBe(0);
   });
 
-  test("forgets the targets of many closed watches in portions", () => {
+  test("removes the targets of many closed watches in chunks", () => {
     const world = new World(10);
     const seen = new Set<string>();
     const targetsOf = (watch: number) => Array.from({ length: 100 }, (_, i) => notedTarget(`${watch}/${i}`, seen));
@@ -263,7 +261,7 @@ describe("the watch hub", () => {
     expect(forgotten).toEqual([5_000, 10_000, 12_000]);
   });
 
-  test("tells a watch that was opened ahead of what is published of the first change after that", () => {
+  test("notifies a watch opened ahead of the published revision of the first change after its start", () => {
     const world = new World(10);
     const deleted: Change = { kind: "configDeleted", key: "a", reason: "deleted" };
     const applied = world.append([[deleted]]);

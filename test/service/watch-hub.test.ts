@@ -1,6 +1,3 @@
-/**
- * This file tests watches: in order, each revision once, nothing skipped, whatever of memory and change log serves them.
- */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { err, ok } from "../../src/base/result.ts";
@@ -18,7 +15,7 @@ function deletion(key: string): Change {
   return { kind: "configDeleted", key, reason: "deleted" };
 }
 
-/** A hub over a change log that is an array; `run` carries out what was put off. */
+/** A hub over an in-memory change log. `run` executes the deferred tasks. */
 function setUp(options: { recentBatchesMax?: number; compactRevision?: number } = {}) {
   const log: ChangeBatch[] = [];
   let tasks: (() => void)[] = [];
@@ -67,7 +64,7 @@ function revisions(watch: Watch, within = limits): number[] {
 }
 
 describe("a watch", () => {
-  test("from now sees the next change and nothing before", () => {
+  test("from now receives the next change and nothing earlier", () => {
     const { hub, publish, run } = setUp();
     publish("a", "b");
     let calls = 0;
@@ -81,7 +78,7 @@ describe("a watch", () => {
     expect(revisions(watch)).toEqual([]);
   });
 
-  test("from an old revision reads the change log first and goes on live without a gap", () => {
+  test("from an old revision reads the change log, and then continues live without a gap", () => {
     const { hub, publish, run } = setUp({ recentBatchesMax: 2 });
     publish("a", "b", "c", "d", "e");
     const watch = opened(hub.open({ targets: everything, from: toRevision(2), onReady: () => {} }));
@@ -91,7 +88,7 @@ describe("a watch", () => {
     expect(revisions(watch)).toEqual([5, 6]);
   });
 
-  test("is called once until it reads again", () => {
+  test("is notified only once until it reads", () => {
     const { hub, publish, run } = setUp();
     let calls = 0;
     const watch = opened(hub.open({ targets: everything, from: null, onReady: () => calls++ }));
@@ -107,7 +104,7 @@ describe("a watch", () => {
     expect(calls).toBe(2);
   });
 
-  test("is called again when it left something unread", () => {
+  test("is notified again if it left changes unread", () => {
     const { hub, publish, run } = setUp();
     let calls = 0;
     const watch = opened(hub.open({ targets: everything, from: null, onReady: () => calls++ }));
@@ -118,7 +115,7 @@ describe("a watch", () => {
     expect(calls).toBe(2);
   });
 
-  test("moves on past what it does not want, without being called", () => {
+  test("advances past non-matching changes without being notified", () => {
     const { hub, publish, run } = setUp();
     let calls = 0;
     const watch = opened(hub.open({ targets: [{ kind: "config", prefix: "x/" }], from: null, onReady: () => calls++ }));
@@ -131,7 +128,7 @@ describe("a watch", () => {
     expect(revisions(watch)).toEqual([3]);
   });
 
-  test("of a compacted revision is refused, at opening and when compaction overtakes it", () => {
+  test("fails if its revision is compacted, at opening or later", () => {
     const options = { compactRevision: 0, recentBatchesMax: 1 };
     const { hub, publish } = setUp(options);
     publish("a", "b", "c");
@@ -152,7 +149,7 @@ describe("a watch", () => {
     );
   });
 
-  test("that is closed is never called", () => {
+  test("is never notified after it is closed", () => {
     const { hub, publish, run } = setUp();
     let calls = 0;
     const watch = opened(hub.open({ targets: everything, from: null, onReady: () => calls++ }));
@@ -163,7 +160,7 @@ describe("a watch", () => {
     expect(hub.count).toBe(0);
   });
 
-  test("sees exactly what it selects, in order, however publishing and reading interleave", () => {
+  test("receives exactly the matching changes in order, however publishing and reading interleave", () => {
     const action = fc.oneof(
       fc.record({ kind: fc.constant("publish" as const), keys: fc.array(fc.constantFrom("a", "x/1", "x/2"), { maxLength: 5 }) }),
       fc.record({ kind: fc.constant("read" as const), batchesMax: fc.integer({ min: 1, max: 4 }) }),

@@ -1,8 +1,3 @@
-/**
- * This file tests what a watch is refused with when it is opened, and how one waits for a revision: rules that a program which embeds a
- * node has as well as a client of the API.
- */
-
 import { expect, test } from "vitest";
 import { anyone } from "../../src/machine/caller.ts";
 import { type Revision, toRevision } from "../../src/service/service.ts";
@@ -13,7 +8,7 @@ const targets = [{ kind: "config" as const, prefix: "" }];
 const opening = { caller: anyone, targets, onReady: () => undefined };
 const now = { ...opening, from: null };
 
-test("a node that lost its log opens no watch and shows no present, since what it holds may be nothing", async () => {
+test("a node that lost its log opens no watch or snapshot, because its state may be empty", async () => {
   const { node, stop } = await startRealNode(["n1", "n2"], {}, true);
   try {
     expect(node.status().quarantined).toBe(true);
@@ -24,7 +19,7 @@ test("a node that lost its log opens no watch and shows no present, since what i
   }
 });
 
-test("a watch from a revision of another store is refused, and told which store is here", async () => {
+test("a watch from another store's revision fails with this store's ID", async () => {
   const { node, stop } = await startRealNode();
   try {
     expect(node.openWatch({ ...now, storeId: "another" })).toEqual({
@@ -38,7 +33,7 @@ test("a watch from a revision of another store is refused, and told which store 
   }
 });
 
-test("a revision is waited for until it is there, or the time is over, or too many wait", async () => {
+test("a revision wait ends when the revision is reached, on timeout, or if too many are pending", async () => {
   const { node, stop } = await startRealNode(["n1"], { pendingReadsMax: 1 });
   try {
     await until(() => node.status().role === "leader");

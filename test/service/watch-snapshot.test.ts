@@ -1,7 +1,4 @@
-/**
- * This file tests snapshots that are read in pages while the state moves on, against a plain copy of the moment of their
- * opening: everything that was there, once, and nothing newer.
- */
+// Reads paged snapshots while the state changes, and compares them with a full copy taken at the opening.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -46,7 +43,7 @@ const action = fc.oneof(
 );
 type Action = typeof action extends fc.Arbitrary<infer One> ? One : never;
 
-/** A machine whose tables are staged over others, as on a node. */
+/** A machine with staged tables, as on a node. */
 class World {
   readonly base = new MemoryTables();
   readonly tables = new StagedTables(this.base);
@@ -85,7 +82,7 @@ class World {
     }
   }
 
-  /** What is staged goes to the base. */
+  /** Writes the staged rows to the base tables. */
   flush(): void {
     for (const write of this.tables.seal()) {
       if (write.record === undefined) this.base.delete(write.table, write.key);
@@ -94,7 +91,7 @@ class World {
     this.tables.settle();
   }
 
-  /** Makes the past that is kept end here. */
+  /** Compacts the history up to this revision. */
   compact(): void {
     const meta = readMeta(this.tables);
     this.tables.put("meta", "state", { ...meta, historyBytes: meta.historyBytes + historyBytesMax });
@@ -103,7 +100,7 @@ class World {
     this.tables.put("meta", "state", { ...after, historyBytes: Math.max(0, after.historyBytes - historyBytesMax) });
   }
 
-  /** The plain copy: all rows, and those that a target selects. */
+  /** The reference model: copies all rows, and selects those that match a target. */
   copy(targets: readonly WatchTarget[]): Content {
     const { tables } = this;
     const { clusterTimeMs } = readMeta(tables);
@@ -124,13 +121,13 @@ class World {
   }
 }
 
-/** The lists in one order: pages keep none between targets. */
+/** Sorts the lists, because pages have no order across targets. */
 function sorted({ config, locks, leases }: Content): Content {
   const by = <Item>(items: readonly Item[], key: (item: Item) => string) => [...items].sort((a, b) => (key(a) < key(b) ? -1 : 1));
   return { config: by(config, (one) => one.key), locks: by(locks, (one) => one.name), leases: by(leases, (one) => one.leaseId) };
 }
 
-/** Reads on by one page; false when that was the last, or compaction came first. */
+/** Reads one page. Returns false after the last page, or if compaction overtook the snapshot. */
 function readPage(snapshot: WatchSnapshot, into: Content, bytesMax: number): "more" | "done" | "compacted" {
   const page = snapshot.next({ bytesMax });
   if (!page.ok) return page.error.kind === "compacted" ? "compacted" : "done";
@@ -142,8 +139,8 @@ function readPage(snapshot: WatchSnapshot, into: Content, bytesMax: number): "mo
 
 const nothing = (): Content => ({ config: [], locks: [], leases: [] });
 
-describe("a snapshot in pages", () => {
-  test("is what was there when it was opened, each item once, whatever happens while it is read", () => {
+describe("a paged snapshot", () => {
+  test("returns each item once, as it was at opening, whatever is written meanwhile", () => {
     fc.assert(
       fc.property(
         fc.array(action, { maxLength: 40, size: "max" }),
@@ -173,7 +170,7 @@ describe("a snapshot in pages", () => {
     );
   });
 
-  test("goes on at a place as if all before it had been read", () => {
+  test("resumes from a cursor as if the earlier pages had been read", () => {
     const world = new World();
     for (let i = 0; i < 20; i++) world.fixture.do(make.put(`k${String(i).padStart(2, "0")}`, "x".repeat(400)));
     const first = openSnapshot(world.tables, { targets: [{ kind: "config", prefix: "" }], rights: allRights });
@@ -193,7 +190,7 @@ describe("a snapshot in pages", () => {
     expect(first.place).toBe(second.place);
   });
 
-  test("looks at a bounded number of rows for a page, whether or not they are part of it", () => {
+  test("scans a limited number of rows per page, matching or not", () => {
     const world = new World();
     for (let i = 0; i < 1_000; i++) world.fixture.do(make.put(`k${i}`, "x"));
     for (let i = 0; i < 1_000; i++) world.fixture.do(make.remove(`k${i}`));
@@ -207,7 +204,7 @@ describe("a snapshot in pages", () => {
     expect(found.config.map((entry) => entry.key)).toEqual(["z"]);
   });
 
-  test("that compaction overtakes ends as compacted, and keeps nothing", () => {
+  test("that compaction overtakes fails as compacted and retains nothing", () => {
     const world = new World();
     for (let i = 0; i < 3; i++) world.fixture.do(make.put(`k${i}`, "x"));
     const snapshot = openSnapshot(world.tables, { targets: [{ kind: "config", prefix: "" }], rights: allRights });
@@ -218,7 +215,7 @@ describe("a snapshot in pages", () => {
     expect(readPage(snapshot, found, 1)).toBe("compacted");
   });
 
-  test("of locks ends as compacted when the state is replaced under it", () => {
+  test("of locks fails as compacted when the state is replaced", () => {
     const world = new World();
     for (const key of ["a", "b", "c"]) world.fixture.do(make.acquire(key));
     const snapshot = openSnapshot(world.tables, { targets: [{ kind: "lock", prefix: "" }], rights: allRights });

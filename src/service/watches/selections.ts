@@ -1,8 +1,9 @@
 import type { Change, ChangeBatch, WatchTarget } from "../../machine/change.ts";
 import type { StoredChange } from "../../machine/state/records.ts";
 import type { Revision } from "../../machine/types.ts";
-import type { ReadLimits } from "./watch-hub.ts";
 import { selectorOf } from "./watch-targets.ts";
+
+export type ReadLimits = { readonly batchesMax: number; readonly bytesMax: number };
 
 /** The matching batches from `after` up to the newest revision. */
 export type SharedRead = ReadLimits & {

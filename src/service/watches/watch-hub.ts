@@ -7,12 +7,9 @@ import { type Revision, toRevision } from "../../machine/types.ts";
 import type { Watch, WatchSelection } from "../types.ts";
 import { batchBytes } from "./batch-bytes.ts";
 import { RecentBatches } from "./recent-batches.ts";
-import { type Selection, Selections } from "./selections.ts";
+import { type ReadLimits, type Selection, Selections } from "./selections.ts";
 import { WatchIndex } from "./watch-index.ts";
 import { subjectOf } from "./watch-targets.ts";
-
-/** Limits for one read. */
-export type ReadLimits = { readonly batchesMax: number; readonly bytesMax: number };
 
 /** Other changes may be omitted, but a batch with no wanted change is still returned. */
 export type Wanted = { readonly wants: (change: Change | StoredChange) => boolean };

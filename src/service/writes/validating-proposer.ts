@@ -10,7 +10,7 @@ import type { Overloaded } from "../pending-limits.ts";
 import type { CommandRequest, Store } from "../store.ts";
 import type { CallOptions, CommandResult, ServiceError, WriteOptions } from "../types.ts";
 import type { SchemaChecks } from "./schema-checks.ts";
-import { type Validated, type Deferred, SchemaValidator } from "./schema-validator.ts";
+import { type Deferred, SchemaValidator, type Validated } from "./schema-validator.ts";
 
 const attemptsMax = 16;
 /** The error for a new schema if a value under it changed during every attempt. */
