@@ -1,6 +1,3 @@
-/**
- * This file runs the verbs of identity against a node of `keyhold dev --auth`, as the first person who sets up access does.
- */
 import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,13 +6,13 @@ import { freeBasePort } from "../cluster/ports.ts";
 import { until } from "../cluster/until.ts";
 import { type Ended, endAll, Running, keyhold as run } from "./command.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "keyhold-access-"));
+const directory = mkdtempSync(join(tmpdir(), "keyhold-access-"));
 let env: Record<string, string> = {};
 let dev: Running;
 
 beforeAll(async () => {
   const basePort = await freeBasePort(1);
-  const args = ["dev", "--one", "--auth", "--data-dir", join(folder, "data"), "--base-port", String(basePort)];
+  const args = ["dev", "--one", "--auth", "--data-dir", join(directory, "data"), "--base-port", String(basePort)];
   dev = new Running([...args, "--log-level", "debug"], {});
   await until("the node is ready", 60_000, () => {
     if (dev.hasEnded) throw new Error(dev.stderr);
@@ -24,24 +21,24 @@ beforeAll(async () => {
   env = {
     KEYHOLD_ENDPOINTS: `http://127.0.0.1:${basePort + 1}`,
     KEYHOLD_TOKEN: /export KEYHOLD_TOKEN=(\S+)/.exec(dev.stdout)?.[1] ?? "",
-    XDG_CONFIG_HOME: join(folder, "settings"),
+    XDG_CONFIG_HOME: join(directory, "settings"),
     NO_COLOR: "1",
   };
 }, 120_000);
 
 afterAll(async () => {
   await endAll();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
-const keyhold = (...args: readonly string[]): Promise<Ended> => run(args, { env, cwd: folder });
+const keyhold = (...args: readonly string[]): Promise<Ended> => run(args, { env, cwd: directory });
 
-test("an admin gives a program its rights, and takes them back", { timeout: 120_000 }, async () => {
+test("an admin grants a service its permissions, and revokes them", { timeout: 120_000 }, async () => {
   expect(await keyhold("whoami", "-o", "raw")).toMatchObject({ status: 0, stdout: "admin\n" });
   expect(await keyhold("role", "set", "billing", "read,write:config:billing/*", "acquire:lock")).toMatchObject({ status: 0 });
   const created = await keyhold("token", "create", "invoices", "--role", "billing", "--expires", "30d");
   expect(created).toMatchObject({ status: 0, stdout: expect.stringMatching(/^khk_[0-9a-z]+_[\w-]{43}\n$/) });
-  writeFileSync(join(folder, "token"), created.stdout);
+  writeFileSync(join(directory, "token"), created.stdout);
   const asProgram = (...args: readonly string[]) => keyhold(...args, "--token", "@token");
   expect(await asProgram("put", "billing/rates", "only-in-a-value")).toMatchObject({ status: 0 });
   expect(await asProgram("can", "write", "config", "billing/*")).toMatchObject({ status: 0, stdout: "yes\n" });
@@ -49,7 +46,7 @@ test("an admin gives a program its rights, and takes them back", { timeout: 120_
   expect(await asProgram("put", "other", "7")).toMatchObject({ status: 8, stderr: expect.stringContaining("permission_denied") });
 });
 
-test("what was given is listed, and taken back", { timeout: 120_000 }, async () => {
+test("granted roles and tokens are listed and revoked", { timeout: 120_000 }, async () => {
   const created = await keyhold("token", "create", "guest", "--role", "admin", "--label", "phone");
   const id = created.stdout.split("_")[1] ?? "";
   const [roles, principals, tokens] = await Promise.all(["role", "principal", "token"].map((what) => keyhold(what, "ls")));
@@ -63,7 +60,7 @@ test("what was given is listed, and taken back", { timeout: 120_000 }, async () 
   expect(await keyhold("role", "rm", "billing")).toMatchObject({ status: 4, stderr: expect.stringContaining("invoices") });
 });
 
-test("who did that is told, and exported line by line", async () => {
+test("the audit log names the actor, and exports one record per line", async () => {
   const shown = await keyhold("audit", "--action", "tokenRevoked");
   expect(shown.stdout).toMatch(
     /^NUMBER +TIME +PRINCIPAL +ACTION +TARGET +DETAILS +ADDRESS *\n *\d+ +\S+Z +admin +tokenRevoked +\S+ +guest +127\.0\.0\.1 *\n$/,
@@ -73,13 +70,13 @@ test("who did that is told, and exported line by line", async () => {
   expect(numbers).toEqual(numbers.map((_, i) => numbers.length + 2 - i));
 });
 
-test("the trail is followed, oldest record first, also while the token in its file is replaced", async () => {
+test("audit --follow prints the oldest record first, and survives a token file rotation", async () => {
   const create = async () => (await keyhold("token", "create", "collector", "--role", "admin")).stdout;
   const first = await create();
-  writeFileSync(join(folder, "collector"), first);
-  const following = new Running(["audit", "--follow", "-o", "raw", "--token", "@collector"], { env, cwd: folder });
+  writeFileSync(join(directory, "collector"), first);
+  const following = new Running(["audit", "--follow", "-o", "raw", "--token", "@collector"], { env, cwd: directory });
   await expect.poll(() => following.stdout).toMatch(/^1\n2\n/);
-  writeFileSync(join(folder, "collector"), await create());
+  writeFileSync(join(directory, "collector"), await create());
   expect(await keyhold("token", "revoke", first.split("_")[1] ?? "")).toMatchObject({ status: 0 });
   const all = (await keyhold("audit", "-o", "raw")).stdout.trim().split("\n").reverse();
   await expect.poll(() => following.stdout.trim().split("\n")).toEqual(all);
@@ -87,7 +84,7 @@ test("the trail is followed, oldest record first, also while the token in its fi
   expect(await following.ended()).toMatchObject({ status: 0 });
 });
 
-test("a new token does not change the roles of older ones, and a collector is told when it is beyond the end of the trail", async () => {
+test("token create keeps existing roles, and audit --after rejects a number past the end of the log", async () => {
   expect(await keyhold("token", "create", "collector", "--role", "billing")).toMatchObject({
     status: 2,
     stdout: "",
@@ -99,11 +96,11 @@ test("a new token does not change the roles of older ones, and a collector is to
   });
 });
 
-test("a context knows the token of its cluster, in a file of its owner alone", async () => {
+test("a context stores its cluster's token in a file that only its owner can read", async () => {
   const [endpoints = "", token = ""] = [env["KEYHOLD_ENDPOINTS"], env["KEYHOLD_TOKEN"]];
   expect(await keyhold("context", "set", "prod", endpoints, "--token", token)).toMatchObject({ status: 0 });
-  expect(statSync(join(folder, "settings/keyhold/contexts.json")).mode & 0o777).toBe(0o600);
-  const others = { XDG_CONFIG_HOME: join(folder, "settings") };
+  expect(statSync(join(directory, "settings/keyhold/contexts.json")).mode & 0o777).toBe(0o600);
+  const others = { XDG_CONFIG_HOME: join(directory, "settings") };
   expect(await run(["whoami", "-o", "raw"], { env: others })).toMatchObject({ status: 0, stdout: "admin\n" });
   expect(await run(["whoami", "--token", "@/nowhere"], { env: others })).toMatchObject({
     status: 2,
@@ -111,25 +108,25 @@ test("a context knows the token of its cluster, in a file of its owner alone", a
   });
 });
 
-test("what is no grant is refused with the words that there are", async () => {
+test("an invalid permission is rejected with the list of valid words", async () => {
   const refused = await keyhold("role", "set", "x", "reed:config");
   expect(refused).toMatchObject({ status: 2, stderr: expect.stringContaining("actions: read, write") });
 });
 
-test("a name that looks like a prefix is granted as one name, which is said", async () => {
+test("an exact name that looks like a prefix is granted as a name, with a warning", async () => {
   const set = await keyhold("role", "set", "narrow", "read:config:billing/");
   expect(set).toMatchObject({ status: 0, stderr: expect.stringContaining("write 'billing/*'") });
 });
 
-test("no log holds a token, or a value, at any level", () => {
+test("no log level contains a token or a value", () => {
   const logged = dev.stdout + dev.stderr;
   expect(logged).toContain("identity changed");
   expect(logged.match(/khk_[0-9a-z]+_[\w-]{43}/g)).toBe(null);
   expect(logged).not.toContain("only-in-a-value");
 });
 
-test("keyhold dev says how a lost token is recovered, and then where the new one is", { timeout: 180_000 }, async () => {
-  const data = join(folder, "lost");
+test("keyhold dev explains how to recover a lost token, and then shows the new token file", { timeout: 180_000 }, async () => {
+  const data = join(directory, "lost");
   const args = ["dev", "--one", "--auth", "--data-dir", data, "--base-port", String(await freeBasePort(1))];
   const greeting = async () => {
     const running = new Running(args, {});

@@ -1,6 +1,3 @@
-/**
- * This file runs `keyhold bridge redis` as processes that are killed and paused, beside a real redis-server.
- */
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
@@ -23,7 +20,7 @@ beforeAll(async () => {
   [cluster, server] = await Promise.all([createTestCluster(), startRedisServer({ port })]);
   client = createClient({ endpoints: cluster.endpoints });
   redis = new Redis(url);
-  // One that is away is part of the test.
+  // Connection errors are expected, because the test stops Redis.
   redis.on("error", () => undefined);
 });
 afterAll(async () => {
@@ -37,9 +34,9 @@ test.skipIf(!hasRedisServer)(
   "a bridge that was killed is replaced, one that was paused writes nothing old, and one without its Redis waits for it",
   async () => {
     const env = { KEYHOLD_ENDPOINTS: cluster.endpoints.join() };
-    const start = async (said: string, ...more: readonly string[]) => {
+    const start = async (messages: string, ...more: readonly string[]) => {
       const bridge = new Running(["bridge", "redis", "--to", url, "--into", "m:", "--ttl", "1500ms", ...more], { env });
-      await until(`the bridge says ${said}`, 30_000, () => (bridge.stderr.includes(said) ? true : undefined));
+      await until(`the bridge says ${messages}`, 30_000, () => (bridge.stderr.includes(messages) ? true : undefined));
       return bridge;
     };
     const isThere = (value: number) =>
@@ -64,7 +61,7 @@ test.skipIf(!hasRedisServer)(
     );
     await put(4);
 
-    // Redis goes away, and comes back with nothing.
+    // Redis restarts empty.
     await server[Symbol.asyncDispose]();
     await client.config.put("app/size", 5);
     await until("the bridge says so", 30_000, () => (third.stderr.includes("Retrying") ? true : undefined));

@@ -1,37 +1,32 @@
-/**
- * This file runs the built `keyhold` command as a user does: to its end, or on in the background.
- */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { keyholdMain } from "../cluster/test-node.ts";
 
-/** How a command ended, and what it printed. */
 export type Ended = { readonly status: number | null; readonly stdout: string; readonly stderr: string };
 
-/** What may be different from this process. */
-export type Surroundings = {
+export type RunOptions = {
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
-  /** Standard input, which is empty otherwise. */
+  /** Standard input. Default: empty. */
   readonly input?: string;
-  /** Another installation of the command. */
+  /** The entry point of another installation of the CLI. */
   readonly main?: string;
-  /** What it starts is ended with it: `npx` does not pass a signal on. */
+  /** Signal the whole process group, because `npx` does not forward signals. */
   readonly isGroup?: boolean;
 };
 
 const started = new Set<Running>();
 
-/** A command that runs, and what it has printed so far. */
+/** A running instance of the built CLI, and its output so far. */
 export class Running {
   stdout = "";
   stderr = "";
   readonly child: ChildProcess;
-  /** Asked for at once: it may end before anybody waits for it. */
+  /** Subscribed at once, because the process may exit before a test waits for it. */
   readonly #closed: Promise<unknown>;
   readonly #isGroup: boolean;
 
-  constructor(args: readonly string[], { env, cwd, input = "", main = keyholdMain, isGroup = false }: Surroundings = {}) {
+  constructor(args: readonly string[], { env, cwd, input = "", main = keyholdMain, isGroup = false }: RunOptions = {}) {
     const options = { cwd, env: { ...process.env, ...env }, stdio: "pipe", detached: isGroup } as const;
     this.child = spawn(process.execPath, [main, ...args], options);
     this.#isGroup = isGroup;
@@ -50,7 +45,7 @@ export class Running {
     return this.child.exitCode !== null || this.child.signalCode !== null;
   }
 
-  /** Ends it; settles when nobody can print any more. */
+  /** Kills the process, and resolves when its output has closed. */
   async end(): Promise<void> {
     const { pid } = this.child;
     if (this.#isGroup && pid !== undefined) process.kill(-pid, "SIGTERM");
@@ -58,7 +53,7 @@ export class Running {
     await this.#closed;
   }
 
-  /** Settles when it has ended and everything it printed is here. */
+  /** Resolves when the process has exited and all its output has arrived. */
   async ended(): Promise<Ended> {
     await this.#closed;
     started.delete(this);
@@ -66,12 +61,12 @@ export class Running {
   }
 }
 
-/** Runs a command to its end. */
-export function keyhold(args: readonly string[], surroundings?: Surroundings): Promise<Ended> {
-  return new Running(args, surroundings).ended();
+/** Runs the CLI until it exits. */
+export function keyhold(args: readonly string[], runOptions?: RunOptions): Promise<Ended> {
+  return new Running(args, runOptions).ended();
 }
 
-/** Ends what a test that failed has left running. */
+/** Kills the processes that a failed test left running. */
 export async function endAll(): Promise<void> {
   await Promise.all(
     [...started].map(async (running) => {

@@ -1,7 +1,3 @@
-/**
- * This file runs every verb of the command against one cluster of `keyhold dev`, as people and scripts do.
- */
-
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -17,19 +13,19 @@ import { lockSuite } from "./lock-suite.ts";
 import { Terminal } from "./pty.ts";
 
 const readyMsMax = 60_000;
-let folder = "";
+let directory = "";
 let env: Record<string, string> = {};
 let cluster: Running | undefined;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), "keyhold-verbs-"));
+  directory = mkdtempSync(join(tmpdir(), "keyhold-verbs-"));
   const basePort = await freeBasePort(3);
-  const args = ["dev", "--data-dir", join(folder, "data"), "--base-port", String(basePort), "--log-level", "warn"];
-  // A link that a test cuts has a port of its own.
+  const args = ["dev", "--data-dir", join(directory, "data"), "--base-port", String(basePort), "--log-level", "warn"];
+  // A link that a test disconnects has its own port.
   const dev = new Running(args, { env: { KEYHOLD_API_HOSTS: "127.0.0.1" } });
   cluster = dev;
   const endpoints = [1, 2, 3].map((node) => `http://127.0.0.1:${basePort + node}`).join();
-  env = { KEYHOLD_ENDPOINTS: endpoints, XDG_CONFIG_HOME: join(folder, "settings"), NO_COLOR: "1" };
+  env = { KEYHOLD_ENDPOINTS: endpoints, XDG_CONFIG_HOME: join(directory, "settings"), NO_COLOR: "1" };
   await until("the cluster is ready", readyMsMax, () => {
     if (dev.hasEnded) throw new Error(dev.stderr);
     return dev.stdout.includes("Keyhold is ready: 3 nodes") ? true : undefined;
@@ -39,12 +35,12 @@ beforeAll(async () => {
 afterAll(async () => {
   await endAll();
   expect(cluster?.hasEnded).toBe(true);
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
-const keyhold = (...args: readonly string[]): Promise<Ended> => run(args, { env, cwd: folder });
-const start = (...args: readonly string[]) => new Running(args, { env, cwd: folder });
-/** What a script gets; fails when the verb did. */
+const keyhold = (...args: readonly string[]): Promise<Ended> => run(args, { env, cwd: directory });
+const start = (...args: readonly string[]) => new Running(args, { env, cwd: directory });
+/** Returns the standard output, and fails if the subcommand does. */
 async function outputOf(...args: readonly string[]): Promise<string> {
   const { status, stdout, stderr } = await keyhold(...args);
   expect([status, stderr], args.join(" ")).toEqual([0, expect.any(String)]);
@@ -58,7 +54,7 @@ const printed = (running: Running, text: string) =>
   });
 
 describe("values", () => {
-  test("are shown with those that they refer to", async () => {
+  test("are shown with their references resolved", async () => {
     await outputOf("put", "values/host", "db-1");
     await outputOf("put", "values/app", '{"host":{"$ref":"keyhold:values/host"}}');
     expect(await outputOf("get", "values/app", "--resolve")).toBe('{"host":"db-1"}\n');
@@ -68,7 +64,7 @@ describe("values", () => {
     await outputOf("del", "values/app");
   });
 
-  test("are written, read in every form, listed and deleted", async () => {
+  test("are written, read in every format, listed and deleted", async () => {
     expect(await outputOf("put", "values/theme", "dark")).toMatch(/^values\/theme created at revision \d+\n$/);
     const revision = (await outputOf("put", "values/pool", '{"size":20}', "-o", "raw", "-m", "größer")).trim();
     const [raw, json, yaml, table] = await Promise.all(
@@ -96,7 +92,7 @@ describe("values", () => {
     expect((await keyhold("del", "values/theme", "--ignore-missing")).status).toBe(0);
   });
 
-  test("are written together or not at all, and patched in parts", async () => {
+  test("are written atomically in a transaction, and patched", async () => {
     const writes = ["--put", 'both/a={"id":12345678901234567890,"old":1}', "--put", "both/b=x=y"];
     const first = (await outputOf("txn", "--if-absent", "both/a", ...writes, "-o", "raw")).trim();
     await outputOf("patch", "both/a", '{"old":null,"new":2}', "-m", "früh");
@@ -116,7 +112,7 @@ describe("values", () => {
     expect((await keyhold("patch", "both/a", "{}")).status).toBe(3);
   });
 
-  test("count, and say when there is no more", async () => {
+  test("are incremented, and a sum out of range is reported", async () => {
     expect(await outputOf("add", "values/left")).toBe("1\n");
     expect(await outputOf("add", "values/left", "--by", "-1", "--min", "0")).toBe("0\n");
     const refused = await keyhold("add", "values/left", "--by", "-1", "--min", "0");
@@ -124,7 +120,7 @@ describe("values", () => {
     await outputOf("del", "values/left");
   });
 
-  test("have a history, and an old version can be brought back", async () => {
+  test("have a history, and an old version can be restored", async () => {
     const before = (await outputOf("put", "values/other", "1", "-o", "raw")).trim();
     const first = (await outputOf("put", "values/past", "old", "-o", "raw")).trim();
     await outputOf("put", "values/past", "new", "-m", "worse");
@@ -137,9 +133,9 @@ describe("values", () => {
     await outputOf("del", "values/past", "values/other");
   });
 
-  test("bytes come back as they were, and files have the type of their name", async () => {
+  test("bytes round-trip, and a file's extension sets its content type", async () => {
     const bytes = Buffer.from([0, 255, 10, 13]);
-    writeFileSync(join(folder, "blob"), bytes);
+    writeFileSync(join(directory, "blob"), bytes);
     await outputOf("put", "values/blob", "--file", "blob");
     const got = spawnSync(process.execPath, [keyholdMain, "get", "values/blob"], { env: { ...process.env, ...env } });
     expect([...got.stdout]).toEqual([...bytes]);
@@ -147,7 +143,7 @@ describe("values", () => {
     expect([piped.status, await outputOf("get", "values/piped")]).toEqual([0, "20\n"]);
   });
 
-  test("a condition that does not hold is code 4, and changes nothing", async () => {
+  test("a failed precondition exits with 4 and changes nothing", async () => {
     await outputOf("put", "values/once", "1", "--create");
     expect((await keyhold("put", "values/once", "2", "--create")).status).toBe(4);
     expect((await keyhold("put", "values/once", "2", "--if-revision", "123456")).status).toBe(4);
@@ -155,7 +151,7 @@ describe("values", () => {
   });
 });
 
-test("a watch prints what is there, then each change, and ends in order when it is told to", async () => {
+test("watch prints the current state, then each change, and exits cleanly on a signal", async () => {
   await outputOf("put", "watched/a", "1");
   const watch = start("watch", "watched/");
   await printed(watch, "watched/a = 1");
@@ -168,11 +164,11 @@ test("a watch prints what is there, then each change, and ends in order when it 
 });
 
 describe("config as a file", () => {
-  test("is compared and applied; a conflict is shown, and nothing is written then", async () => {
+  test("is compared and applied, and a conflict is shown without writing anything", async () => {
     await outputOf("put", "file/pool", '{"size":20,"idle":1}');
     await outputOf("put", "file/theme", "dark");
     const text = await outputOf("export", "file/");
-    const save = (content: string) => writeFileSync(join(folder, "file.yaml"), content);
+    const save = (content: string) => writeFileSync(join(directory, "file.yaml"), content);
     save(text);
     expect(await keyhold("diff", "file.yaml")).toMatchObject({ status: 0, stdout: "nothing differs\n" });
     save(text.replace("size: 20", "size: 30").replace("theme: dark", "theme: light"));
@@ -195,9 +191,9 @@ describe("config as a file", () => {
     expect(new Set(items.map((line) => JSON.parse(line).modRevision)).size, "written at one revision").toBe(1);
   });
 
-  test("an apply that is stopped in the midst says how far it came, and the same command goes on", async () => {
+  test("an interrupted apply reports its progress, and the same command resumes it", async () => {
     const lines = Array.from({ length: 20_000 }, (_, number) => `many/${number}: ${number}`);
-    writeFileSync(join(folder, "many.yaml"), lines.join("\n"));
+    writeFileSync(join(directory, "many.yaml"), lines.join("\n"));
     const apply = start("apply", "many.yaml");
     while (!apply.stderr.includes("Writing 20000 changes")) await once(apply.child.stderr, "data");
     apply.child.kill("SIGINT");
@@ -207,16 +203,16 @@ describe("config as a file", () => {
     expect([status, Number(written)]).toEqual([130, keys.length]);
   });
 
-  test("an export may get keys that are not under its prefix", async () => {
+  test("an export may gain keys outside its prefix", async () => {
     await outputOf("put", "inside/a", "1");
     await outputOf("put", "outside/a", "1");
-    writeFileSync(join(folder, "more.yaml"), `${await outputOf("export", "inside/")}  outside/a: 2\n`);
+    writeFileSync(join(directory, "more.yaml"), `${await outputOf("export", "inside/")}  outside/a: 2\n`);
     await outputOf("apply", "more.yaml", "--prune");
     expect([await outputOf("get", "inside/a"), await outputOf("get", "outside/a")]).toEqual(["1\n", "2\n"]);
   });
 
   test("an import creates, and never overwrites", async () => {
-    writeFileSync(join(folder, ".env"), "PORT=80\nHOST=a\n");
+    writeFileSync(join(directory, ".env"), "PORT=80\nHOST=a\n");
     await outputOf("put", "imported/PORT", "--string", "8080");
     const { status, stderr } = await keyhold("import", ".env", "--prefix", "imported/");
     expect([status, stderr]).toEqual([4, expect.stringContaining("imported/PORT")]);
@@ -224,8 +220,8 @@ describe("config as a file", () => {
   });
 });
 
-test("an edit is written back, unless somebody else wrote meanwhile: then both changes are shown, and the text is kept", async () => {
-  const editor = join(folder, "editor.sh");
+test("edit writes the value, or on a conflict shows both changes and keeps the file", async () => {
+  const editor = join(directory, "editor.sh");
   const edit = (script: string) => {
     writeFileSync(editor, `#!/bin/sh\n${script}\n`);
     chmodSync(editor, 0o755);
@@ -240,7 +236,7 @@ test("an edit is written back, unless somebody else wrote meanwhile: then both c
   const [, kept = ""] = /Your edit is saved in (\S+)\. /.exec(stderr) ?? [];
   expect(JSON.parse(readFileSync(kept, "utf8"))).toEqual({ size: 23 });
   rmSync(join(kept, ".."), { recursive: true });
-  // As a terminal does at Ctrl-C: everybody in the foreground gets it, and an editor goes on.
+  // Like Ctrl-C on a terminal: the whole foreground group gets the signal, and the editor keeps running.
   writeFileSync(editor, '#!/bin/sh\ntrap "" INT\nkill -INT 0\nsed -i s/22/24/ "$1"\n');
   expect((await run(["edit", "edited"], { env: { ...env, EDITOR: editor }, isGroup: true })).status).toBe(0);
   expect(await outputOf("get", "edited")).toBe('{"size":24}\n');
@@ -248,7 +244,7 @@ test("an edit is written back, unless somebody else wrote meanwhile: then both c
   expect([nowhere.status, nowhere.stderr]).toEqual([2, expect.stringContaining("no editor is available")]);
 });
 
-test("a program finds config in its environment, and is started again when that changes", async () => {
+test("env passes config as variables, and restarts the program when it changes", async () => {
   await outputOf("put", "env/pool-size", "20");
   const app = start("env", "env/", "--settle", "10ms", "--", "sh", "-c", "echo size $POOL_SIZE; exec sleep 60");
   await printed(app, "size 20");
@@ -258,20 +254,20 @@ test("a program finds config in its environment, and is started again when that 
   expect((await app.ended()).status).toBe(143);
 });
 
-test("a file is made of a template, and made again after a change, with a reload each time", async () => {
+test("render rewrites its file and runs the reload command after each change", async () => {
   await outputOf("put", "rendered/port", "80");
-  writeFileSync(join(folder, "a.tmpl"), "listen {{ rendered/port }};\n");
+  writeFileSync(join(directory, "a.tmpl"), "listen {{ rendered/port }};\n");
   const render = start("render", "a.tmpl", "-o", "a.conf", "--", "cat", "a.conf");
   await printed(render, "listen 80;");
   await outputOf("put", "rendered/port", "81");
   await printed(render, "listen 81;");
   render.child.kill("SIGTERM");
   expect((await render.ended()).status).toBe(0);
-  writeFileSync(join(folder, "b.tmpl"), "{{ rendered/gone }}");
+  writeFileSync(join(directory, "b.tmpl"), "{{ rendered/gone }}");
   expect((await keyhold("render", "b.tmpl")).status).toBe(3);
 });
 
-test("leases are granted, renewed, listed and revoked, and keys end with them", async () => {
+test("leases are granted, renewed, listed and revoked, and their keys are deleted with them", async () => {
   const lease = (await outputOf("lease", "grant", "--ttl", "1m", "--owner", "me")).trim();
   await outputOf("put", "leased", "1", "--lease", lease);
   expect(await outputOf("lease", "renew", lease, "-o", "raw")).toBe("60000\n");
@@ -282,7 +278,7 @@ test("leases are granted, renewed, listed and revoked, and keys end with them", 
 });
 
 describe("the cluster", () => {
-  test("is shown, found healthy, and led by another node when that is asked for", async () => {
+  test("shows its status, passes doctor, and transfers leadership", async () => {
     const { status, stdout, stderr } = await keyhold("status", "-o", "json");
     expect([status, stderr]).toEqual([0, "3 of 3 voters are reachable: the cluster can tolerate 1 failure\n"]);
     const { leaderId, members } = JSON.parse(stdout) as { leaderId: string; members: { id: string; answers: boolean }[] };
@@ -292,7 +288,7 @@ describe("the cluster", () => {
     await until("the doctor finds nothing", 20_000, async () => ((await keyhold("doctor")).status === 0 ? true : undefined));
   });
 
-  test("takes a learner and lets it go; one that does not run cannot vote", async () => {
+  test("adds and removes a learner, which cannot be promoted while it is down", async () => {
     const urls = ["--peer-url", "http://127.0.0.1:9", "--api-url", "http://127.0.0.1:10"];
     expect(await outputOf("member", "add", "n4", ...urls, "-o", "raw")).toContain("n4");
     const early = await keyhold("member", "promote", "n4");
@@ -302,36 +298,36 @@ describe("the cluster", () => {
     expect((await keyhold("member", "replace", "n1", "--by", "n9")).status).toBe(4);
   });
 
-  test("can have a name", async () => {
-    const inContext = { env: { ...env, KEYHOLD_ENDPOINTS: "" }, cwd: folder };
+  test("can be saved as a context", async () => {
+    const inContext = { env: { ...env, KEYHOLD_ENDPOINTS: "" }, cwd: directory };
     expect((await run(["context", "set", "here", env["KEYHOLD_ENDPOINTS"] ?? ""], inContext)).status).toBe(0);
     expect(await run(["member", "ls", "-o", "raw"], inContext)).toMatchObject({ status: 0, stdout: "n1\nn2\nn3\n" });
     expect((await run(["context", "rm", "here"], inContext)).status).toBe(0);
     expect((await run(["context", "use", "here"], inContext)).status).toBe(3);
   });
 
-  test("completes the words of a shell: verbs, flags, choices and keys", async () => {
+  test("shell completion offers subcommands, flags, choices and keys", async () => {
     const revision = (await outputOf("put", "words/one", "1", "-o", "raw")).trim();
     const words = async (...args: readonly string[]) => (await outputOf("completion", "words", "--", ...args)).trim().split("\n");
     const found = [words("stat"), words("put", "k", "--if-r"), words("get", "-o", "js"), words("lock", "r")];
     expect(await Promise.all(found)).toEqual([["status"], ["--if-revision"], ["json", "jsonl"], ["run"]]);
-    // Keys are what any one node has, and it is waited for only briefly: so all must have this one, and nothing else starts meanwhile.
+    // Completion does a stale read with a short timeout, so every node must have this key, and nothing else may start meanwhile.
     for (const url of (env["KEYHOLD_ENDPOINTS"] ?? "").split(","))
       await (await fetch(`${url}/v1/config/words/one?consistency=stale&minRevision=${revision}`)).text();
     expect(await words("get", "wo")).toEqual(["words/"]);
   });
 });
 
-lockSuite(() => ({ env, cwd: folder }));
+lockSuite(() => ({ env, cwd: directory }));
 
-test("on a terminal a status paints over itself until Ctrl-C, and an import shows how far it is", async () => {
+test("on a terminal, status redraws until Ctrl-C and import shows its progress", async () => {
   writeFileSync(
-    join(folder, "many.json"),
+    join(directory, "many.json"),
     JSON.stringify(Object.fromEntries(Array.from({ length: 90 }, (_, at) => [`t/${at}`, at]))),
   );
   const onTerminal = async (args: string, shown: RegExp) => {
     const command = ["-qec", `${process.execPath} ${keyholdMain} ${args}`, "/dev/null"];
-    const child = spawn("script", command, { cwd: folder, env: { ...process.env, ...env, NO_COLOR: "", TERM: "xterm" } });
+    const child = spawn("script", command, { cwd: directory, env: { ...process.env, ...env, NO_COLOR: "", TERM: "xterm" } });
     const ended = once(child, "close");
     let output = "";
     child.stdout.on("data", (chunk: Buffer) => {
@@ -345,7 +341,7 @@ test("on a terminal a status paints over itself until Ctrl-C, and an import show
   await onTerminal("import many.json", /\r(64|26) of 90/);
 });
 
-describe("what cannot be done is one line and a code", () => {
+describe("a failure prints one line and sets the exit code", () => {
   const line = /^keyhold: .+\n$/;
 
   test("a dead cluster, a wrong endpoint, an unknown context", async () => {
@@ -353,7 +349,7 @@ describe("what cannot be done is one line and a code", () => {
     expect([dead.status, dead.stderr]).toEqual([5, expect.stringMatching(line)]);
     expect(dead.stderr).toContain("keyhold dev");
     expect((await keyhold("get", "k", "--endpoints", "here")).status).toBe(2);
-    // The cluster may be named before the verb; what is said after it counts.
+    // The cluster may be named before the subcommand. Flags after it take precedence.
     const before = ["--endpoints", "http://127.0.0.1:9", "get", "k", "--timeout", "200ms"];
     expect((await keyhold(...before)).status).toBe(5);
     expect((await keyhold(...before, "--endpoints", "here")).status).toBe(2);
@@ -361,7 +357,7 @@ describe("what cannot be done is one line and a code", () => {
     expect([context.status, context.stderr]).toEqual([2, expect.stringMatching(line)]);
   });
 
-  test("a full disk under the output", async () => {
+  test("standard output on a full disk", async () => {
     if (!existsSync("/dev/full")) return;
     await outputOf("put", "full", "1");
     const args = [keyholdMain, "get", "full"];
@@ -374,8 +370,8 @@ describe("what cannot be done is one line and a code", () => {
     expect([status, stderr]).toEqual([73, expect.stringMatching(line)]);
   });
 
-  test("a reader that has enough is no failure", async () => {
-    writeFileSync(join(folder, "large"), "x".repeat(500_000));
+  test("a closed pipe is not a failure", async () => {
+    writeFileSync(join(directory, "large"), "x".repeat(500_000));
     await outputOf("put", "large", "--file", "large");
     const script = `set -o pipefail; ${process.execPath} ${keyholdMain} get large | head -c 3`;
     const { status, stdout, stderr } = spawnSync("bash", ["-c", script], { env: { ...process.env, ...env }, encoding: "utf8" });
@@ -383,7 +379,7 @@ describe("what cannot be done is one line and a code", () => {
   });
 });
 
-test("watch prints an event of a kind that a newer node added with all its fields, and goes on", async () => {
+test("watch prints an unknown event kind with all its fields, and continues", async () => {
   const node = await startFakeWatchNode((session) => {
     session.accept(41);
     session.events([{ revision: 41, wallTimeMs: 0, events: [{ kind: "configRenamed", key: "a", to: "b" } as never] }, putAt(42)]);
@@ -401,7 +397,7 @@ test("watch prints an event of a kind that a newer node added with all its field
 test("del --prefix deletes only with --yes, or what was confirmed on a terminal", async (context) => {
   const left = async () => (await outputOf("del", "--prefix", "doomed/", "--dry-run", "-o", "raw")).trim();
   const answer = async (text: string, meanwhile = async () => {}) => {
-    const terminal = new Terminal(context, `${process.execPath} ${keyholdMain} del --prefix doomed/`, { env, cwd: folder });
+    const terminal = new Terminal(context, `${process.execPath} ${keyholdMain} del --prefix doomed/`, { env, cwd: directory });
     await terminal.shows("[y/N]");
     await meanwhile();
     terminal.type(text);

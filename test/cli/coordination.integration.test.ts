@@ -1,6 +1,3 @@
-/**
- * This file runs the verbs for elections, groups, barriers, rollouts, staged changes and the past against one node.
- */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 import { keyholdMain } from "../cluster/test-node.ts";
@@ -15,7 +12,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** `script` is run as the program of the verb, and has the command as `keyhold`. */
+/** Runs `script` as the subcommand's program, with the CLI available as `keyhold`. */
 function keyhold(line: string, script?: string) {
   const program = ["--", "sh", "-ec", `keyhold() { "$NODE" "$MAIN" "$@"; }; ${script}`];
   const env = { KEYHOLD_ENDPOINTS: cluster.endpoints.join(), NO_COLOR: "1", NODE: process.execPath, MAIN: keyholdMain };
@@ -28,7 +25,7 @@ async function outputOf(line: string, script?: string): Promise<string> {
   return stdout.trim();
 }
 
-test("a program leads, or is a member, for as long as it runs", async () => {
+test("a program is the leader, or a group member, for as long as it runs", async () => {
   expect(await outputOf("elect run boss", "keyhold elect proclaim ready; keyhold elect leader boss")).toMatch(
     /the leader of boss is ready \(fence/,
   );
@@ -36,20 +33,20 @@ test("a program leads, or is a member, for as long as it runs", async () => {
   expect(await outputOf("group join workers w1 --value here", "keyhold group ls workers")).toMatch(/w1 +here/);
 });
 
-test("a program has several locks, and its guard ends with it", async () => {
+test("a program holds several locks, and its guard is invalid after it exits", async () => {
   const script = 'keyhold lock ls two/ -o raw; H=$KEYHOLD_LOCK@$KEYHOLD_FENCE; echo "$H"; keyhold put guarded 1 --if-held "$H"';
   const [first, second, hold] = (await outputOf("lock run two/a --also two/b", script)).split("\n");
   expect([first, second]).toEqual(["two/a", "two/b"]);
   expect((await keyhold(`del guarded --if-held ${hold}`)).stderr).toContain("not_holder");
 });
 
-test("a wait at a barrier whose time was up is resumed", async () => {
+test("a barrier wait that timed out can be resumed", async () => {
   const [resume] = /--resume \S+/.exec((await keyhold("barrier gate --parties 2 --wait 0s")).stderr) ?? [];
   const both = [`barrier gate --parties 2 ${resume}`, "barrier gate --parties 2"].map((line) => outputOf(line));
   expect(await Promise.all(both)).toEqual(["passed gate as 1 of 2", "passed gate as 2 of 2"]);
 });
 
-test("values are rolled out, approved, compared and rolled back, until the past is compacted", async () => {
+test("values are rolled out, approved, compared and rolled back, until the history is compacted", async () => {
   const before = await outputOf("put app/size 1 -o raw");
   await outputOf("rollout start app/size 2 --steps 5:1h,50");
   expect(await outputOf("rollout show app/size -o raw")).toBe("5");

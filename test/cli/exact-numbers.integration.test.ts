@@ -1,6 +1,4 @@
-/**
- * This file sends a value with numbers that JavaScript cannot hold through every verb that reads or writes values: not a digit may change.
- */
+/** Sends numbers that JavaScript cannot represent through every subcommand that handles values. No digit may change. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,40 +11,40 @@ const exact = '{"id":12345678901234567890,"rate":0.12345678901234567890}';
 const other = exact.replace("7890,", "7891,");
 
 let cluster: TestCluster;
-let folder = "";
+let directory = "";
 let env: Record<string, string> = {};
 beforeAll(async () => {
   cluster = await createTestCluster();
-  folder = mkdtempSync(join(tmpdir(), "keyhold-exact-"));
-  env = { KEYHOLD_ENDPOINTS: cluster.endpoints.join(), XDG_CONFIG_HOME: folder, NO_COLOR: "1" };
+  directory = mkdtempSync(join(tmpdir(), "keyhold-exact-"));
+  env = { KEYHOLD_ENDPOINTS: cluster.endpoints.join(), XDG_CONFIG_HOME: directory, NO_COLOR: "1" };
 });
 afterAll(async () => {
   await endAll();
   await cluster.stop();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
-const run = (...args: readonly string[]) => keyhold(args, { env, cwd: folder });
+const run = (...args: readonly string[]) => keyhold(args, { env, cwd: directory });
 async function outputOf(...args: readonly string[]): Promise<string> {
   const { status, stdout, stderr } = await run(...args);
   expect([status, stderr], args.join(" ")).toEqual([0, expect.any(String)]);
   return stdout;
 }
-/** What the node has, byte for byte. */
+/** Returns the stored bytes. */
 const stored = async (key: string) => (await fetch(`${cluster.endpoints[0]}/v1/config/${key}?raw=true`)).text();
-const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
+const write = (name: string, text: string) => writeFileSync(join(directory, name), text);
 const twoNumbers = /\bid"?: ?12345678901234567890,?\s*"?rate"?: ?0\.12345678901234567890\b/;
 
-test("put, get, ls, diff, history and export print each digit, in every form", async () => {
+test("put, get, ls, diff, history and export print every digit, in every format", async () => {
   const first = (await outputOf("put", "read/a", exact, "-o", "raw")).trim();
   expect(await stored("read/a")).toBe(exact);
   expect(await outputOf("get", "read/a")).toBe(`${exact}\n`);
-  for (const verb of [
+  for (const subcommand of [
     ["get", "read/a"],
     ["ls", "read/"],
     ["history", "read/a"],
   ])
-    for (const form of ["table", "json", "jsonl", "yaml"]) expect(await outputOf(...verb, "-o", form)).toMatch(twoNumbers);
+    for (const form of ["table", "json", "jsonl", "yaml"]) expect(await outputOf(...subcommand, "-o", form)).toMatch(twoNumbers);
   write("read.yaml", await outputOf("export", "read/"));
   expect((await run("diff", "read.yaml")).status).toBe(0);
   await outputOf("put", "read/a", other);
@@ -56,7 +54,7 @@ test("put, get, ls, diff, history and export print each digit, in every form", a
   expect(await stored("read/a")).toBe(exact);
 });
 
-test("apply and import write each digit, from YAML and from JSON, also one after the other", async () => {
+test("apply and import write every digit from YAML and JSON, also across several transactions", async () => {
   write("a.yaml", "file/a:\n  id: 12345678901234567890\n  rate: 0.12345678901234567890\n");
   write("b.json", `{"b":${exact}}`);
   await outputOf("apply", "a.yaml");
@@ -69,13 +67,13 @@ test("apply and import write each digit, from YAML and from JSON, also one after
   expect(await outputOf("apply", "many.json")).toBe("nothing differs\n");
 });
 
-test("an edit leaves the other numbers as they were, and a conflict shows the digit in which two differ", async () => {
+test("edit keeps the other numbers unchanged, and a conflict shows the digit that differs", async () => {
   await outputOf("put", "edited", exact);
-  const editor = join(folder, "editor.sh");
+  const editor = join(directory, "editor.sh");
   const edit = async (script: string) => {
     writeFileSync(editor, `#!/bin/sh\n${script}\n`);
     chmodSync(editor, 0o755);
-    return keyhold(["edit", "edited"], { env: { ...env, EDITOR: editor }, cwd: folder });
+    return keyhold(["edit", "edited"], { env: { ...env, EDITOR: editor }, cwd: directory });
   };
   expect((await edit(`sed -i 's/"rate": .*/"rate": 1/' "$1"`)).status).toBe(0);
   expect(await stored("edited")).toBe('{"id":12345678901234567890,"rate":1}');
@@ -87,7 +85,7 @@ test("an edit leaves the other numbers as they were, and a conflict shows the di
   ]);
 });
 
-test("programs, files and watchers get each digit", async () => {
+test("env, render and watch keep every digit", async () => {
   await outputOf("put", "live/value", exact);
   expect(await outputOf("env", "live/", "--on-change", "none", "--", "sh", "-c", 'echo "$VALUE"')).toBe(`${exact}\n`);
   write("a.tmpl", "{{ live/value .id }} {{ live/value }} {{ none | 1e400 }}");

@@ -7,18 +7,18 @@ import { freeBasePort } from "../cluster/ports.ts";
 import { until } from "../cluster/until.ts";
 import { endAll, keyhold, Running } from "./command.ts";
 
-let folder = "";
+let directory = "";
 let env: Record<string, string> = {};
 let admin: KeyholdClient;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), "keyhold-files-"));
+  directory = mkdtempSync(join(tmpdir(), "keyhold-files-"));
   const port = await freeBasePort(1);
-  const dev = new Running(["dev", "--one", "--auth", "--data-dir", join(folder, "data"), "--base-port", String(port)]);
+  const dev = new Running(["dev", "--one", "--auth", "--data-dir", join(directory, "data"), "--base-port", String(port)]);
   await until("the node is ready", 60_000, () => (dev.stdout.includes("is ready") ? true : undefined));
   const endpoint = `http://127.0.0.1:${port + 1}`;
-  admin = createClient({ endpoints: [endpoint], token: readFileSync(join(folder, "data/n1/admin-token"), "utf8").trim() });
-  env = { KEYHOLD_ENDPOINTS: endpoint, XDG_CONFIG_HOME: folder, NO_COLOR: "1" };
+  admin = createClient({ endpoints: [endpoint], token: readFileSync(join(directory, "data/n1/admin-token"), "utf8").trim() });
+  env = { KEYHOLD_ENDPOINTS: endpoint, XDG_CONFIG_HOME: directory, NO_COLOR: "1" };
   const asAdmin = (...args: string[]) => run(...args, "--token", "@data/n1/admin-token");
   await asAdmin("role", "set", "team", "read,write,delete:config:t/*", "read:config:theirs/*", "write:lease");
   // Every command below has permissions only on these prefixes.
@@ -28,11 +28,11 @@ beforeAll(async () => {
 afterAll(async () => {
   admin.close();
   await endAll();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
-const run = (...args: string[]) => keyhold(args, { env, cwd: folder });
-const save = (name: string, content: string) => writeFileSync(join(folder, name), content);
+const run = (...args: string[]) => keyhold(args, { env, cwd: directory });
+const save = (name: string, content: string) => writeFileSync(join(directory, name), content);
 const stored = async (prefix: string) => {
   const page = await admin.config.list({ prefix, limit: 1000 });
   return Object.fromEntries(page.value.items.map(({ key, value }) => [key.slice(prefix.length), value]));
@@ -99,7 +99,7 @@ test("put --file converts JSON with comments, and rejects a huge file", async ()
   save("c.json", '\uFEFF{"a": 1.10} // c');
   expect((await run("put", "t/c", "--file", "c.json")).stderr).toContain("Converted");
   expect((await admin.config.getText("t/c")).value.text).toBe('{"a":1.10}');
-  truncateSync(join(folder, "c.json"), 2 ** 31);
+  truncateSync(join(directory, "c.json"), 2 ** 31);
   expect(await run("put", "t/c", "--file", "c.json")).toMatchObject({ status: 2, stderr: expect.stringContaining("1 MiB") });
 });
 

@@ -5,7 +5,7 @@ import { Command } from "commander";
 import { expect, test } from "vitest";
 import { subcommands } from "../../src/cli/subcommands.ts";
 
-/** Every verb with its subverbs, as its file describes them. */
+/** Every subcommand, including nested ones. */
 async function described(): Promise<readonly Command[]> {
   const all = await Promise.all(
     subcommands.map(async ({ name, load }) => {
@@ -29,7 +29,7 @@ function examplesOf(command: Command): readonly string[] {
   return (help.split(/^Examples?:\n/m)[1] ?? "").split("\n").filter((line) => line.trim() !== "");
 }
 
-test("the help of every verb shows an example, and its flags are flags of the verb", async () => {
+test("every subcommand's help has an example, which uses only flags that exist", async () => {
   for (const command of await described()) {
     const examples = examplesOf(command);
     expect(examples.length, command.name()).toBeGreaterThan(0);
@@ -46,7 +46,7 @@ test("the help of every verb shows an example, and its flags are flags of the ve
   }
 });
 
-test("the help shows the default of a time as it can be typed", async () => {
+test("the help shows a duration's default with its unit", async () => {
   const times = (await described()).flatMap((command) => command.options).filter(({ flags }) => flags.endsWith("<time>"));
   const shown = times.filter((option) => option.defaultValue !== undefined).map((option) => option.defaultValueDescription);
   expect(shown.length).toBeGreaterThan(10);

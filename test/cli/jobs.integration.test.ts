@@ -44,14 +44,13 @@ afterEach(async () => {
   rmSync(cwd, { recursive: true, force: true });
 });
 
-const surroundings = () => ({ cwd, env: { KEYHOLD_ENDPOINTS: cluster.endpoints.join(), NO_COLOR: "1" } });
-const start = (line: string, ...rest: string[]) =>
-  new Running([...line.split(" "), ...rest], { ...surroundings(), isGroup: true });
+const runOptions = () => ({ cwd, env: { KEYHOLD_ENDPOINTS: cluster.endpoints.join(), NO_COLOR: "1" } });
+const start = (line: string, ...rest: string[]) => new Running([...line.split(" "), ...rest], { ...runOptions(), isGroup: true });
 const write = (name: string, text = "") => writeFileSync(join(cwd, name), text);
 const script = (name: string, text: string) => writeFileSync(join(cwd, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
 const read = (name: string) => (existsSync(join(cwd, name)) ? readFileSync(join(cwd, name), "utf8") : "");
 const logged = (text: string) => until(`${text} is logged`, 30_000, () => read("events").includes(text) || undefined);
-const said = (running: Running, text: string) => until(text, 30_000, () => running.stderr.includes(text) || undefined);
+const messages = (running: Running, text: string) => until(text, 30_000, () => running.stderr.includes(text) || undefined);
 const workerGone = () => until("the worker is gone", 30_000, () => !isAlive(Number(read("pid"))) || undefined);
 const put = async (key: string, value: unknown) => expect((await client.config.put(key, value)).ok).toBe(true);
 async function holders(name: string) {
@@ -69,7 +68,7 @@ describe("a job under a lock", { timeout: 60_000 }, () => {
     const running = start(line);
     await logged("start");
     running.child.kill("SIGTERM");
-    await said(running, "Waiting for the processes that it started");
+    await messages(running, "Waiting for the processes that it started");
     expect(await holders(lock)).toBe(1);
     write("finish");
     await running.ended();
@@ -94,7 +93,7 @@ describe("a job under a lock", { timeout: 60_000 }, () => {
 
   test("is killed with the CLI after its wrapper has exited", async () => {
     const running = start("lock run killed -- sh -c", "./worker &");
-    await said(running, "Waiting for the processes");
+    await messages(running, "Waiting for the processes");
     running.child.kill("SIGKILL");
     await workerGone();
   });
@@ -124,7 +123,7 @@ describe("a job under a lock", { timeout: 60_000 }, () => {
   });
 
   test("gets its environment unchanged, and may be a script without a #! line", async () => {
-    const env = { ...surroundings().env, "a.b-c": "1", PWD: "/nowhere", IFS: "x" };
+    const env = { ...runOptions().env, "a.b-c": "1", PWD: "/nowhere", IFS: "x" };
     const { stdout } = await new Running(["lock", "run", "env", "--", "env"], { env }).ended();
     expect(stdout.split("\n")).toEqual(expect.arrayContaining(["a.b-c=1", "PWD=/nowhere", "IFS=x"]));
     writeFileSync(join(cwd, "bare"), "exit 9\n", { mode: 0o755 });
@@ -136,7 +135,7 @@ describe("a job under a lock", { timeout: 60_000 }, () => {
 describe("a job on a terminal", { timeout: 60_000 }, () => {
   test("can prompt on /dev/tty", async (context) => {
     script("ask", 'echo "Password?" >/dev/tty; read -r word </dev/tty; echo "got $word"');
-    const terminal = new Terminal(context, "./keyhold lock run prompt -- ./ask </dev/null", surroundings());
+    const terminal = new Terminal(context, "./keyhold lock run prompt -- ./ask </dev/null", runOptions());
     await terminal.shows("Password?");
     terminal.type("sesame\n");
     await terminal.shows("got sesame");
@@ -145,7 +144,7 @@ describe("a job on a terminal", { timeout: 60_000 }, () => {
   test("gets Ctrl-C once, gets the CLI's signals as an orphan, and leaves its pipeline alone", async (context) => {
     script("detach", "echo $PPID >cli; env --default-signal=INT ./worker &");
     script("pipeline", "trap : INT; ./keyhold lock run tty -- ./detach | { trap '' INT; cat; echo piped; }");
-    const terminal = new Terminal(context, "./pipeline", surroundings());
+    const terminal = new Terminal(context, "./pipeline", runOptions());
     await terminal.shows("Waiting for the processes");
     terminal.type("\u0003");
     await logged("INT");
@@ -158,7 +157,7 @@ describe("a job on a terminal", { timeout: 60_000 }, () => {
   });
 
   test("includes its other process groups", async (context) => {
-    const terminal = new Terminal(context, "./keyhold lock run tty-timed -- ./timed", surroundings());
+    const terminal = new Terminal(context, "./keyhold lock run tty-timed -- ./timed", runOptions());
     await logged("start");
     process.kill(Number(read("cli")), "SIGTERM");
     await terminal.shows("Waiting for the processes");
@@ -167,7 +166,7 @@ describe("a job on a terminal", { timeout: 60_000 }, () => {
   });
 
   test("is suspended by Ctrl-Z, and does not outlive its lock", async (context) => {
-    const terminal = new Terminal(context, "bash --norc -i", surroundings());
+    const terminal = new Terminal(context, "bash --norc -i", runOptions());
     terminal.type("./keyhold lock run suspended --ttl 3s -- ./wrapper\n");
     await logged("start");
     terminal.type("\u001a");
@@ -186,7 +185,7 @@ describe("env", { timeout: 60_000 }, () => {
     await put("restart/v", 2);
     await logged("TERM");
     await put("restart/v", 3);
-    await said(running, "Waiting for the processes");
+    await messages(running, "Waiting for the processes");
     write("finish");
     await running.ended();
     expect(read("events")).toBe("start1\nTERM\ndone\nstart3\ndone\n");
@@ -199,7 +198,7 @@ describe("env", { timeout: 60_000 }, () => {
     running.child.kill("SIGTERM");
     await logged("TERM");
     await put("final/v", 2);
-    await said(running, "Waiting for the processes");
+    await messages(running, "Waiting for the processes");
     write("finish");
     expect([(await running.ended()).status, read("events")]).toEqual([143, "start1\nTERM\ndone\n"]);
   });
@@ -209,10 +208,10 @@ describe("env", { timeout: 60_000 }, () => {
     const running = start("env kept/ --settle 1ms -- ./wrapper");
     await logged("start1");
     await put("kept/v", "x".repeat(140_000));
-    await said(running, "its largest variable is V (140000 bytes)");
+    await messages(running, "its largest variable is V (140000 bytes)");
     rmSync(join(cwd, "wrapper"));
     await put("kept/v", 2);
-    await said(running, "./wrapper: command not found");
+    await messages(running, "./wrapper: command not found");
     expect(read("events")).toBe("start1\n");
   });
 });

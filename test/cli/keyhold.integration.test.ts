@@ -1,6 +1,3 @@
-/**
- * This file runs the built `keyhold` command as a user does: help, settings, one node, a cluster for trying out.
- */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
@@ -14,10 +11,10 @@ import { call } from "../cluster/rest.ts";
 import { keyholdMain } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
 
-let folder = "";
+let directory = "";
 const started: ChildProcess[] = [];
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "keyhold-cli-"));
+  directory = mkdtempSync(join(tmpdir(), "keyhold-cli-"));
 });
 afterEach(async () => {
   for (const child of started.splice(0)) {
@@ -26,7 +23,7 @@ afterEach(async () => {
     child.kill("SIGTERM");
     await ended;
   }
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 function keyhold(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
@@ -38,11 +35,11 @@ function keyhold(args: readonly string[], env: Readonly<Record<string, string>> 
   return { status, stdout, stderr };
 }
 
-/** A process that runs on, and what it has printed so far. */
+/** A background process and its output so far. */
 function start(args: readonly string[]) {
-  const child = spawn(process.execPath, [keyholdMain, ...args], { cwd: folder, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(process.execPath, [keyholdMain, ...args], { cwd: directory, stdio: ["ignore", "pipe", "pipe"] });
   started.push(child);
-  // Its exit can be heard of before its last words.
+  // The `exit` event can arrive before the last output.
   const run = { child, output: "", closed: once(child, "close") };
   for (const stream of [child.stdout, child.stderr]) {
     stream.on("data", (chunk: Buffer) => {
@@ -52,7 +49,7 @@ function start(args: readonly string[]) {
   return run;
 }
 
-/** Settles when it has ended and everything it printed is here. */
+/** Resolves when the process has exited and all its output has arrived. */
 async function exitCodeOf({ child, closed }: ReturnType<typeof start>): Promise<number | null> {
   await closed;
   return child.exitCode;
@@ -66,7 +63,7 @@ describe("help", () => {
     expect(keyhold(["--version"]).stdout).toMatch(/^\d+\.\d+\.\d+\n$/);
   });
 
-  test("server --help shows a flag for every option that is no secret, named as the option is", () => {
+  test("server --help shows a matching flag for every setting that is not a secret", () => {
     const { stdout } = keyhold(["server", "--help"]);
     for (const [name, spec] of Object.entries(options)) {
       const shown = "preferred" in spec ? spec.preferred.name : name;
@@ -75,7 +72,7 @@ describe("help", () => {
     }
   });
 
-  test("a misspelt command or flag gets a suggestion and exit code 2, as any wrong setting", () => {
+  test("a misspelled subcommand or flag gets a suggestion and exit code 2", () => {
     for (const [args, suggestion] of [
       [["sever"], "Did you mean server?"],
       [["server", "--api-prt", "1"], "--api-prt"],
@@ -90,7 +87,7 @@ describe("help", () => {
 });
 
 describe("config", () => {
-  test("a wrong setting ends with code 2 and one sentence", () => {
+  test("an invalid setting exits with 2 and one sentence", () => {
     expect(keyhold(["server", "--api-port", "99999"])).toEqual({
       status: 2,
       stdout: "",
@@ -98,13 +95,13 @@ describe("config", () => {
     });
   });
 
-  test("an unsafe setting ends with code 78", () => {
+  test("an unsafe setting exits with 78", () => {
     const { status, stderr } = keyhold(["server", "--api-host", "0.0.0.0"]);
     expect(status).toBe(78);
     expect(stderr).toContain("--insecure");
   });
 
-  test("config print shows where a value came from, and of a secret only that it is set", () => {
+  test("config print shows each value's source, and only whether a secret is set", () => {
     const secret = "a-secret-that-nobody-may-ever-see-in-print";
     const { status, stdout } = keyhold(["config", "print", "--api-port", "8001"], { KEYHOLD_PEER_SECRET: secret });
     expect(status).toBe(0);
@@ -115,7 +112,7 @@ describe("config", () => {
 });
 
 describe("server", () => {
-  test("a taken port is named with the process that has it", async () => {
+  test("a port conflict names the process that uses the port", async () => {
     const [peerPort = 0] = await freePorts(1);
     const squatter = createServer();
     await new Promise<void>((resolve) => squatter.listen({ host: "127.0.0.1", port: 0 }, resolve));
@@ -141,7 +138,7 @@ describe("server", () => {
 });
 
 describe("dev", () => {
-  test("three nodes serve, stop cleanly on SIGINT, and have their data when started again", async () => {
+  test("three nodes serve, stop cleanly on SIGINT, and keep their data across a restart", async () => {
     const basePort = await freeBasePort(3);
     const url = `http://127.0.0.1:${basePort + 1}`;
     const args = ["dev", "--data-dir", "data", "--base-port", String(basePort)];
@@ -152,7 +149,7 @@ describe("dev", () => {
     expect(await exitCodeOf(first)).toBe(0);
     expect(first.output).toContain("All nodes have stopped.");
     expect(await call(url, { path: "/livez" })).toBe(undefined);
-    const secretFile = join(folder, "data", "peer-secret");
+    const secretFile = join(directory, "data", "peer-secret");
     const secret = readFileSync(secretFile, "utf8");
     expect([statSync(secretFile).mode & 0o777, secret.trim().length]).toEqual([0o600, 64]);
     expect(first.output).not.toContain(secret.trim());
@@ -164,18 +161,18 @@ describe("dev", () => {
     second.child.kill("SIGINT");
     await exitCodeOf(second);
 
-    const elsewhere = keyhold(["dev", "--data-dir", join(folder, "data"), "--base-port", String(basePort + 200)]);
+    const elsewhere = keyhold(["dev", "--data-dir", join(directory, "data"), "--base-port", String(basePort + 200)]);
     expect([elsewhere.status, elsewhere.stdout]).toEqual([2, ""]);
     expect(elsewhere.stderr).toContain(
       `To use it, pass --nodes 3 --base-port ${basePort} (make run NODES=3 BASE_PORT=${basePort})`,
     );
-    const fewer = keyhold(["dev", "--data-dir", join(folder, "data"), "--base-port", String(basePort), "--nodes", "2"]);
+    const fewer = keyhold(["dev", "--data-dir", join(directory, "data"), "--base-port", String(basePort), "--nodes", "2"]);
     expect([fewer.status, fewer.stderr.includes("a cluster of 3 nodes")]).toEqual([2, true]);
   });
 
-  test("a taken port is named before anything is started or written", async () => {
+  test("a port conflict is reported before anything is started or written", async () => {
     const basePort = await freeBasePort(3);
-    const data = join(folder, "refused");
+    const data = join(directory, "refused");
     const squatter = createServer();
     await new Promise<void>((resolve) => squatter.listen({ host: "127.0.0.1", port: basePort + 102 }, resolve));
     const run = start(["dev", "--base-port", String(basePort), "--data-dir", data]);

@@ -1,6 +1,3 @@
-/**
- * This file tests `keyhold lock run`: what the program gets, and above all that it never works on when somebody else can have the lock.
- */
 import { readFileSync, writeFileSync } from "node:fs";
 import { connect as connectTo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
@@ -8,14 +5,13 @@ import { describe, expect, test } from "vitest";
 import { until } from "../cluster/until.ts";
 import { Running, keyhold as run } from "./command.ts";
 
-/** The cluster, and a folder for files. Asked for in each test, because they are made before the first. */
-export type Place = { readonly env: Readonly<Record<string, string>>; readonly cwd: string };
+/** Functions, because the cluster and the directory are created after the tests are declared. */
+export type Workspace = { readonly env: Readonly<Record<string, string>>; readonly cwd: string };
 
-/** Declares the tests. */
-export function lockSuite(placeOf: () => Place): void {
-  const keyhold = (...args: readonly string[]) => run(args, placeOf());
-  const start = (...args: readonly string[]) => new Running(args, placeOf());
-  const read = (name: string) => readFileSync(join(placeOf().cwd, name), "utf8");
+export function lockSuite(workspaceOf: () => Workspace): void {
+  const keyhold = (...args: readonly string[]) => run(args, workspaceOf());
+  const start = (...args: readonly string[]) => new Running(args, workspaceOf());
+  const read = (name: string) => readFileSync(join(workspaceOf().cwd, name), "utf8");
   const hasPid = (name: string) =>
     until(`${name} is written`, 60_000, () => {
       try {
@@ -26,7 +22,7 @@ export function lockSuite(placeOf: () => Place): void {
     });
 
   describe("a program under a lock", () => {
-    test("finds its fence, and its exit code is that of the command; then the lock is free", async () => {
+    test("receives its fencing token, sets the CLI's exit code, and frees the lock", async () => {
       const { status, stdout } = await keyhold(
         "lock",
         "run",
@@ -41,7 +37,7 @@ export function lockSuite(placeOf: () => Place): void {
       expect((await keyhold("lock", "run", "jobs/a", "--", "no-such-program")).status).toBe(127);
     });
 
-    test("keeps others out, who can try once or wait; a signal reaches all that it started", async () => {
+    test("excludes other callers, who fail or wait, and all its processes get a signal", async () => {
       const first = start("lock", "run", "jobs/b", "--", "sh", "-c", "sleep 60 & echo $! > b.pid; wait");
       const pid = await hasPid("b.pid");
       const refused = await keyhold("lock", "run", "jobs/b", "--", "true");
@@ -60,7 +56,7 @@ export function lockSuite(placeOf: () => Place): void {
       expect([(await first.ended()).status, isAlive(pid)]).toEqual([143, false]);
     });
 
-    test("goes on when somebody asks for the lock, which is said", async () => {
+    test("keeps running when a release is requested, and the CLI reports the request", async () => {
       const script = "echo $$ > asked.pid; exec sleep 30";
       const running = start("lock", "run", "jobs/asked", "--ttl", "1500ms", "--", "sh", "-c", script);
       await hasPid("asked.pid");
@@ -76,7 +72,7 @@ export function lockSuite(placeOf: () => Place): void {
       expect((await keyhold("lock", "ask", "jobs/free")).status).toBe(4);
     });
 
-    test("keeps its share when that of another is broken, which is said", async () => {
+    test("keeps its shared hold when another one is broken, and the CLI reports that", async () => {
       const share = ["lock", "run", "jobs/shared", "--limit", "2", "--", "sh", "-c"];
       start(...share, "echo $$ > first-share.pid; sleep 60");
       await hasPid("first-share.pid");
@@ -87,7 +83,7 @@ export function lockSuite(placeOf: () => Place): void {
       expect(await keyhold("lock", "break", "jobs/shared")).toMatchObject({ status: 0, stderr: "" });
     });
 
-    test("is killed when somebody breaks the lock, and the command ends with 75", async () => {
+    test("is killed when the lock is broken, and the CLI exits with 75", async () => {
       const broken = start(
         "lock",
         "run",
@@ -106,16 +102,16 @@ export function lockSuite(placeOf: () => Place): void {
       expect(isAlive(pid)).toBe(false);
     });
 
-    test("that no longer reaches the cluster is told to end, and has ended when the next one begins", {
+    test("is stopped when the cluster is unreachable, before the next holder starts", {
       timeout: 60_000,
     }, async () => {
-      const [endpoint = ""] = (placeOf().env["KEYHOLD_ENDPOINTS"] ?? "").split(",");
+      const [endpoint = ""] = (workspaceOf().env["KEYHOLD_ENDPOINTS"] ?? "").split(",");
       const link = await openLink(Number(new URL(endpoint).port));
-      writeFileSync(join(placeOf().cwd, "turns"), "");
+      writeFileSync(join(workspaceOf().cwd, "turns"), "");
       const stubborn = "trap 'echo told' TERM; while :; do echo a >> turns; sleep 0.02; done";
       const flags = ["--ttl", "3s", "--endpoints", link.url];
       const cut = start("lock", "run", "jobs/d", ...flags, "--", "sh", "-c", stubborn);
-      // The cluster knows of the hold before the command does, and the program sets its trap later still.
+      // The cluster shows the hold before the CLI receives it, and the program sets its trap later still.
       await until("the program works", 60_000, () => read("turns") !== "" || undefined);
       const next = start("lock", "run", "jobs/d", "--wait", "1m", "--", "sh", "-c", "echo b >> turns; sleep 0.5");
       link.cut();
@@ -125,7 +121,7 @@ export function lockSuite(placeOf: () => Place): void {
       expect(read("turns").replaceAll("\n", "")).toMatch(/^a+b$/);
     });
 
-    test("does not outlive a command that was killed", async () => {
+    test("does not outlive a CLI that was killed", async () => {
       const killed = start("lock", "run", "jobs/e", "--", "sh", "-c", "echo $$ > e.pid; exec sleep 60");
       const pid = await hasPid("e.pid");
       killed.child.kill("SIGKILL");
@@ -136,7 +132,7 @@ export function lockSuite(placeOf: () => Place): void {
   });
 }
 
-/** A connection to a node that can be cut. */
+/** A connection to a node that the test can close. */
 async function openLink(port: number): Promise<{ readonly url: string; readonly cut: () => void }> {
   const sockets = new Set<Socket>();
   const server = createServer((near) => {
@@ -156,7 +152,7 @@ async function openLink(port: number): Promise<{ readonly url: string; readonly 
   return { url: `http://127.0.0.1:${typeof address === "object" && address !== null ? address.port : 0}`, cut };
 }
 
-/** Whether a process runs; one that has ended and was not yet collected does not. */
+/** Whether a process is running. A zombie is not. */
 export function isAlive(pid: number): boolean {
   try {
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));

@@ -2,7 +2,7 @@ import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:chil
 import { once } from "node:events";
 import type { TestContext } from "vitest";
 import { until } from "../cluster/until.ts";
-import type { Surroundings } from "./command.ts";
+import type { RunOptions } from "./command.ts";
 
 /** Skips the test if `command` fails on this machine. In CI, fails it. */
 export function need({ skip }: TestContext, command: string): void {
@@ -17,7 +17,7 @@ export class Terminal {
   readonly closed: Promise<unknown>;
   readonly #child: ChildProcessWithoutNullStreams;
 
-  constructor(context: TestContext, command: string, { env, cwd }: Surroundings) {
+  constructor(context: TestContext, command: string, { env, cwd }: RunOptions) {
     need(context, "script -qec true /dev/null");
     const options = { cwd, env: { ...process.env, ...env, SHELL: "/bin/sh", TERM: "xterm", HISTFILE: "/dev/null" } };
     this.#child = spawn("script", ["-qec", `exec ${command}`, "/dev/null"], options);

@@ -1,6 +1,3 @@
-/**
- * This file runs `keyhold schema` and `keyhold policy` against a node of `keyhold dev`.
- */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,28 +6,28 @@ import { freeBasePort } from "../cluster/ports.ts";
 import { until } from "../cluster/until.ts";
 import { type Ended, endAll, Running, keyhold as run } from "./command.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "keyhold-schema-"));
+const directory = mkdtempSync(join(tmpdir(), "keyhold-schema-"));
 let env: Record<string, string> = {};
 
 beforeAll(async () => {
   const basePort = await freeBasePort(1);
-  const dev = new Running(["dev", "--one", "--data-dir", join(folder, "data"), "--base-port", String(basePort)], {});
+  const dev = new Running(["dev", "--one", "--data-dir", join(directory, "data"), "--base-port", String(basePort)], {});
   await until("the node is ready", 60_000, () => {
     if (dev.hasEnded) throw new Error(dev.stderr);
     return dev.stdout.includes("Keyhold is ready") ? true : undefined;
   });
-  env = { KEYHOLD_ENDPOINTS: `http://127.0.0.1:${basePort + 1}`, XDG_CONFIG_HOME: folder, NO_COLOR: "1" };
+  env = { KEYHOLD_ENDPOINTS: `http://127.0.0.1:${basePort + 1}`, XDG_CONFIG_HOME: directory, NO_COLOR: "1" };
 }, 120_000);
 
 afterAll(async () => {
   await endAll();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
-const keyhold = (...args: readonly string[]): Promise<Ended> => run(args, { env, cwd: folder });
+const keyhold = (...args: readonly string[]): Promise<Ended> => run(args, { env, cwd: directory });
 
-test("a schema is checked, set, shown, kept by what is written, and taken away", { timeout: 120_000 }, async () => {
-  writeFileSync(join(folder, "pool.json"), '{"required":["size"]}');
+test("a schema is checked, set, shown, enforced and deleted", { timeout: 120_000 }, async () => {
+  writeFileSync(join(directory, "pool.json"), '{"required":["size"]}');
   await keyhold("put", "pools/a", "{}");
   const broken = { status: 2, stderr: expect.stringContaining("must have required property 'size'") };
   expect(await keyhold("schema", "check", "pools/", "pool.json")).toMatchObject(broken);
@@ -47,7 +44,7 @@ test("a schema is checked, set, shown, kept by what is written, and taken away",
   expect(await keyhold("schema", "check", "pools/")).toMatchObject({ status: 0 });
   expect((await keyhold("schema", "get", "pools/")).stdout).toBe('{"required":["size"]}\n');
   expect((await keyhold("schema", "ls")).stdout).toMatch(/^pools\/ .* sizes *$/m);
-  writeFileSync(join(folder, "pools.json"), '{"pools/c":{},"pools/d":{"size":1}}');
+  writeFileSync(join(directory, "pools.json"), '{"pools/c":{},"pools/d":{"size":1}}');
   expect(await keyhold("apply", "pools.json", "--dry-run")).toMatchObject(broken);
   expect(await keyhold("apply", "pools.json")).toMatchObject(broken);
   expect((await keyhold("ls", "pools/", "-o", "raw")).stdout).toBe("pools/a\n");
@@ -55,7 +52,7 @@ test("a schema is checked, set, shown, kept by what is written, and taken away",
   expect(await keyhold("put", "pools/b", "{}")).toMatchObject({ status: 0 });
 });
 
-test("a policy is set, shown, asked of writes, and taken away", { timeout: 120_000 }, async () => {
+test("a policy is set, shown, enforced and deleted", { timeout: 120_000 }, async () => {
   const set = [
     "policy",
     "set",
@@ -94,7 +91,7 @@ test("a policy is set, shown, asked of writes, and taken away", { timeout: 120_0
   expect(await keyhold("put", "flags/b", "1")).toMatchObject({ status: 0 });
 });
 
-test("what a policy refuses is told with the way out for the command", { timeout: 120_000 }, async () => {
+test("a policy violation comes with a hint for the CLI", { timeout: 120_000 }, async () => {
   await keyhold("put", "strict/a", "1");
   await keyhold("policy", "set", "strict/", "--needs-condition", "--needs-comment");
   expect((await keyhold("del", "strict/a")).stderr).toContain("; pass --if-revision");

@@ -1,6 +1,3 @@
-/**
- * This file saves the store of a cluster that is written to, begins a new cluster with it, and gives the command files that are no snapshots.
- */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -13,7 +10,7 @@ import { keyholdMain } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
 import { type Ended, keyhold as run } from "./command.ts";
 
-let folder = "";
+let directory = "";
 let cluster: TestCluster | undefined;
 const running = (): TestCluster => {
   if (cluster === undefined) throw new Error("not started");
@@ -21,18 +18,18 @@ const running = (): TestCluster => {
 };
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), "keyhold-snapshot-"));
+  directory = mkdtempSync(join(tmpdir(), "keyhold-snapshot-"));
   cluster = await TestCluster.start();
   await fill();
 }, 60_000);
 
 afterAll(async () => {
   await cluster?.[Symbol.asyncDispose]();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 const snapshot = (...args: readonly string[]): Promise<Ended> =>
-  run(["snapshot", ...args], { cwd: folder, env: { KEYHOLD_ENDPOINTS: running().urls.join(), NO_COLOR: "1" } });
+  run(["snapshot", ...args], { cwd: directory, env: { KEYHOLD_ENDPOINTS: running().urls.join(), NO_COLOR: "1" } });
 
 async function ask(request: Call, url = at(running().urls, 0)): Promise<Reply> {
   const reply = await call(url, { timeoutMs: 10_000, ...request });
@@ -40,7 +37,7 @@ async function ask(request: Call, url = at(running().urls, 0)): Promise<Reply> {
   return reply;
 }
 
-/** A key with three versions, a large one, a key of a lease, and a lock that is held. */
+/** Creates a key with three versions, a large key, a leased key and a held lock. */
 async function fill(): Promise<void> {
   for (const json of [1, 2, { pool: 20 }]) await ask({ method: "PUT", path: "/v1/config/kept", json });
   await ask({ method: "PUT", path: "/v1/config/large", json: "x".repeat(300_000) });
@@ -52,7 +49,7 @@ async function fill(): Promise<void> {
 const membersOf = ({ nodes, peerUrls }: TestCluster) =>
   nodes.map(({ id, apiUrl }, index) => `${id}=${at(peerUrls, index)}|${apiUrl}`).join();
 
-test("what is no whole snapshot is refused in one sentence, and nothing is made of it", async () => {
+test("an incomplete or invalid snapshot is rejected in one sentence, and nothing is created", async () => {
   expect(await snapshot("save", "whole")).toMatchObject({
     status: 0,
     stderr: expect.stringMatching(/^whole: revision \d+, 3 keys/),
@@ -60,10 +57,10 @@ test("what is no whole snapshot is refused in one sentence, and nothing is made 
   expect((await snapshot("inspect", "whole")).stdout).toMatch(
     /complete, checksum verified[\s\S]*3, 1 attached to a lease[\s\S]*1 held/,
   );
-  const whole = readFileSync(join(folder, "whole"));
+  const whole = readFileSync(join(directory, "whole"));
   const flipped = Buffer.from(whole);
-  const place = flipped.indexOf("xxxx") + 100_000;
-  flipped.writeUInt8(flipped.readUInt8(place) ^ 1, place);
+  const offset = flipped.indexOf("xxxx") + 100_000;
+  flipped.writeUInt8(flipped.readUInt8(offset) ^ 1, offset);
   const cases = [
     { name: "half", bytes: whole.subarray(0, whole.length / 2), says: "is incomplete" },
     { name: "without-end", bytes: whole.subarray(0, whole.lastIndexOf("\n", whole.length - 2) + 1), says: "is incomplete" },
@@ -74,29 +71,29 @@ test("what is no whole snapshot is refused in one sentence, and nothing is made 
     { name: "later", bytes: Buffer.from('{"kind":"keyhold","format":2}\n'), says: "has format 2" },
   ];
   for (const { name, bytes, says } of cases) {
-    writeFileSync(join(folder, name), bytes);
+    writeFileSync(join(directory, name), bytes);
     const restored = await snapshot("restore", name, "--to", "never", "--members", membersOf(running()));
     expect(restored, name).toEqual({ status: 2, stdout: "", stderr: expect.stringContaining(`${name} ${says}`) });
   }
   expect((await snapshot("inspect", "absent")).stderr).toContain("cannot read absent");
-  expect(readdirSync(folder)).not.toContain("never");
+  expect(readdirSync(directory)).not.toContain("never");
 });
 
-test("a save for which the disk has no room leaves the older file, and no other", async () => {
-  writeFileSync(join(folder, "daily"), "yesterday");
-  const before = readdirSync(folder);
+test("a save to a full disk keeps the old file and leaves no other", async () => {
+  writeFileSync(join(directory, "daily"), "yesterday");
+  const before = readdirSync(directory);
   const limited = ["-c", `ulimit -f 64; exec "$0" "$@"`, process.execPath, keyholdMain, "snapshot", "save", "daily"];
   const env = { ...process.env, KEYHOLD_ENDPOINTS: running().urls.join(), NO_COLOR: "1" };
-  const { status, stderr } = spawnSync("bash", limited, { cwd: folder, env, encoding: "utf8" });
+  const { status, stderr } = spawnSync("bash", limited, { cwd: directory, env, encoding: "utf8" });
   expect({ status, stderr }).toEqual({
     status: 73,
     stderr: expect.stringContaining("no snapshot was saved: cannot write daily"),
   });
-  expect(readFileSync(join(folder, "daily"), "utf8")).toBe("yesterday");
-  expect(readdirSync(folder)).toEqual(before);
+  expect(readFileSync(join(directory, "daily"), "utf8")).toBe("yesterday");
+  expect(readdirSync(directory)).toEqual(before);
 });
 
-test("a new cluster goes on from the moment of the snapshot, with higher revisions and fences", async () => {
+test("a restored cluster continues from the snapshot, with higher revisions and fencing tokens", async () => {
   const old = running();
   const lockBefore = await ask({ path: "/v1/locks/job" });
   const keptBefore = await ask({ path: "/v1/config/kept" });
@@ -104,7 +101,7 @@ test("a new cluster goes on from the moment of the snapshot, with higher revisio
   const saving = snapshot("save", "live").then((ended) => {
     saved = ended;
   });
-  // One after the other: at every moment `second` is as high as `first`, or one lower.
+  // Written in sequence, so `second` always equals `first` or is one lower.
   for (let round = 1; saved === undefined; round++) {
     for (const key of ["first", "second"]) await ask({ method: "PUT", path: `/v1/config/${key}`, json: round });
   }
@@ -124,7 +121,7 @@ test("a new cluster goes on from the moment of the snapshot, with higher revisio
   expect(await snapshot(...restore)).toMatchObject({ status: 0, stdout: "restored/n1\nrestored/n2\nrestored/n3\n" });
   expect(await snapshot(...restore)).toMatchObject({ status: 2, stderr: expect.stringContaining("restored/n1 exists") });
   const nodes = old.nodes.map((node) => {
-    const dataDir = join(folder, "restored", node.id);
+    const dataDir = join(directory, "restored", node.id);
     return node.with({ dataDir, environment: { KEYHOLD_DATA_DIR: dataDir } });
   });
   const { node: newcomer, member } = await old.newcomer("n4");
@@ -143,11 +140,11 @@ test("a new cluster goes on from the moment of the snapshot, with higher revisio
     const [holder] = lockBefore.body["holders"] as readonly { readonly fence: number }[];
     const taken = await ask({ method: "POST", path: "/v1/locks/job/acquire", json: { ttlMs: 60_000 } });
     expect(taken.body["fence"]).toBeGreaterThan(holder?.fence ?? Number.NaN);
-    // Of the same snapshot, which knows nothing of the cluster that goes on from it.
+    // Restored from the same snapshot, which has no record of the first restored cluster.
     const again = await snapshot("restore", "live", "--to", "again", "--members", membersOf(old));
     expect(Number(/revision (\d+)/.exec(again.stderr)?.[1])).toBeGreaterThan(Number(taken.body["fence"]));
     expect(taken.body["storeId"]).not.toBe(
-      (JSON.parse(readFileSync(join(folder, "live"), "utf8").split("\n", 1)[0] ?? "") as { storeId: string }).storeId,
+      (JSON.parse(readFileSync(join(directory, "live"), "utf8").split("\n", 1)[0] ?? "") as { storeId: string }).storeId,
     );
     const overwritten = await ask({
       method: "PUT",
@@ -157,13 +154,13 @@ test("a new cluster goes on from the moment of the snapshot, with higher revisio
     });
     expect(overwritten).toMatchObject({ status: 200, body: { version: 4 } });
 
-    // It has none of the folders, so the cluster must send it what they began with.
+    // It has no restored data directory, so the cluster must send it the initial state.
     await ask({ method: "POST", path: "/v1/cluster/members", json: member });
     newcomer.start();
     const headers = { "keyhold-store": String(taken.body["storeId"]) };
     const copy = await until("the newcomer has the store", 20_000, async () => {
       const reply = await call(newcomer.apiUrl, { path: "/v1/config/large?consistency=stale", headers });
-      // It knows which store it is of before it has any of it.
+      // It knows its store id before it has any data.
       expect(reply?.status).not.toBe(412);
       return reply?.status === 200 ? reply : undefined;
     });

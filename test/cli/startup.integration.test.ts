@@ -1,6 +1,6 @@
 /**
- * This file holds simple verbs to a quick start: scripts call them in loops. Times differ from machine to machine, so it looks at what is opened,
- * which is where the time goes; `make bench BENCH=doors` measures.
+ * Scripts call simple subcommands in loops, so they must start fast. Timing depends on the machine, so these tests check what is
+ * loaded, which is where the time goes. `make bench BENCH=doors` measures it.
  */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -22,37 +22,37 @@ const modulesOf = JSON.parse(readFileSync(new URL("modules.json", bundle), "utf8
   Record<string, readonly string[]>
 >;
 
-/** What a command opens: its files, the packages in them, and what Node.js loads of itself. */
+/** Returns the files, packages and built-in modules that a command loads. */
 function loadedBy(args: readonly string[]) {
-  const folder = mkdtempSync(join(tmpdir(), "keyhold-startup-"));
+  const directory = mkdtempSync(join(tmpdir(), "keyhold-startup-"));
   try {
-    writeFileSync(join(folder, "hooks.mjs"), hooks);
-    writeFileSync(join(folder, "loaded"), "");
+    writeFileSync(join(directory, "hooks.mjs"), hooks);
+    writeFileSync(join(directory, "loaded"), "");
     const first = `import { register } from "node:module";
 import { writeFileSync } from "node:fs";
-register(${JSON.stringify(pathToFileURL(join(folder, "hooks.mjs")).href)});
+register(${JSON.stringify(pathToFileURL(join(directory, "hooks.mjs")).href)});
 process.on("exit", () => writeFileSync(process.env.LOADED + "-of-node", process.moduleLoadList.join("\\n")));`;
     const importing = ["--import", `data:text/javascript,${encodeURIComponent(first)}`];
-    const env = { ...process.env, LOADED: join(folder, "loaded") };
+    const env = { ...process.env, LOADED: join(directory, "loaded") };
     spawnSync(process.execPath, [...importing, keyholdMain, ...args], { env, stdio: "ignore" });
-    const urls = readFileSync(join(folder, "loaded"), "utf8").trim().split("\n");
+    const urls = readFileSync(join(directory, "loaded"), "utf8").trim().split("\n");
     const files = urls.filter((url) => url.startsWith(bundle)).map((url) => url.slice(bundle.length));
     const modules = files.flatMap((file) => modulesOf[`dist/bin/${file}`] ?? []);
     const packages = modules.flatMap((path) => /\bnode_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []);
-    const ofNode = readFileSync(join(folder, "loaded-of-node"), "utf8").split("\n");
+    const ofNode = readFileSync(join(directory, "loaded-of-node"), "utf8").split("\n");
     return { files, packages: [...new Set(packages)].toSorted(), ofNode };
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 
-const nobody = ["--endpoints", "http://127.0.0.1:9", "--timeout", "1ms"];
+const unreachable = ["--endpoints", "http://127.0.0.1:9", "--timeout", "1ms"];
 test.each([
   ["get", "k"],
   ["put", "k", "1"],
   ["lock", "ls"],
-])("%s opens one file, with two small packages, and leaves what Node.js has behind fetch alone", (...args) => {
-  const { files, packages, ofNode } = loadedBy([...args, ...nobody]);
+])("%s loads one file with two small packages, and not Node's fetch", (...args) => {
+  const { files, packages, ofNode } = loadedBy([...args, ...unreachable]);
   expect(files).toEqual(["keyhold.js"]);
   expect(packages).toEqual(["commander", "openapi-fetch"]);
   expect(ofNode.filter((name) => /undici|https|child_process/.test(name))).toEqual([]);

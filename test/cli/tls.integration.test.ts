@@ -1,6 +1,3 @@
-/**
- * This file runs the command against a node of `keyhold dev --tls`, and makes certificates with it.
- */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,15 +7,15 @@ import { freeBasePort } from "../cluster/ports.ts";
 import { until } from "../cluster/until.ts";
 import { endAll, Running, keyhold as run } from "./command.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "keyhold-tls-"));
-const ca = join(folder, "data", "certs", "ca.crt");
+const directory = mkdtempSync(join(tmpdir(), "keyhold-tls-"));
+const ca = join(directory, "data", "certs", "ca.crt");
 let dev: readonly string[] = [];
 let env: Record<string, string> = {};
 
 beforeAll(async () => {
   const basePort = await freeBasePort(1);
-  dev = ["dev", "--one", "--data-dir", join(folder, "data"), "--base-port", String(basePort)];
-  env = { KEYHOLD_ENDPOINTS: `https://127.0.0.1:${basePort + 1}`, XDG_CONFIG_HOME: folder, NO_COLOR: "1" };
+  dev = ["dev", "--one", "--data-dir", join(directory, "data"), "--base-port", String(basePort)];
+  env = { KEYHOLD_ENDPOINTS: `https://127.0.0.1:${basePort + 1}`, XDG_CONFIG_HOME: directory, NO_COLOR: "1" };
   const node = new Running([...dev, "--tls"]);
   await until("the node is ready", 60_000, () => {
     if (node.hasEnded) throw new Error(node.stdout + node.stderr);
@@ -29,13 +26,13 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await endAll();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 const keyhold = (args: readonly string[], more: Readonly<Record<string, string>> = {}) =>
-  run(args, { env: { ...env, ...more }, cwd: folder });
+  run(args, { env: { ...env, ...more }, cwd: directory });
 
-test("the command trusts the CA of a flag, of a variable or of a context, and nobody else", async () => {
+test("the CLI trusts only the CA from a flag, a variable or a context", async () => {
   const unknown = await keyhold(["get", "a", "--timeout", "500ms"]);
   expect([unknown.status, unknown.stderr]).toEqual([5, expect.stringContaining("--ca")]);
   expect(await keyhold(["--ca", ca, "put", "a", "b"])).toMatchObject({ status: 0 });
@@ -48,20 +45,20 @@ test("the command trusts the CA of a flag, of a variable or of a context, and no
   });
 });
 
-test("a snapshot is read by TLS as well, and the doctor knows when the certificate expires", async () => {
+test("a snapshot is downloaded over TLS, and doctor reports the certificate's expiry", async () => {
   expect(await keyhold(["snapshot", "save", "all.keyhold", "--ca", ca])).toMatchObject({ status: 0 });
   const { stdout } = await keyhold(["status", "-o", "json", "--ca", ca]);
   expect(JSON.parse(stdout).members[0].status.certificateDaysLeft).toBe(364);
 });
 
-test("the data of a cluster with TLS is not used without it", async () => {
+test("a data directory created with TLS is not used without it", async () => {
   const { status, stderr } = await keyhold(dev);
   expect([status, stderr]).toEqual([2, expect.stringContaining(" --tls ")]);
 });
 
 test("certs prints settings that a node accepts", async () => {
   const { stdout, stderr } = await keyhold(["certs", "node", "n7", "10.0.0.7"]);
-  expect(stderr).toContain(join(folder, "certs", "ca.crt"));
+  expect(stderr).toContain(join(directory, "certs", "ca.crt"));
   const settings = Object.fromEntries(
     stdout
       .trim()

@@ -1,6 +1,4 @@
-/**
- * This file runs a bundle of the client where nothing of Node.js is: no `process`, no `require`, no `Buffer`.
- */
+/** Runs a bundle of the client without anything from Node.js: no `process`, `require` or `Buffer`. */
 import { createContext, runInContext } from "node:vm";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -14,7 +12,7 @@ afterAll(() => cluster.stop());
 
 const root = new URL("../..", import.meta.url).pathname;
 
-/** `main(url, watches)` settles with what it was told, as JSON: see `toldByPage`. */
+/** `main(url, watches)` resolves with its results as JSON. */
 const program = `
 import { createClient } from "./openapi/client/index.ts";
 globalThis.main = async (url, watches) => {
@@ -32,7 +30,7 @@ globalThis.main = async (url, watches) => {
   return JSON.stringify(told);
 };`;
 
-/** The text of the bundle, and the files that are in it. Rejects when a browser could not have one of them. */
+/** Returns the bundle and its input files. Rejects if one of them is not available in a browser. */
 async function bundlePage(): Promise<{ readonly text: string; readonly files: readonly string[] }> {
   const stdin = { contents: program, resolveDir: root };
   const bundled = await build({
@@ -48,14 +46,14 @@ async function bundlePage(): Promise<{ readonly text: string; readonly files: re
   return { text: bundled.outputFiles[0]?.text ?? "", files: Object.keys(bundled.metafile.inputs) };
 }
 
-/** Of what Node.js has, only what browsers have as well. */
+/** Only the globals that browsers have too. */
 const inBrowsers = [
   ...["AbortController", "AbortSignal", "Blob", "FormData", "Headers", "ReadableStream", "Request", "Response", "TextDecoder"],
   ...["TextEncoder", "URL", "URLSearchParams", "WebSocket", "atob", "btoa", "clearTimeout", "crypto", "fetch", "performance"],
   ...["queueMicrotask", "setTimeout"],
 ];
 
-test("a bundle for browsers reads, writes, locks and watches without anything of Node.js", { timeout: 60_000 }, async () => {
+test("a browser bundle reads, writes, locks and watches without Node.js APIs", { timeout: 60_000 }, async () => {
   const { text, files } = await bundlePage();
   expect(files.filter((path) => /^openapi\/(node|redis)|^src|^api/.test(path))).toEqual([]);
   const globals = Object.fromEntries(inBrowsers.map((name) => [name, (globalThis as Record<string, unknown>)[name]]));
@@ -64,6 +62,6 @@ test("a bundle for browsers reads, writes, locks and watches without anything of
   runInContext(text, context);
   // Node.js has a WebSocket of its own from version 22 on.
   const watches = globals["WebSocket"] !== undefined;
-  const told: unknown = await runInContext(`main(${JSON.stringify(cluster.endpoints[0])}, ${watches})`, context);
-  expect(told).toBe(JSON.stringify([true, "held", 2, ...(watches ? [1] : [])]));
+  const reported: unknown = await runInContext(`main(${JSON.stringify(cluster.endpoints[0])}, ${watches})`, context);
+  expect(reported).toBe(JSON.stringify([true, "held", 2, ...(watches ? [1] : [])]));
 });

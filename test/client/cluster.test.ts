@@ -1,15 +1,12 @@
-/**
- * This file tests how the client asks for changes of the membership: what it sends, and what it makes of refusals.
- */
 import { expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { json, problem, startFakeNode } from "./fake-node.ts";
 
 const changed = { changed: true, members: [] };
 
-test("each call is the request that the contract has for it", async () => {
-  const node = await startFakeNode((asked) =>
-    json(200, asked.path === "/v1/cluster/transfer" ? { leaderId: "n2", term: 5 } : changed),
+test("each method sends the request that the OpenAPI spec defines", async () => {
+  const node = await startFakeNode((received) =>
+    json(200, received.path === "/v1/cluster/transfer" ? { leaderId: "n2", term: 5 } : changed),
   );
   const { cluster, close } = createClient({ endpoints: [node.url] });
   try {
@@ -20,7 +17,7 @@ test("each call is the request that the contract has for it", async () => {
     await cluster.remove("n3");
     expect(await cluster.transfer({ to: "n2" })).toEqual({ ok: true, value: { leaderId: "n2", term: 5 } });
     await cluster.transfer();
-    expect(node.asked.map(({ method, path }) => `${method} ${path}`)).toEqual([
+    expect(node.received.map(({ method, path }) => `${method} ${path}`)).toEqual([
       "POST /v1/cluster/members",
       "POST /v1/cluster/members/n4/promote",
       "POST /v1/cluster/members/n3/replace",
@@ -28,7 +25,7 @@ test("each call is the request that the contract has for it", async () => {
       "POST /v1/cluster/transfer",
       "POST /v1/cluster/transfer",
     ]);
-    const bodies = node.asked.filter(({ body }) => body.length > 0).map((asked) => asked.json());
+    const bodies = node.received.filter(({ body }) => body.length > 0).map((received) => received.json());
     expect(bodies).toEqual([member, { by: "n4" }, { to: "n2" }, {}]);
   } finally {
     close();
@@ -36,15 +33,15 @@ test("each call is the request that the contract has for it", async () => {
   }
 });
 
-test("a refusal comes back as it is, and a leader that moved is asked for again", async () => {
-  const node = await startFakeNode((_asked, count) =>
+test("an error is returned unchanged, and a leader change is retried", async () => {
+  const node = await startFakeNode((_received, count) =>
     count === 1 ? problem(508, "forward_loop", { retryAfterMs: 1 }) : problem(409, "not_caught_up", { lagEntries: 1234 }),
   );
   const { cluster, close } = createClient({ endpoints: [node.url], retry: { delayMsMin: 1, delayMsMax: 1 } });
   try {
     const refused = await cluster.promote("n4");
     expect(refused.ok ? undefined : refused.error).toMatchObject({ code: "not_caught_up", lagEntries: 1234 });
-    expect(node.asked).toHaveLength(2);
+    expect(node.received).toHaveLength(2);
   } finally {
     close();
     await node.close();

@@ -1,6 +1,3 @@
-/**
- * This file tests what the config client sends and what it makes of answers.
- */
 import { afterEach, describe, expect, expectTypeOf, test } from "vitest";
 import { z } from "zod";
 import { createClient, type Environment } from "../../openapi/client/index.ts";
@@ -11,8 +8,8 @@ import { ManualClock } from "./manual-clock.ts";
 let node: FakeNode | undefined;
 afterEach(() => node?.close());
 
-async function connect(answer: FakeNode["answer"], environment: Partial<Environment> = {}) {
-  const fake = await startFakeNode(answer);
+async function connect(reply: FakeNode["answer"], environment: Partial<Environment> = {}) {
+  const fake = await startFakeNode(reply);
   node = fake;
   return { fake, client: createClient({ endpoints: [fake.url], environment: { random: () => 0, ...environment } }) };
 }
@@ -47,12 +44,12 @@ describe("values", () => {
     test(`${name}`, () => expect(encodeValue(value, contentType, JSON)).toEqual({ bytes, contentType: sent }));
   }
 
-  test("what JSON cannot say is a TypeError", () => {
+  test("a value that JSON cannot serialize is a TypeError", () => {
     expect(() => encodeValue(undefined, undefined, JSON)).toThrow(TypeError);
     expect(() => encodeValue({ a: 1 }, "text/plain", JSON)).toThrow(TypeError);
   });
 
-  test("base64 is given back as bytes and the encoding is gone", () => {
+  test("base64 is returned as bytes, without the encoding field", () => {
     const decoded = decodeEntry({ key: "k", value: "AP8=", encoding: "base64", contentType: "image/png", ...meta });
     expect(decoded).toEqual({ key: "k", value: new Uint8Array([0, 255]), contentType: "image/png", ...meta });
   });
@@ -74,12 +71,12 @@ describe("values", () => {
   }
 });
 
-test("an addition sends what is added and its bounds, and gives the sum", async () => {
+test("add sends the amount and its limits, and returns the sum", async () => {
   const { fake, client } = await connect(() =>
     json(200, { key: "n", value: 4, created: false, version: 4, createRevision: 7, modRevision: 42 }),
   );
   expect(await client.config.add("n", -1, { min: 0, expect: "exists" })).toMatchObject({ ok: true, value: { value: 4 } });
-  expect(fake.asked.map((asked) => [asked.method, asked.path, asked.json()])).toEqual([
+  expect(fake.received.map((received) => [received.method, received.path, received.json()])).toEqual([
     ["POST", "/v1/add/n", { by: -1, min: 0, expect: "exists" }],
   ]);
 });
@@ -102,9 +99,9 @@ describe("a transaction", () => {
       ],
     });
     expect(done).toEqual({ ok: true, value: { succeeded: false, unmet: 1, revision: 42 } });
-    const [asked] = fake.asked;
-    expect([asked?.method, asked?.path]).toEqual(["POST", "/v1/txn"]);
-    expect(asked?.json()).toEqual({
+    const [received] = fake.received;
+    expect([received?.method, received?.path]).toEqual(["POST", "/v1/txn"]);
+    expect(received?.json()).toEqual({
       conditions: [
         { lock: "orders/42", fence: 44 },
         { key: "a", expect: 7 },
@@ -121,30 +118,30 @@ describe("a transaction", () => {
     });
   });
 
-  test("under a hold is for the store that granted it, and for no other", async () => {
+  test("guarded by a hold is addressed to the store that granted it", async () => {
     const { fake, client } = await connect(() => json(200, { succeeded: true, unmet: null, revision: 9 }));
     const lock = (storeId: string) => ({ lock: { name: "a", fence: 44, storeId } });
     const writes = [{ key: "a", value: 1 }];
     expect((await client.config.transact({ conditions: [lock("s1")], writes })).ok).toBe(true);
-    expect(fake.asked[0]?.headers["keyhold-store"]).toBe("s1");
+    expect(fake.received[0]?.headers["keyhold-store"]).toBe("s1");
     const done = await client.config.transact({ conditions: [lock("s1"), lock("s2")], writes });
     expect(done).toMatchObject({ ok: false, error: { code: "store_changed" } });
-    expect(fake.asked).toHaveLength(1);
+    expect(fake.received).toHaveLength(1);
   });
 
-  test("under a hold that another store granted is not sent", async () => {
+  test("guarded by a hold from another store is not sent", async () => {
     const { fake, client } = await connect(() => json(200, {}, { "keyhold-position": "s2.7" }));
     await client.config.get("a");
     const lock = { name: "a", fence: 44, storeId: "s1" };
     const done = await client.config.transact({ conditions: [{ lock }], writes: [{ key: "a", value: 1 }] });
     expect(done).toMatchObject({ ok: false, error: { code: "store_changed" } });
-    expect(fake.asked).toHaveLength(1);
+    expect(fake.received).toHaveLength(1);
   });
 
-  test("with a value that JSON cannot say is a TypeError", async () => {
+  test("with a value that JSON cannot serialize is a TypeError", async () => {
     const { fake, client } = await connect(() => written);
     await expect(client.config.transact({ writes: [{ key: "a", value: undefined }] })).rejects.toThrow(TypeError);
-    expect(fake.asked).toEqual([]);
+    expect(fake.received).toEqual([]);
   });
 });
 
@@ -158,25 +155,25 @@ describe("requests", () => {
       comment: "50%",
     });
     expect(put).toEqual({ ok: true, value: { key: "k", created: false, version: 4, createRevision: 7, modRevision: 42 } });
-    const asked = fake.asked[0];
-    expect(`${asked?.method} ${asked?.path}`).toBe("PUT /v1/config/-");
-    expect(asked?.query.get("key")).toBe("payments/db pool/größe");
-    expect(asked?.query.get("lease")).toBe("l44");
-    expect(asked?.headers["content-type"]).toBe("text/plain");
-    expect(asked?.headers["if-match"]).toBe('"41"');
-    expect(asked?.headers["keyhold-comment"]).toBe("50%25");
-    expect(asked?.body.toString()).toBe("x=1");
+    const received = fake.received[0];
+    expect(`${received?.method} ${received?.path}`).toBe("PUT /v1/config/-");
+    expect(received?.query.get("key")).toBe("payments/db pool/größe");
+    expect(received?.query.get("lease")).toBe("l44");
+    expect(received?.headers["content-type"]).toBe("text/plain");
+    expect(received?.headers["if-match"]).toBe('"41"');
+    expect(received?.headers["keyhold-comment"]).toBe("50%25");
+    expect(received?.body.toString()).toBe("x=1");
   });
 
   test("bytes arrive as they are", async () => {
     const { fake, client } = await connect(() => written);
     await client.config.put("k", new Uint8Array([0, 128, 255]), { expect: "absent" });
-    expect([...(fake.asked[0]?.body ?? [])]).toEqual([0, 128, 255]);
-    expect(fake.asked[0]?.headers["if-none-match"]).toBe("*");
-    expect(fake.asked[0]?.headers["content-type"]).toBe("application/octet-stream");
+    expect([...(fake.received[0]?.body ?? [])]).toEqual([0, 128, 255]);
+    expect(fake.received[0]?.headers["if-none-match"]).toBe("*");
+    expect(fake.received[0]?.headers["content-type"]).toBe("application/octet-stream");
   });
 
-  test("a list asks for what was asked and decodes its items", async () => {
+  test("a list sends its options and decodes its items", async () => {
     const items = [{ key: "a", value: "AA==", encoding: "base64", contentType: "image/png", ...meta }];
     const { fake, client } = await connect(() => json(200, { items, cursor: "c2", revision: 50 }));
     const page = await client.config.list({ prefix: "a/ü", limit: 10, cursor: "c1", consistency: "stale", minRevision: 9 });
@@ -184,7 +181,7 @@ describe("requests", () => {
       ok: true,
       value: { items: [{ key: "a", value: new Uint8Array([0]), contentType: "image/png", ...meta }], cursor: "c2", revision: 50 },
     });
-    expect(Object.fromEntries(fake.asked[0]?.query ?? [])).toEqual({
+    expect(Object.fromEntries(fake.received[0]?.query ?? [])).toEqual({
       prefix: "a/ü",
       limit: "10",
       cursor: "c1",
@@ -193,22 +190,22 @@ describe("requests", () => {
     });
   });
 
-  test("a delete of a key that is not there says so", async () => {
+  test("deleting a missing key is key_not_found", async () => {
     const { fake, client } = await connect(() => problem(404, "key_not_found"));
     const result = await client.config.delete("k", { expect: "exists" });
     expect(result.ok ? undefined : result.error.code).toBe("key_not_found");
-    expect(fake.asked[0]?.headers["if-match"]).toBe("*");
+    expect(fake.received[0]?.headers["if-match"]).toBe("*");
   });
 });
 
 describe("update", () => {
   const entry = { key: "k", value: { n: 1 }, contentType: "application/vnd.app+json", ...meta, leaseId: "l9" };
 
-  test("it computes again from the newer value when somebody else was faster, and keeps lease and type", async () => {
+  test("recomputes from the newer value after a conflict, and keeps the lease and content type", async () => {
     let reads = 0;
-    const { fake, client } = await connect((asked) => {
-      if (asked.method === "GET") return json(200, { ...entry, value: { n: ++reads * 10 }, modRevision: 40 + reads });
-      return asked.headers["if-match"] === '"42"' ? written : problem(412, "revision_mismatch", { actual: 42 });
+    const { fake, client } = await connect((received) => {
+      if (received.method === "GET") return json(200, { ...entry, value: { n: ++reads * 10 }, modRevision: 40 + reads });
+      return received.headers["if-match"] === '"42"' ? written : problem(412, "revision_mismatch", { actual: 42 });
     });
     const seen: unknown[] = [];
     const result = await client.config.update("k", (current) => {
@@ -217,34 +214,34 @@ describe("update", () => {
     });
     expect(result.ok).toBe(true);
     expect(seen).toEqual([{ n: 10 }, { n: 20 }]);
-    const puts = fake.asked.filter((asked) => asked.method === "PUT");
-    expect(puts.map((asked) => asked.headers["if-match"])).toEqual(['"41"', '"42"']);
+    const puts = fake.received.filter((received) => received.method === "PUT");
+    expect(puts.map((received) => received.headers["if-match"])).toEqual(['"41"', '"42"']);
     expect(puts[1]?.query.get("lease")).toBe("l9");
     expect(puts[1]?.headers["content-type"]).toBe("application/vnd.app+json");
     expect(puts[1]?.headers["idempotency-key"]).not.toBe(puts[0]?.headers["idempotency-key"]);
   });
 
-  test("a key that does not exist is created, and only if it still does not exist", async () => {
-    const { fake, client } = await connect((asked) => (asked.method === "GET" ? problem(404, "key_not_found") : written));
+  test("creates a missing key only if it is still missing", async () => {
+    const { fake, client } = await connect((received) => (received.method === "GET" ? problem(404, "key_not_found") : written));
     expect((await client.config.update("k", (current) => (current === null ? 1 : 2))).ok).toBe(true);
-    expect(fake.asked[1]?.headers["if-none-match"]).toBe("*");
-    expect(fake.asked[1]?.json()).toBe(1);
+    expect(fake.received[1]?.headers["if-none-match"]).toBe("*");
+    expect(fake.received[1]?.json()).toBe(1);
   });
 
-  test("it gives up with revision_mismatch after roundsMax rounds", async () => {
-    const { fake, client } = await connect((asked) =>
-      asked.method === "GET" ? json(200, entry) : problem(412, "revision_mismatch", { actual: 1 }),
+  test("fails with revision_mismatch after roundsMax attempts", async () => {
+    const { fake, client } = await connect((received) =>
+      received.method === "GET" ? json(200, entry) : problem(412, "revision_mismatch", { actual: 1 }),
     );
     const result = await client.config.update("k", () => 1, { roundsMax: 3 });
     expect(result.ok ? undefined : result.error.code).toBe("revision_mismatch");
-    expect(fake.asked).toHaveLength(6);
+    expect(fake.received).toHaveLength(6);
   });
 
-  test("it ends by its deadline, however long the read has taken", async () => {
+  test("meets its deadline, however long the read took", async () => {
     const clock = new ManualClock();
     const { fake, client } = await connect(
-      (asked) => {
-        if (asked.method === "PUT") return { kind: "hang" };
+      (received) => {
+        if (received.method === "PUT") return { kind: "hang" };
         clock.advance(900);
         return json(200, entry);
       },
@@ -257,7 +254,7 @@ describe("update", () => {
         settled = true;
         return result;
       });
-    await until("the write", () => fake.asked.some(({ method }) => method === "PUT"));
+    await until("the write", () => fake.received.some(({ method }) => method === "PUT"));
     expect(clock.dueInMs()).toEqual([100]);
     clock.advance(100);
     await until("the end", () => settled);
@@ -265,21 +262,21 @@ describe("update", () => {
     expect(result.ok ? undefined : result.error.code).toBe("outcome_unknown");
   });
 
-  test("what the computation throws is passed on and nothing is written", async () => {
+  test("rethrows an error from the computation, and writes nothing", async () => {
     const { fake, client } = await connect(() => json(200, entry));
     const update = client.config.update("k", () => {
       throw new RangeError("no");
     });
     await expect(update).rejects.toThrow(RangeError);
-    expect(fake.asked).toHaveLength(1);
+    expect(fake.received).toHaveLength(1);
   });
 });
 
-describe("a schema of the caller", () => {
+describe("the caller's schema", () => {
   const stored = { key: "k", value: { size: 2 }, contentType: "application/json", ...meta };
   const schema = z.object({ size: z.number().max(9), unit: z.string().default("kB") });
 
-  test("types and completes what is read, and refuses what it does not take", async () => {
+  test("types and completes a value, and rejects an invalid one", async () => {
     const { client } = await connect(() => json(200, stored));
     const read = await client.config.get("k", { schema });
     if (!read.ok) throw new Error(read.error.detail);
@@ -289,7 +286,7 @@ describe("a schema of the caller", () => {
     expect(refused).toMatchObject({ ok: false, error: { code: "invalid_value", issues: [{ path: ["size"] }] } });
   });
 
-  test("that throws refuses the value", async () => {
+  test("rejects the value if it throws", async () => {
     const { client } = await connect(() => json(200, stored));
     const broken = z.any().transform(() => {
       throw new Error("broken");
@@ -298,8 +295,8 @@ describe("a schema of the caller", () => {
     expect(read).toMatchObject({ ok: false, error: { code: "invalid_value", detail: "the value: Error: broken" } });
   });
 
-  test("keeps an update from writing what could not be read again, and from computing with what is wrong", async () => {
-    const { fake, client } = await connect((asked) => (asked.method === "PUT" ? written : json(200, stored)));
+  test("keeps an update from reading or writing an invalid value", async () => {
+    const { fake, client } = await connect((received) => (received.method === "PUT" ? written : json(200, stored)));
     const grow = (by: number) => client.config.update("k", (current) => ({ size: (current?.value.size ?? 0) + by }), { schema });
     expect(await grow(8)).toMatchObject({
       ok: false,
@@ -308,9 +305,9 @@ describe("a schema of the caller", () => {
     const narrow = z.object({ size: z.string() });
     const computed = client.config.update("k", () => ({ size: "2" }), { schema: narrow });
     expect(await computed).toMatchObject({ ok: false, error: { code: "invalid_value" } });
-    expect(fake.asked.filter(({ method }) => method === "PUT")).toEqual([]);
+    expect(fake.received.filter(({ method }) => method === "PUT")).toEqual([]);
     expect(await grow(7)).toMatchObject({ ok: true });
-    expect(fake.asked.at(-1)?.json()).toEqual({ size: 9 });
+    expect(fake.received.at(-1)?.json()).toEqual({ size: 9 });
   });
 });
 

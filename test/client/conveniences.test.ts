@@ -25,7 +25,7 @@ describe("createClient without endpoints", () => {
     ])
       await createClient(options).cluster.status();
     await node.close();
-    const sent = node.asked.map(({ headers }) => headers.authorization);
+    const sent = node.received.map(({ headers }) => headers.authorization);
     expect(sent).toEqual(["Bearer plain", "Bearer in-file", "Bearer option", undefined]);
   });
 

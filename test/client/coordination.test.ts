@@ -1,6 +1,3 @@
-/**
- * This file tests, on a real node, what the client does with several locks, the terms of holds, elections and barriers.
- */
 import { once } from "node:events";
 import { expect, test } from "vitest";
 import { must, waitersOf, withTestCluster } from "./test-cluster-clients.ts";
@@ -8,7 +5,7 @@ import { must, waitersOf, withTestCluster } from "./test-cluster-clients.ts";
 const connect = withTestCluster();
 const ttlMs = 30_000;
 
-test("who waits for several locks holds none of them, and then gets all", async () => {
+test("acquireAll holds no lock while it waits, and then gets all", async () => {
   const client = connect();
   const taken = await must(client.locks.acquire("all/b", { ttlMs }));
   const waiting = must(connect().locks.acquireAll(["all/a", "all/b"], { ttlMs, waitMs: 20_000 }));
@@ -59,7 +56,7 @@ test("five philosophers all eat, and never share a fork", { timeout: 60_000 }, a
   await Promise.all([0, 1, 2, 3, 4].map(dine));
 });
 
-test("a hold that was entered twice guards writes until both have let go", async () => {
+test("a reentrant hold guards writes until both holders have released it", async () => {
   const { locks, config } = connect();
   const outer = await must(locks.acquire("twice", { ttlMs, reentryKey: "job" }));
   const inner = await must(locks.acquire("twice", { ttlMs, reentryKey: "job" }));
@@ -71,7 +68,7 @@ test("a hold that was entered twice guards writes until both have let go", async
   expect(await config.delete("guarded", { guard: outer })).toMatchObject({ error: { code: "not_holder" } });
 });
 
-test("the hold of work that hangs runs out after renewForMs", async () => {
+test("a hold expires after renewForMs if its work hangs", async () => {
   const { locks } = connect();
   const hold = await must(locks.acquire("hangs", { ttlMs: 1_500, renewForMs: 600 }));
   const next = must(connect().locks.acquire("hangs", { ttlMs, waitMs: 20_000 }));
@@ -79,7 +76,7 @@ test("the hold of work that hangs runs out after renewForMs", async () => {
   expect((await next).fence).toBeGreaterThan(hold.fence);
 });
 
-test("observers hear what a leader proclaims, and one that resigned proclaims nothing", async () => {
+test("observers see a leader's proclaimed value, and a resigned leader cannot proclaim", async () => {
   const { elections } = connect();
   const hold = await must(elections.campaign("boss", { ttlMs, candidate: "starting" }));
   const seen: unknown[] = [];
@@ -92,7 +89,7 @@ test("observers hear what a leader proclaims, and one that resigned proclaims no
   expect(await elections.proclaim(hold, "back")).toMatchObject({ error: { code: "not_holder" } });
 });
 
-test("a party that goes on waiting at a barrier is counted once", async () => {
+test("a party that resumes waiting at a barrier is counted once", async () => {
   const { barriers } = connect();
   const early = await must(barriers.arrive("gate", { parties: 2, waitMs: 0 }));
   const again = { parties: 2, ticket: early.ticket };

@@ -1,6 +1,3 @@
-/**
- * This file tests elections on a real node: one leads, the next one follows, and everybody is told.
- */
 import { expect, test } from "vitest";
 import type { ElectionItem } from "../../openapi/client/index.ts";
 import { waitersOf, withTestCluster } from "./test-cluster-clients.ts";
@@ -11,7 +8,7 @@ const soon = { timeout: 10_000 };
 const untilAborted = (signal: AbortSignal) =>
   new Promise<void>((resolve) => (signal.aborted ? resolve() : signal.addEventListener("abort", () => resolve())));
 
-test("one leads at a time, and observers are told of each", async () => {
+test("one candidate leads at a time, and observers see each", async () => {
   const seen: string[] = [];
   const observing = new AbortController();
   const observer = (async () => {
@@ -36,21 +33,21 @@ test("one leads at a time, and observers are told of each", async () => {
   expect(led).toEqual(["ada", "bob"]);
   expect(fences[1]).toBeGreaterThan(fences[0] ?? Number.NaN);
   expect(await connect().elections.leader("e/one")).toEqual({ ok: true, value: null });
-  // The observer may lag, and there is also nobody before the first and between the two.
+  // The observer may lag, and there is no leader before the first one or between the two.
   const leaders = () => seen.filter((name) => name !== "nobody").toSorted();
   await expect.poll(() => [leaders(), seen.at(-1)], soon).toEqual([["ada", "bob"], "nobody"]);
   observing.abort();
   await observer;
 });
 
-test("a leader whose lock is broken stands for election again", async () => {
+test("a leader whose lock is broken campaigns again", async () => {
   const client = connect();
   const stop = new AbortController();
   const fences: number[] = [];
   const leading = client.elections.lead("e/broken", { ttlMs: 3_000, signal: stop.signal }, async (hold) => {
     fences.push(hold.fence);
     await Promise.race([untilAborted(hold.signal), untilAborted(stop.signal)]);
-    // As `fetch` and others do that are given the signal.
+    // Throws the way `fetch` does when its signal aborts.
     if (hold.signal.aborted) throw new Error("aborted", { cause: hold.signal.reason });
   });
   await expect.poll(() => fences.length, soon).toBe(1);
@@ -60,7 +57,7 @@ test("a leader whose lock is broken stands for election again", async () => {
   expect((await leading).ok).toBe(true);
 });
 
-test("a candidacy that is given up is aborted, and one that can never succeed ends at once", async () => {
+test("a cancelled candidacy is aborted, and a permanent error fails at once", async () => {
   const client = connect();
   await client.locks.acquire("e/taken", { ttlMs: 60_000 });
   const stop = new AbortController();
@@ -72,7 +69,7 @@ test("a candidacy that is given up is aborted, and one that can never succeed en
   expect(refused).toMatchObject({ error: { code: "invalid_request" } });
 });
 
-test("an observer learns why it is told no more", async () => {
+test("an observer receives the error that ends its watch", async () => {
   const items: ElectionItem[] = [];
   for await (const item of connect().elections.observe("x".repeat(500))) items.push(item);
   expect(items).toMatchObject([{ kind: "failed", error: { code: "invalid_request" } }]);

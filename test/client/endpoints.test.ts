@@ -1,13 +1,10 @@
-/**
- * This file tests which endpoint a client goes on to, in virtual time.
- */
 import { expect, test } from "vitest";
 import { createEndpoints, type EndpointFailure } from "../../openapi/client/endpoints.ts";
 import { createClient } from "../../openapi/client/index.ts";
 import { json, startFakeNode } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 
-/** Three endpoints, of which the first is in use. `leave` returns the one that follows. */
+/** Three endpoints, with the first in use. */
 function threeEndpoints(random = () => 0) {
   const clock = new ManualClock();
   const endpoints = createEndpoints(["a", "b", "c"], { clock, random });
@@ -18,7 +15,7 @@ function threeEndpoints(random = () => 0) {
   return { clock, endpoints, markFailed };
 }
 
-test("an endpoint that failed is tried last, until it answers", () => {
+test("a failed endpoint is tried last until it responds again", () => {
   const { clock, endpoints, markFailed } = threeEndpoints();
   expect(markFailed("a", "silent")).toBe("b");
   clock.advance(10_000);
@@ -28,20 +25,20 @@ test("an endpoint that failed is tried last, until it answers", () => {
   expect(markFailed("c", "silent")).toBe("b");
 });
 
-test("while all refuse, as in an election, those that are alive take turns, and the silent one is asked every few seconds", () => {
+test("while all reject, as in an election, live endpoints alternate and the silent one is tried every few seconds", () => {
   const { clock, endpoints, markFailed } = threeEndpoints();
   markFailed("a", "silent");
-  const asked: string[] = [];
+  const received: string[] = [];
   for (let round = 0; round < 14; round++) {
     clock.advance(500);
     const endpoint = endpoints.current();
-    asked.push(endpoint);
+    received.push(endpoint);
     markFailed(endpoint, endpoint === "a" ? "silent" : "rejected");
   }
-  expect(asked.join("")).toBe("bcbcbcbcbcbcab");
+  expect(received.join("")).toBe("bcbcbcbcbcbcab");
 });
 
-test("a single one of two that is alive is asked again, and not the silent one", () => {
+test("the only live endpoint of two is retried instead of the silent one", () => {
   const clock = new ManualClock();
   const endpoints = createEndpoints(["a", "b"], { clock, random: () => 0 });
   endpoints.markFailed("a", "silent");
@@ -58,7 +55,7 @@ test("after a minute a failure is forgotten", () => {
   expect(markFailed("c", "silent")).toBe("a");
 });
 
-test("a call that comes late with its failure changes nothing but what is remembered", () => {
+test("a late failure is recorded, but causes no second failover", () => {
   const { markFailed } = threeEndpoints();
   expect(markFailed("a", "silent")).toBe("b");
   expect(markFailed("a", "silent")).toBe("b");
@@ -66,7 +63,7 @@ test("a call that comes late with its failure changes nothing but what is rememb
   expect(markFailed("b", "silent")).toBe("c");
 });
 
-test("clients spread over those that are left, and a single endpoint stays", () => {
+test("clients spread over the remaining endpoints, and a single endpoint stays in use", () => {
   expect([0, 0.4, 0.6, 0.99].map((number) => threeEndpoints(() => number).endpoints.current())).toEqual(["a", "b", "b", "c"]);
   let number = 0;
   const { markFailed } = threeEndpoints(() => number);
@@ -77,7 +74,7 @@ test("clients spread over those that are left, and a single endpoint stays", () 
   expect(alone.current()).toBe("a");
 });
 
-test("writes go to the leader that a node named, and elsewhere for a while after it failed", () => {
+test("writes go to the reported leader, and avoid it for a while after it fails", () => {
   const { clock, endpoints } = threeEndpoints();
   expect(endpoints.forWrites()).toBe("a");
   endpoints.setLeader("c/");
@@ -91,28 +88,28 @@ test("writes go to the leader that a node named, and elsewhere for a while after
   expect(endpoints.forWrites()).toBe("c");
 });
 
-test("a leader that only this client cannot reach costs a write its time once a minute, and not every few seconds", () => {
+test("a leader that only this client cannot reach delays one write a minute, not one every few seconds", () => {
   const { clock, endpoints } = threeEndpoints();
-  const asked: string[] = [];
+  const received: string[] = [];
   for (let second = 0; second < 60; second++) {
     endpoints.setLeader("c");
     const endpoint = endpoints.forWrites();
-    asked.push(endpoint);
+    received.push(endpoint);
     if (endpoint === "c") endpoints.markFailed("c", "silent");
     clock.advance(1_000);
   }
-  expect(asked.join("")).toBe(`c${"a".repeat(59)}`);
+  expect(received.join("")).toBe(`c${"a".repeat(59)}`);
   expect(endpoints.forWrites()).toBe("c");
 });
 
-test("a leader that is not among the endpoints is not asked", () => {
+test("a leader that is not among the endpoints is not used", () => {
   const { endpoints } = threeEndpoints();
   endpoints.setLeader("b");
   endpoints.setLeader("http://10.0.0.1:7001");
   expect(endpoints.forWrites()).toBe("a");
 });
 
-test("a client writes to the leader that an answer named, and reads where it was", async () => {
+test("a client writes to the leader named in a response, and keeps reading from its endpoint", async () => {
   const written = json(201, { key: "k", created: true, version: 1, createRevision: 7, modRevision: 7 });
   const leader = await startFakeNode(() => written);
   const follower = await startFakeNode(({ method }) =>
@@ -124,8 +121,8 @@ test("a client writes to the leader that an answer named, and reads where it was
       expect((await client.config.get("k")).ok).toBe(true);
       expect((await client.config.put("k", 1)).ok).toBe(true);
     }
-    expect(follower.asked.map(({ method }) => method)).toEqual(["GET", "GET"]);
-    expect(leader.asked.map(({ method }) => method)).toEqual(["PUT", "PUT"]);
+    expect(follower.received.map(({ method }) => method)).toEqual(["GET", "GET"]);
+    expect(leader.received.map(({ method }) => method)).toEqual(["PUT", "PUT"]);
   } finally {
     await Promise.all([leader.close(), follower.close()]);
   }

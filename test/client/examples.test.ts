@@ -1,6 +1,3 @@
-/**
- * This file compiles the examples in the docstrings of the client against its public interface.
- */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
@@ -9,7 +6,7 @@ import { expect, test } from "vitest";
 const root = new URL("../..", import.meta.url).pathname;
 const virtual = join(root, "openapi/client/examples.virtual.ts");
 
-/** The code of every `@example` in the client, by the file that it stands in. */
+/** The code of every `@example` in the client, by file. */
 function examples(): readonly { readonly path: string; readonly code: string }[] {
   return ["openapi/client", "openapi/node", "openapi/redis"]
     .flatMap((directory) => readdirSync(join(root, directory)).map((name) => `${directory}/${name}`))

@@ -1,12 +1,7 @@
-/**
- * This file is a scripted node: a real HTTP server on a free loopback port that answers as a test says and remembers what it
- * was asked.
- */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
-/** A request that the node received. */
-export type Asked = {
+export type ReceivedRequest = {
   readonly method: string;
   readonly path: string;
   readonly query: URLSearchParams;
@@ -15,37 +10,34 @@ export type Asked = {
   readonly json: () => unknown;
 };
 
-/** What to do with a request: answer it, drop the connection, or never answer. */
-export type Answer =
+/** How to handle a request: respond, drop the connection, or hang. */
+export type FakeResponse =
   | { readonly kind: "json"; readonly status: number; readonly body: unknown; readonly headers?: Record<string, string> }
   | { readonly kind: "raw"; readonly status: number; readonly body: string; readonly contentType: string }
   | { readonly kind: "drop" }
   | { readonly kind: "hang" };
 
-/** A scripted node that listens on a free port. */
 export type FakeNode = {
   readonly url: string;
   readonly server: Server;
-  readonly asked: Asked[];
-  /** Replaces the script. */
-  answer: (asked: Asked, count: number) => Answer | Promise<Answer>;
+  readonly received: ReceivedRequest[];
+  reply: (received: ReceivedRequest, count: number) => FakeResponse | Promise<FakeResponse>;
   readonly close: () => Promise<void>;
 };
 
-/** An answer with a JSON body. */
-export function json(status: number, body: unknown, headers: Record<string, string> = {}): Answer {
+export function json(status: number, body: unknown, headers: Record<string, string> = {}): FakeResponse {
   return { kind: "json", status, body, headers };
 }
 
-/** A problem document; `extra` are the fields of its code. */
-export function problem(status: number, code: string, extra: object = {}): Answer {
+/** An error response. `extra` has the fields specific to its code. */
+export function problem(status: number, code: string, extra: object = {}): FakeResponse {
   const body = { type: `urn:keyhold:problem:${code}`, title: code, status, detail: code, code, ...extra };
   return json(status, body, { "content-type": "application/problem+json" });
 }
 
-/** Starts a node that answers with `answer`, until the test ends. */
-export async function startFakeNode(answer: FakeNode["answer"]): Promise<FakeNode> {
-  const asked: Asked[] = [];
+/** Starts a scripted HTTP node on a free loopback port. It records its requests, and stops when the test ends. */
+export async function startFakeNode(reply: FakeNode["answer"]): Promise<FakeNode> {
+  const received: ReceivedRequest[] = [];
   const server = createServer((request, response) => {
     void serve(node, request, response);
   });
@@ -54,8 +46,8 @@ export async function startFakeNode(answer: FakeNode["answer"]): Promise<FakeNod
   const node: FakeNode = {
     url: `http://127.0.0.1:${port}`,
     server,
-    asked,
-    answer,
+    received,
+    reply,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
@@ -70,7 +62,7 @@ async function serve(node: FakeNode, request: IncomingMessage, response: ServerR
   for await (const chunk of request) chunks.push(chunk as Buffer);
   const body = Buffer.concat(chunks);
   const url = new URL(request.url ?? "/", "http://node");
-  const asked: Asked = {
+  const received: ReceivedRequest = {
     method: request.method ?? "",
     path: url.pathname,
     query: url.searchParams,
@@ -78,22 +70,22 @@ async function serve(node: FakeNode, request: IncomingMessage, response: ServerR
     body,
     json: () => JSON.parse(body.toString("utf8")) as unknown,
   };
-  // Asked once by each client, before its first mutation: no part of any script.
-  if (asked.path === "/livez") {
+  // Each client sends this probe before its first mutation. It is not part of any script.
+  if (received.path === "/livez") {
     response.writeHead(200, { "content-type": "application/json", "keyhold-position": "s1.7" });
     response.end('{"status":"ok"}');
     return;
   }
-  node.asked.push(asked);
-  const answer = await node.answer(asked, node.asked.length);
-  switch (answer.kind) {
+  node.received.push(received);
+  const reply = await node.reply(received, node.received.length);
+  switch (reply.kind) {
     case "json":
-      response.writeHead(answer.status, { "content-type": "application/json", ...answer.headers });
-      response.end(JSON.stringify(answer.body));
+      response.writeHead(reply.status, { "content-type": "application/json", ...reply.headers });
+      response.end(JSON.stringify(reply.body));
       return;
     case "raw":
-      response.writeHead(answer.status, { "content-type": answer.contentType });
-      response.end(answer.body);
+      response.writeHead(reply.status, { "content-type": reply.contentType });
+      response.end(reply.body);
       return;
     case "drop":
       request.socket.destroy();
@@ -101,7 +93,7 @@ async function serve(node: FakeNode, request: IncomingMessage, response: ServerR
     case "hang":
       return;
     default:
-      throw new Error(`unknown answer ${JSON.stringify(answer satisfies never)}`);
+      throw new Error(`unknown answer ${JSON.stringify(reply satisfies never)}`);
   }
 }
 

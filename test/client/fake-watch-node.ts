@@ -1,13 +1,9 @@
-/**
- * This file is a scripted node for watches: a real Socket.IO server on a free loopback port. A test says what happens on
- * `watch:open`; the node remembers what was opened and acknowledged.
- */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Server, type Socket } from "socket.io";
 import type { ConfigEntry, Hello, WatchAck, WatchBatch, WatchOpen, WatchOpenAck } from "../../openapi/generated/types.ts";
 
-/** A `watch:open` that the node received, and the answers that a script can give. */
+/** A `watch:open` that the node received, with the responses that a script can send. */
 export type Opened = {
   readonly request: WatchOpen;
   readonly socket: Socket;
@@ -15,17 +11,16 @@ export type Opened = {
   readonly refuse: (code: string, extra?: object) => void;
   readonly synced: (revision: number) => void;
   readonly progress: (revision: number) => void;
-  /** Sends them, and asks for an acknowledgement unless told otherwise. */
+  /** Sends the batches, and by default requests an acknowledgement. */
   readonly events: (batches: readonly WatchBatch[], ask?: { readonly ack?: true }) => void;
   readonly snapshot: (revision: number, config: readonly ConfigEntry[]) => void;
   readonly fail: (code: string, extra?: object) => void;
 };
 
-/** A scripted node for watches, and what it received. */
 export type FakeWatchNode = {
   readonly url: string;
   readonly opened: WatchOpen[];
-  /** How many acknowledgements came. */
+  /** The number of acknowledgements received. */
   acked: number;
   storeId: string;
   /** Sockets that are connected now. */
@@ -33,7 +28,9 @@ export type FakeWatchNode = {
   readonly close: () => Promise<void>;
 };
 
-/** Starts a node that runs `script` for each `watch:open`, until the test ends; `count` is the number of opens so far. */
+/**
+ * Starts a Socket.IO node that runs `script` for each `watch:open` until the test ends. `count` is the number of opens so far.
+ */
 export async function startFakeWatchNode(script: (opened: Opened, count: number) => void): Promise<FakeWatchNode> {
   const http = createServer();
   const io = new Server(http, { path: "/v1/socket.io", transports: ["websocket"], serveClient: false });
@@ -63,7 +60,7 @@ export async function startFakeWatchNode(script: (opened: Opened, count: number)
     socket.on("watch:ack", (_: WatchAck) => {
       node.acked += 1;
     });
-    socket.on("watch:open", (request: WatchOpen, ack: (answer: WatchOpenAck) => void) => {
+    socket.on("watch:open", (request: WatchOpen, ack: (reply: WatchOpenAck) => void) => {
       node.opened.push(request);
       script(toOpened(socket, request, ack), node.opened.length);
     });
@@ -71,7 +68,7 @@ export async function startFakeWatchNode(script: (opened: Opened, count: number)
   return node;
 }
 
-function toOpened(socket: Socket, request: WatchOpen, ack: (answer: WatchOpenAck) => void): Opened {
+function toOpened(socket: Socket, request: WatchOpen, ack: (reply: WatchOpenAck) => void): Opened {
   const { watchId } = request;
   const error = (code: string, extra: object) => ({ watchId, code, detail: code, ...extra }) as never;
   return {

@@ -28,7 +28,7 @@ test("a loopback endpoint bypasses the proxy", async () => {
   useProxy(proxy.url);
   await createClient(node.url).cluster.status();
   await Promise.all([proxy.close(), node.close()]);
-  expect([proxy.asked.length, node.asked.length]).toEqual([0, 1]);
+  expect([proxy.received.length, node.received.length]).toEqual([0, 1]);
   for (const host of ["localhost", "127.0.0.2", "[::1]"]) expect(proxyAgentFor(`http://${host}:7001`), host).toBeUndefined();
   expect(proxyAgentFor("http://127.0.0.1.invalid:7001")).toBeDefined();
 });

@@ -1,17 +1,17 @@
 import { afterEach, expect, test } from "vitest";
 import { type ClientOptions, createClient } from "../../openapi/client/index.ts";
-import { type Answer, type FakeNode, json, problem, startFakeNode } from "./fake-node.ts";
+import { type FakeNode, type FakeResponse, json, problem, startFakeNode } from "./fake-node.ts";
 
 const opened: { close: () => unknown }[] = [];
 afterEach(async () => {
   for (const each of opened.splice(0)) await each.close();
 });
 
-const page = (status: number): Answer => ({ kind: "raw", status, body: "<p>later</p>", contentType: "text/html" });
+const page = (status: number): FakeResponse => ({ kind: "raw", status, body: "<p>later</p>", contentType: "text/html" });
 const written = json(200, { key: "k", modRevision: 8 });
 
-async function connect(answer: FakeNode["answer"], options: Partial<ClientOptions> = {}, userInfo = "") {
-  const node = await startFakeNode(answer);
+async function connect(reply: FakeNode["answer"], options: Partial<ClientOptions> = {}, userInfo = "") {
+  const node = await startFakeNode(reply);
   const retry = { delayMsMin: 1, delayMsMax: 1, attemptsMax: 3 };
   const client = createClient({ endpoints: [node.url.replace("//", `//${userInfo}`)], retry, ...options });
   opened.push(client, node);
@@ -21,7 +21,7 @@ async function connect(answer: FakeNode["answer"], options: Partial<ClientOption
 test.each([408, 429, 500, 502, 503, 504, 520])("a write is retried after a gateway's %i, with the same key", async (status) => {
   const { node, client } = await connect((_, count) => (count === 1 ? page(status) : written));
   expect(await client.config.put("k", 1)).toMatchObject({ ok: true });
-  const [first, second] = node.asked.map(({ headers }) => [headers["idempotency-key"], headers["keyhold-request-since"]]);
+  const [first, second] = node.received.map(({ headers }) => [headers["idempotency-key"], headers["keyhold-request-since"]]);
   expect(first).toEqual([expect.any(String), "s1.7"]);
   expect(second).toEqual(first);
 });
@@ -33,21 +33,21 @@ test.each([
   ["no_leader", problem(503, "no_leader")],
   ["unauthenticated", problem(401, "unauthenticated")],
 ])("a 502 followed by %s is an unknown outcome", async (_, later) => {
-  const { client } = await connect((_asked, count) => (count === 1 ? page(502) : later));
+  const { client } = await connect((_received, count) => (count === 1 ? page(502) : later));
   expect(await client.config.put("k", 1)).toMatchObject({ error: { code: "outcome_unknown" } });
 });
 
 test("a leadership transfer without a target is not sent again after a 504", async () => {
   const { node, client } = await connect(() => page(504));
   expect(await client.cluster.transfer()).toMatchObject({ error: { code: "outcome_unknown" } });
-  expect(node.asked).toHaveLength(1);
+  expect(node.received).toHaveLength(1);
 });
 
 test("a throttled batch is not split into single requests before the backoff", async () => {
   const { node, client } = await connect(() => page(429), { retry: { attemptsMax: 1 } });
   const results = await Promise.all(["a", "b", "c"].map((key) => client.config.get(key)));
   expect(results).toMatchObject(Array(3).fill({ error: { code: "unreachable" } }));
-  expect(node.asked.map(({ path }) => path)).toEqual(["/v1/batch"]);
+  expect(node.received.map(({ path }) => path)).toEqual(["/v1/batch"]);
 });
 
 test.each([429, 500])("a candidate outlasts more %i responses than one call retries", async (status) => {
@@ -59,7 +59,7 @@ test.each([429, 500])("a candidate outlasts more %i responses than one call retr
 test("credentials in a URL are sent as Basic authentication", async () => {
   const { node, client } = await connect(() => written, {}, "ann:p%40ss:%C3%A9@");
   await client.config.put("k", 1);
-  expect(node.asked[0]?.headers.authorization).toBe(`Basic ${Buffer.from("ann:p@ss:é").toString("base64")}`);
+  expect(node.received[0]?.headers.authorization).toBe(`Basic ${Buffer.from("ann:p@ss:é").toString("base64")}`);
 });
 
 test("credentials go only to the endpoint whose URL has them", async () => {
@@ -67,7 +67,7 @@ test("credentials go only to the endpoint whose URL has them", async () => {
   const client = createClient({ endpoints: [first.url.replace("//", "//a:b@"), second.url], environment: { random: () => 0 } });
   opened.push(client, first, second);
   await client.config.put("k", 1);
-  expect([first, second].map(({ asked }) => asked[0]?.headers.authorization)).toEqual(["Basic YTpi", undefined]);
+  expect([first, second].map(({ received }) => received[0]?.headers.authorization)).toEqual(["Basic YTpi", undefined]);
 });
 
 test("a token replaces the credentials in a URL, with a warning", async () => {
@@ -78,7 +78,7 @@ test("a token replaces the credentials in a URL, with a warning", async () => {
     "a:b@",
   );
   await client.config.put("k", 1);
-  expect([node.asked[0]?.headers.authorization, warnings]).toEqual(["Bearer t", [expect.stringContaining("are not sent")]]);
+  expect([node.received[0]?.headers.authorization, warnings]).toEqual(["Bearer t", [expect.stringContaining("are not sent")]]);
 });
 
 test("the error for an invalid endpoint hides its password", () => {

@@ -1,6 +1,3 @@
-/**
- * This file holds what is made from keyhold.yaml to keyhold.yaml, and the client's table of codes to both.
- */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
@@ -20,13 +17,13 @@ test("the client knows every problem code and every watch code of keyhold.yaml",
   expect(codes.filter((code) => !Object.hasOwn(errorTable, code))).toEqual([]);
 });
 
-test("the client's table has no code that neither the wire nor the client can produce", () => {
+test("the client's table has only codes that a node or the client can produce", () => {
   const own = ["unreachable", "aborted", "bad_response", "lock_lost", "invalid_value"];
   const known = new Set<string>([...Object.keys(problems), ...watchErrorCodes, ...own]);
   expect(Object.keys(errorTable).filter((code) => !known.has(code))).toEqual([]);
 });
 
-test("every problem code has a status that its number fits", () => {
+test("every problem code has a matching HTTP status", () => {
   expect(problems.revision_mismatch.status).toBe(412);
   expect(problems.outcome_unknown.status).toBe(504);
   expect(Object.values(problems).filter(({ status }) => status < 400 || status > 508)).toEqual([]);
@@ -48,7 +45,7 @@ test("every response of every operation documents the position headers", () => {
   const shared = (document["components"] as { responses: Record<string, { headers: object }> }).responses;
   const naked: string[] = [];
   for (const [path, item] of Object.entries(paths)) {
-    for (const [verb, operation] of Object.entries(item)) {
+    for (const [method, operation] of Object.entries(item)) {
       for (const [status, response] of Object.entries(operation.responses ?? {})) {
         const headers = response.$ref === undefined ? response.headers : shared[response.$ref.split("/").at(-1) ?? ""]?.headers;
         const names = Object.keys(headers ?? {});
@@ -57,7 +54,7 @@ test("every response of every operation documents the position headers", () => {
             names.includes(name),
           )
         ) {
-          naked.push(`${verb} ${path} ${status}`);
+          naked.push(`${method} ${path} ${status}`);
         }
       }
     }
@@ -65,10 +62,10 @@ test("every response of every operation documents the position headers", () => {
   expect(naked).toEqual([]);
 });
 
-test("what changes something takes an Idempotency-Key, or says why it may be repeated without one", () => {
+test("every mutation takes an Idempotency-Key, or documents why it is safe to retry without one", () => {
   const paths = document["paths"] as Record<string, Record<string, NamedOperation>>;
   const mutations = Object.values(paths).flatMap((item) =>
-    ["put", "post", "delete", "patch"].flatMap((verb) => item[verb] ?? []),
+    ["put", "post", "delete", "patch"].flatMap((method) => item[method] ?? []),
   );
   const wrong = mutations.filter(({ parameters = [], ...operation }) => {
     const takes = (name: string) => parameters.some(({ $ref }) => $ref === `#/components/parameters/${name}`);

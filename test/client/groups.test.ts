@@ -1,6 +1,3 @@
-/**
- * This file tests groups on a real node: who joins is seen by all, who leaves or dies is gone.
- */
 import { expect, test } from "vitest";
 import type { GroupMember, KeyholdClient } from "../../openapi/client/index.ts";
 import { waitersOf, withTestCluster } from "./test-cluster-clients.ts";
@@ -23,7 +20,7 @@ function joined(client: KeyholdClient, group: string, options: Member) {
 
 const namesOf = (members: readonly GroupMember[]) => members.map(({ member }) => member).join();
 
-test("members are told of each other, in the order of names, until they leave or die", async () => {
+test("members see each other in name order, until they leave or crash", async () => {
   const seen: string[] = [];
   const observing = new AbortController();
   const observer = (async () => {
@@ -44,7 +41,7 @@ test("members are told of each other, in the order of names, until they leave or
       { member: "bob", about: "http://bob" },
     ],
   });
-  // It releases nothing, as a process that was killed.
+  // It releases nothing, like a killed process.
   doomed.close();
   await expect.poll(() => seen.at(-1)).toBe("ada");
   expect(await bob.membership).toMatchObject({ ok: false, error: { code: "aborted" } });
@@ -56,7 +53,7 @@ test("members are told of each other, in the order of names, until they leave or
   expect(seen).toEqual(["", "bob", "ada,bob", "ada", ""]);
 });
 
-test("a name that is taken is waited for, and who waits is no member", async () => {
+test("a joiner waits for a name that is in use, and is not a member while it waits", async () => {
   const client = connect();
   const fences = async () => {
     const members = await client.groups.members("g/two");

@@ -1,10 +1,6 @@
-/**
- * This file tests how a hold goes to another process: the first one is over before there is a token, and the second one begins with what the
- * cluster says. It also tests the attempt that does not mind a lock which is taken.
- */
 import { afterEach, describe, expect, test } from "vitest";
 import { createClient, type HoldToken, LockLostError } from "../../openapi/client/index.ts";
-import { type Answer, type FakeNode, json, problem, startFakeNode } from "./fake-node.ts";
+import { type FakeNode, type FakeResponse, json, problem, startFakeNode } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 
 const opened: { close: () => unknown }[] = [];
@@ -17,10 +13,10 @@ const granted = json(200, { ...token, ticket: null });
 const verified = json(200, { name: "a", fence: 44, storeId: "s1", leaseId: "l44", owner: null, remainingMs: 9_000 });
 const renewed = json(200, { leaseId: "l44", ttlMs: 15_000 });
 
-async function connect(answers: Readonly<Record<string, Answer>>) {
+async function connect(answers: Readonly<Record<string, FakeResponse>>) {
   const clock = new ManualClock();
   const node = await startFakeNode(({ path }) => {
-    // What a node takes to answer.
+    // The node's response time.
     clock.skip(100);
     return answers[path.split("/").at(-1) ?? ""] ?? { kind: "hang" };
   });
@@ -29,10 +25,10 @@ async function connect(answers: Readonly<Record<string, Answer>>) {
   return { clock, node, locks: client.locks };
 }
 
-const verbsOf = (node: FakeNode) => node.asked.map(({ path }) => path.split("/").at(-1));
+const actionsOf = (node: FakeNode) => node.received.map(({ path }) => path.split("/").at(-1));
 
 describe("a hold that is handed over", () => {
-  test("is over before there is a token, and is not released", async () => {
+  test("ends before its token is returned, and is not released", async () => {
     const { clock, node, locks } = await connect({ acquire: granted });
     const acquired = await locks.acquire("a", { ttlMs: 15_000 });
     if (!acquired.ok) throw new Error(acquired.error.detail);
@@ -42,39 +38,39 @@ describe("a hold that is handed over", () => {
     expect([hold.signal.reason.reason, hold.state, hold.remainingMs()]).toEqual(["handedOver", "released", 0]);
     expect(await hold.release()).toMatchObject({ ok: false, error: { code: "aborted" } });
     clock.advance(60_000);
-    expect(verbsOf(node)).toEqual(["acquire"]);
+    expect(actionsOf(node)).toEqual(["acquire"]);
     expect(hold.handOver()).toMatchObject({ ok: false, error: { code: "lock_lost", reason: "notHolder" } });
   });
 
-  test("ends the work under it as done", async () => {
+  test("lets its work complete successfully", async () => {
     const { node, locks } = await connect({ acquire: granted });
     const done = await locks.using("a", { ttlMs: 15_000 }, (hold) => hold.handOver().ok);
     expect(done).toEqual({ ok: true, value: true });
-    expect(verbsOf(node)).toEqual(["acquire"]);
+    expect(actionsOf(node)).toEqual(["acquire"]);
   });
 
-  test("is not released by whoever hears of its end", async () => {
+  test("is not released by an abort listener", async () => {
     const { node, locks } = await connect({ acquire: granted, verify: verified, keepalive: renewed });
     const acquired = await locks.acquire("a", { ttlMs: 15_000 });
     if (!acquired.ok) throw new Error(acquired.error.detail);
     const hold = acquired.value;
-    const heard: unknown[] = [];
+    const observed: unknown[] = [];
     hold.signal.addEventListener("abort", () => {
-      heard.push(hold.state);
+      observed.push(hold.state);
       void hold.release();
     });
     hold.onState((state) => {
-      heard.push(state, hold.signal.aborted);
+      observed.push(state, hold.signal.aborted);
       void hold.release();
     });
     expect(hold.handOver()).toEqual({ ok: true, value: token });
     expect(await hold.release()).toMatchObject({ ok: false, error: { code: "aborted" } });
-    expect(heard).toEqual(["released", "released", true]);
+    expect(observed).toEqual(["released", "released", true]);
     expect((await locks.resume(token)).ok).toBe(true);
-    expect(verbsOf(node)).toEqual(["acquire", "verify", "keepalive"]);
+    expect(actionsOf(node)).toEqual(["acquire", "verify", "keepalive"]);
   });
 
-  test("is no hold any more when it was lost", async () => {
+  test("fails if the hold was already lost", async () => {
     const { clock, locks } = await connect({ acquire: granted });
     const acquired = await locks.acquire("a", { ttlMs: 15_000 });
     clock.advance(15_000);
@@ -86,18 +82,18 @@ describe("a hold that is handed over", () => {
 });
 
 describe("a hold that is resumed", () => {
-  test("counts from when its renewal was sent, by the TTL that the cluster has", async () => {
+  test("starts its TTL when the renewal is sent, using the cluster's TTL", async () => {
     const { clock, node, locks } = await connect({ verify: verified, keepalive: renewed });
     const resumed = await locks.resume({ ...token, ttlMs: 60_000 });
     if (!resumed.ok) throw new Error(resumed.error.detail);
-    expect(verbsOf(node)).toEqual(["verify", "keepalive"]);
+    expect(actionsOf(node)).toEqual(["verify", "keepalive"]);
     // 15,000 less the margin of 1,500, less the 100 that the renewal took.
     expect([resumed.value.remainingMs(), resumed.value.fence]).toEqual([13_400, 44]);
     clock.advance(13_400);
     expect(resumed.value.state).toBe("lost");
   });
 
-  const refusals: readonly (readonly [string, Readonly<Record<string, Answer>>, string])[] = [
+  const refusals: readonly (readonly [string, Readonly<Record<string, FakeResponse>>, string])[] = [
     ["the lock has moved on", { verify: problem(409, "not_holder", { holder: null }) }, "notHolder"],
     ["the store is another one", { verify: problem(412, "store_changed") }, "notHolder"],
     ["the fence has another lease", { verify: json(200, { ...token, leaseId: "l9", owner: null, remainingMs: 9 }) }, "notHolder"],
@@ -107,24 +103,24 @@ describe("a hold that is resumed", () => {
     test(`is lost when ${what}`, async () => {
       const { node, locks } = await connect(answers);
       expect(await locks.resume(token)).toMatchObject({ ok: false, error: { code: "lock_lost", reason, fence: 44 } });
-      // The lease of somebody else is never renewed.
-      expect(verbsOf(node)).toEqual(reason === "leaseGone" ? ["verify", "keepalive"] : ["verify"]);
+      // Another client's lease is never renewed.
+      expect(actionsOf(node)).toEqual(reason === "leaseGone" ? ["verify", "keepalive"] : ["verify"]);
     });
   }
 
-  test("may be tried again after a call that did not get through", async () => {
+  test("can be retried after a network failure", async () => {
     const { locks } = await connect({ verify: verified, keepalive: problem(503, "no_leader") });
     const failed = await locks.resume(token, { timeoutMs: 0 });
     expect(failed).toMatchObject({ ok: false, error: { code: expect.not.stringMatching("lock_lost") } });
   });
 });
 
-test("an attempt to get a lock that is taken is no failure, and waits for nobody", async () => {
+test("tryAcquire on a held lock succeeds with null and does not wait", async () => {
   const holder = { fence: 40, leaseId: "l40", owner: "w", grantedAt: "2026-01-01T00:00:00.000Z" };
   const taken = problem(409, "lock_held", { holder, remainingMs: 900, queueLength: 0, retryAfterMs: 900 });
   const { node, locks } = await connect({ acquire: taken });
   expect(await locks.tryAcquire("a", { ttlMs: 15_000 })).toEqual({ ok: true, value: null });
-  expect(node.asked[0]?.json()).toEqual({ ttlMs: 15_000, waitMs: 0, owner: expect.any(String) });
+  expect(node.received[0]?.json()).toEqual({ ttlMs: 15_000, waitMs: 0, owner: expect.any(String) });
   const free = await connect({ acquire: granted });
   expect(await free.locks.tryAcquire("a", { ttlMs: 15_000 })).toMatchObject({ ok: true, value: { fence: 44 } });
   const broken = await connect({ acquire: problem(429, "limit_reached") });

@@ -1,10 +1,7 @@
-/**
- * This file tests a held lock on a clock that the test moves: when it renews, when its signal fires, and what release says.
- */
 import { afterEach, describe, expect, test } from "vitest";
 import { type Hold, safetyMarginMs } from "../../openapi/client/hold.ts";
 import { createClient, LockLostError } from "../../openapi/client/index.ts";
-import { type Answer, type Asked, type FakeNode, json, problem, startFakeNode, until } from "./fake-node.ts";
+import { type FakeNode, type FakeResponse, json, problem, type ReceivedRequest, startFakeNode, until } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 
 const opened: { close: () => unknown }[] = [];
@@ -17,12 +14,12 @@ const granted = json(200, { name: "a", fence: 44, storeId: "s1", leaseId: "l44",
 const renewed = json(200, { leaseId: "l44", ttlMs });
 const released = json(200, { name: "a", fence: 44, revision: 50 });
 
-/** A hold of 15 s whose node answers the later requests by `answer`. */
-async function acquire(answer: (asked: Asked, verb: string) => Answer | Promise<Answer>) {
+/** Acquires a hold with a TTL of 15 s. The given handler serves all later requests. */
+async function acquire(reply: (received: ReceivedRequest, action: string) => FakeResponse | Promise<FakeResponse>) {
   const clock = new ManualClock();
-  const node = await startFakeNode((asked) => {
-    const verb = asked.path.split("/").at(-1) ?? "";
-    return verb === "acquire" ? granted : answer(asked, verb);
+  const node = await startFakeNode((received) => {
+    const action = received.path.split("/").at(-1) ?? "";
+    return action === "acquire" ? granted : reply(received, action);
   });
   const client = createClient({ endpoints: [node.url], environment: { clock, random: () => 0 } });
   opened.push(client, node);
@@ -31,14 +28,14 @@ async function acquire(answer: (asked: Asked, verb: string) => Answer | Promise<
   return { clock, node, client, hold: result.value };
 }
 
-function countOf(node: FakeNode, verb: string): number {
-  return node.asked.filter((asked) => asked.path.endsWith(verb)).length;
+function countOf(node: FakeNode, action: string): number {
+  return node.received.filter((received) => received.path.endsWith(action)).length;
 }
 function reasonOf(hold: Hold): string | undefined {
   return hold.signal.reason instanceof LockLostError ? hold.signal.reason.reason : undefined;
 }
 
-describe("the margin", () => {
+describe("the safety margin", () => {
   for (const [ttl, margin] of [
     [500, 125],
     [1_000, 250],
@@ -51,12 +48,12 @@ describe("the margin", () => {
   }
 });
 
-test("an ask for the lock is told once, with the renewal that names it, and not if it was for an earlier hold", async () => {
+test("a release request is reported once, by the renewal that carries it, unless it was for an earlier hold", async () => {
   const releaseAsked = { name: "a", fence: 44, revision: 50, by: "ann", reason: "why" };
-  let answer = json(200, { leaseId: "l44", ttlMs, releaseAsked: { ...releaseAsked, fence: 43 } });
-  const { clock, node, hold } = await acquire(() => answer);
-  const told: unknown[] = [];
-  hold.onReleaseAsked((asked) => told.push(asked));
+  let reply = json(200, { leaseId: "l44", ttlMs, releaseAsked: { ...releaseAsked, fence: 43 } });
+  const { clock, node, hold } = await acquire(() => reply);
+  const reported: unknown[] = [];
+  hold.onReleaseAsked((received) => reported.push(received));
   const renewedTimes = async (times: number) => {
     clock.advance(ttlMs / 3);
     await until(
@@ -65,33 +62,33 @@ test("an ask for the lock is told once, with the renewal that names it, and not 
     );
   };
   await renewedTimes(1);
-  answer = json(200, { leaseId: "l44", ttlMs, releaseAsked });
+  reply = json(200, { leaseId: "l44", ttlMs, releaseAsked });
   await renewedTimes(2);
   await renewedTimes(3);
-  answer = json(200, { leaseId: "l44", ttlMs, releaseAsked: { ...releaseAsked, revision: 60, by: null } });
+  reply = json(200, { leaseId: "l44", ttlMs, releaseAsked: { ...releaseAsked, revision: 60, by: null } });
   await renewedTimes(4);
-  expect(told).toEqual([releaseAsked, { ...releaseAsked, revision: 60, by: null }]);
+  expect(reported).toEqual([releaseAsked, { ...releaseAsked, revision: 60, by: null }]);
   expect(hold.state).toBe("held");
 });
 
 describe("the state", () => {
   test("is in jeopardy after half a TTL without a renewal, and held again after one", async () => {
-    let answer: Answer = problem(503, "no_leader");
-    const { clock, node, hold } = await acquire(() => answer);
+    let reply: FakeResponse = problem(503, "no_leader");
+    const { clock, node, hold } = await acquire(() => reply);
     const states: string[] = [];
     hold.onState((state) => states.push(`${state} ${hold.remainingMs()}`));
     clock.advance(7_499);
     expect([hold.state, states]).toEqual(["held", []]);
     clock.advance(1);
     expect([hold.state, states]).toEqual(["jeopardy", ["jeopardy 6000"]]);
-    answer = renewed;
-    const asked = countOf(node, "keepalive");
+    reply = renewed;
+    const received = countOf(node, "keepalive");
     clock.advance(1_000);
-    await until("a renewal", () => countOf(node, "keepalive") > asked && states.length === 2);
+    await until("a renewal", () => countOf(node, "keepalive") > received && states.length === 2);
     expect([hold.state, states.length]).toEqual(["held", 2]);
   });
 
-  test("is lost when the signal fires, and released after a release", async () => {
+  test("is lost when the signal aborts, and released after a release", async () => {
     const first = await acquire(() => ({ kind: "hang" }));
     const states: string[] = [];
     const stop = first.hold.onState((state) => states.push(state));
@@ -103,7 +100,7 @@ describe("the state", () => {
     expect(second.hold.state).toBe("released");
   });
 
-  test("is right when somebody looks after a pause in which no timer could run", async () => {
+  test("is correct when read after a pause in which no timer ran", async () => {
     const { clock, hold } = await acquire(() => ({ kind: "hang" }));
     clock.skip(8_000);
     expect(hold.state).toBe("jeopardy");
@@ -113,7 +110,7 @@ describe("the state", () => {
 });
 
 describe("the signal", () => {
-  test("fires at TTL less margin after the send time when no renewal is answered", async () => {
+  test("aborts at the TTL minus the margin after the send time, if no renewal gets a response", async () => {
     const { clock, hold } = await acquire(() => ({ kind: "hang" }));
     clock.advance(13_499);
     expect([hold.signal.aborted, hold.remainingMs()]).toEqual([false, 1]);
@@ -122,7 +119,7 @@ describe("the signal", () => {
     expect(reasonOf(hold)).toBe("expired");
   });
 
-  test("fires when a renewal was answered by another store: there the lease is somebody else's", async () => {
+  test("aborts when another store responds to a renewal, because the lease there is another client's", async () => {
     const { clock, node, hold } = await acquire(() => json(200, { leaseId: "l44", ttlMs }, { "keyhold-position": "s2.7" }));
     clock.advance(5_000);
     await until("the end of the hold", () => hold.signal.aborted);
@@ -131,14 +128,14 @@ describe("the signal", () => {
     expect(countOf(node, "release")).toBe(0);
   });
 
-  test("fires when another store says that it is not the one that granted this", async () => {
+  test("aborts when a renewal fails with store_changed", async () => {
     const { clock, node, hold } = await acquire(() => problem(412, "store_changed"));
     clock.advance(5_000);
     await until("the end of the hold", () => hold.signal.aborted);
-    expect([reasonOf(hold), node.asked.at(-1)?.headers["keyhold-store"]]).toEqual(["leaseGone", "s1"]);
+    expect([reasonOf(hold), node.received.at(-1)?.headers["keyhold-store"]]).toEqual(["leaseGone", "s1"]);
   });
 
-  test("has fired when somebody looks after a pause in which no timer could run", async () => {
+  test("is aborted when read after a pause in which no timer ran", async () => {
     const { clock, hold } = await acquire(() => ({ kind: "hang" }));
     const late = { fired: false };
     const { signal } = hold;
@@ -150,7 +147,7 @@ describe("the signal", () => {
     expect([hold.remainingMs(), late.fired]).toEqual([0, true]);
   });
 
-  test("has fired when somebody looks after a suspend in which the monotonic clock stood still", async () => {
+  test("is aborted when read after a suspend that stopped the monotonic clock", async () => {
     const { clock, hold } = await acquire(() => ({ kind: "hang" }));
     clock.advance(1_000);
     clock.moveWall(8_000);
@@ -160,7 +157,7 @@ describe("the signal", () => {
     expect([hold.remainingMs(), hold.signal.aborted, reasonOf(hold)]).toEqual([0, true, "expired"]);
   });
 
-  test("fires by itself within a second after a suspend, though timers stood still", async () => {
+  test("aborts within a second after a suspend that stopped the timers", async () => {
     const { clock, node, hold } = await acquire(() => renewed);
     const { signal } = hold;
     clock.moveWall(20_000);
@@ -169,13 +166,13 @@ describe("the signal", () => {
     expect(countOf(node, "keepalive")).toBe(0);
   });
 
-  test("an acknowledgement of what was sent before a suspend counts from there", async () => {
-    let answerLate: (answer: Answer) => void = () => {};
-    const { clock, node, hold } = await acquire(() => new Promise((resolve) => (answerLate = resolve)));
+  test("a renewal sent before a suspend counts from its send time", async () => {
+    let replyLate: (reply: FakeResponse) => void = () => {};
+    const { clock, node, hold } = await acquire(() => new Promise((resolve) => (replyLate = resolve)));
     clock.advance(5_000);
     await until("the renewal", () => countOf(node, "keepalive") === 1);
     clock.moveWall(7_000);
-    answerLate(renewed);
+    replyLate(renewed);
     // Sent at 5,000; 7,000 in suspend.
     await until("the renewal's answer", () => hold.remainingMs() === 6_500);
     clock.moveWall(6_500);
@@ -196,7 +193,7 @@ describe("the signal", () => {
     expect(reasonOf(hold)).toBe("expired");
   });
 
-  test("a wall clock that is set forward ends a hold early, and no later than that", async () => {
+  test("a forward jump of the wall clock expires a hold early, never late", async () => {
     const { clock, hold } = await acquire(() => ({ kind: "hang" }));
     clock.moveWall(3_600_000);
     expect(reasonOf(hold)).toBe("expired");
@@ -204,37 +201,37 @@ describe("the signal", () => {
     expect([hold.remainingMs(), hold.signal.aborted]).toEqual([0, true]);
   });
 
-  test("counts from the send time of the renewal, not from its answer", async () => {
+  test("counts from a renewal's send time, not from its response", async () => {
     const { clock, node, hold } = await acquire(() => {
       clock.advance(2_000);
       return renewed;
     });
     clock.advance(5_000);
-    // Sent at 5,000, answered at 7,000: safe until 5,000 + 13,500.
+    // Sent at 5,000 and acknowledged at 7,000, so it is safe until 5,000 + 13,500.
     await until("the renewal", () => hold.remainingMs() === 11_500);
     expect(countOf(node, "keepalive")).toBe(1);
   });
 
   test("an acknowledgement that arrives after the deadline does not revive the hold", async () => {
-    let answerLate: (answer: Answer) => void = () => {};
-    const { clock, node, hold } = await acquire(() => new Promise((resolve) => (answerLate = resolve)));
+    let replyLate: (reply: FakeResponse) => void = () => {};
+    const { clock, node, hold } = await acquire(() => new Promise((resolve) => (replyLate = resolve)));
     clock.advance(5_000);
     await until("the renewal", () => countOf(node, "keepalive") === 1);
     clock.skip(10_000);
-    answerLate(renewed);
-    // Nobody looks at the hold meanwhile: the answer itself must find that it came too late.
+    replyLate(renewed);
+    // Nothing reads the hold meanwhile, so the response handler itself must detect that it is too late.
     await until("nothing is planned any more", () => clock.dueInMs().length === 0);
     expect(reasonOf(hold)).toBe("expired");
   });
 
-  test("fires at once when the lease is gone", async () => {
+  test("aborts at once when the lease is gone", async () => {
     const { clock, hold } = await acquire(() => problem(404, "lease_not_found", { leaseId: "l44" }));
     clock.advance(5_000);
     await until("the end", () => hold.signal.aborted);
     expect(reasonOf(hold)).toBe("leaseGone");
   });
 
-  test("fires when the client is closed, since nobody renews then", async () => {
+  test("aborts when the client is closed, because renewals stop", async () => {
     const { clock, client, hold } = await acquire(() => renewed);
     client.close();
     expect(reasonOf(hold)).toBe("expired");
@@ -243,7 +240,7 @@ describe("the signal", () => {
 });
 
 describe("renewal", () => {
-  test("is sent at a third of the TTL, again and again", async () => {
+  test("is sent every third of the TTL", async () => {
     const { clock, node, hold } = await acquire(() => renewed);
     clock.advance(4_999);
     expect(countOf(node, "keepalive")).toBe(0);
@@ -252,10 +249,10 @@ describe("renewal", () => {
       await until(`renewal ${round}`, () => hold.remainingMs() === 13_500);
       expect(countOf(node, "keepalive")).toBe(round);
     }
-    expect(node.asked.at(-1)?.path).toBe("/v1/leases/l44/keepalive");
+    expect(node.received.at(-1)?.path).toBe("/v1/leases/l44/keepalive");
   });
 
-  test("goes on after a node hangs: the attempt is given up at a sixth of the TTL", async () => {
+  test("continues after a node hangs, with an attempt timeout of a sixth of the TTL", async () => {
     let hangs = 1;
     const { clock, node, hold } = await acquire(() => (hangs-- > 0 ? { kind: "hang" } : renewed));
     clock.advance(5_000);
@@ -267,20 +264,20 @@ describe("renewal", () => {
     expect(countOf(node, "keepalive")).toBe(2);
   });
 
-  // A rejection that nobody handles fails the run.
-  test("that begins as the time runs out ends the hold, and rejects nothing", async () => {
+  // An unhandled rejection fails the run.
+  test("that starts just as the time runs out ends the hold without an unhandled rejection", async () => {
     for (let leftMs = 5; leftMs < 100; leftMs += 10) {
       const { clock, hold } = await acquire(() => ({ kind: "hang" }));
       clock.skip(13_500 - leftMs);
-      clock.passesAtEachLookMs = 10;
+      clock.advancePerReadMs = 10;
       clock.advance(0);
-      clock.passesAtEachLookMs = 0;
+      clock.advancePerReadMs = 0;
       clock.advance(100);
       expect(reasonOf(hold)).toBe("expired");
     }
   });
 
-  test("goes on after an answer that made no sense", async () => {
+  test("continues after an invalid response", async () => {
     let failures = 1;
     const { clock, node, hold } = await acquire(() => (failures-- > 0 ? problem(500, "internal") : renewed));
     clock.advance(5_000);
@@ -292,7 +289,7 @@ describe("renewal", () => {
 });
 
 describe("release", () => {
-  test("twice is one request and one answer", async () => {
+  test("called twice sends one request and returns one result", async () => {
     const { clock, node, hold } = await acquire(() => released);
     const both = await Promise.all([hold.release(), hold.release()]);
     expect(both).toEqual([
@@ -305,9 +302,9 @@ describe("release", () => {
     expect(clock.dueInMs()).toEqual([]);
   });
 
-  test("after a lost hold is still sent, and not_holder is its final answer", async () => {
-    const { clock, node, hold } = await acquire((_asked, verb) =>
-      verb === "release" ? problem(409, "not_holder", { holderFence: 70 }) : { kind: "hang" },
+  test("is still sent after the hold is lost, and not_holder is final", async () => {
+    const { clock, node, hold } = await acquire((_received, action) =>
+      action === "release" ? problem(409, "not_holder", { holderFence: 70 }) : { kind: "hang" },
     );
     clock.advance(13_500);
     const result = await hold.release();
@@ -317,23 +314,25 @@ describe("release", () => {
     expect(reasonOf(hold)).toBe("expired");
   });
 
-  test("that failed is sent again by the next call, under the same request id", async () => {
+  test("that failed is retried by the next call, with the same idempotency key", async () => {
     let failures = 1;
     const { node, hold } = await acquire(() => (failures-- > 0 ? problem(500, "internal") : released));
     expect((await hold.release()).ok).toBe(false);
     expect((await hold.release()).ok).toBe(true);
-    const ids = node.asked.filter((asked) => asked.path.endsWith("release")).map((asked) => asked.headers["idempotency-key"]);
+    const ids = node.received
+      .filter((received) => received.path.endsWith("release"))
+      .map((received) => received.headers["idempotency-key"]);
     expect(ids).toHaveLength(2);
     expect(ids[0]).toBe(ids[1]);
   });
 
-  test("says which store granted the hold, and ends with what another one says", async () => {
+  test("names the store that granted the hold, and returns another store's error", async () => {
     const { node, hold } = await acquire(() => problem(412, "store_changed"));
     expect(await hold.release()).toMatchObject({ ok: false, error: { code: "store_changed" } });
-    expect([countOf(node, "release"), node.asked.at(-1)?.headers["keyhold-store"]]).toEqual([1, "s1"]);
+    expect([countOf(node, "release"), node.received.at(-1)?.headers["keyhold-store"]]).toEqual([1, "s1"]);
   });
 
-  test("is not sent again to another store that only knows that the request is none of its own", async () => {
+  test("is not retried on another store that only reports the request as forgotten", async () => {
     const forgotten = problem(504, "outcome_unknown", { forgotten: true });
     if (forgotten.kind !== "json") throw new Error("a problem is JSON");
     const { node, hold } = await acquire(() => ({ ...forgotten, headers: { ...forgotten.headers, "keyhold-position": "s2.7" } }));
@@ -341,7 +340,7 @@ describe("release", () => {
     expect(countOf(node, "release")).toBe(1);
   });
 
-  test("comes by itself at the end of an `await using` block", async () => {
+  test("happens automatically at the end of an `await using` block", async () => {
     const { node, hold } = await acquire(() => released);
     {
       await using held = hold;
@@ -352,11 +351,11 @@ describe("release", () => {
 });
 
 describe("verify", () => {
-  test("asks with the fence", async () => {
+  test("sends the fencing token", async () => {
     const verified = { name: "a", fence: 44, storeId: "s1", leaseId: "l44", owner: null, remainingMs: 9_000 };
     const { node, hold } = await acquire(() => json(200, verified));
     expect(await hold.verify()).toEqual({ ok: true, value: verified });
-    expect(node.asked.at(-1)?.json()).toEqual({ fence: 44 });
+    expect(node.received.at(-1)?.json()).toEqual({ fence: 44 });
   });
 
   test("that finds another store ends the hold", async () => {
@@ -365,7 +364,7 @@ describe("verify", () => {
     expect(reasonOf(hold)).toBe("leaseGone");
   });
 
-  test("that finds somebody else ends the hold", async () => {
+  test("that finds another holder ends the hold", async () => {
     const { hold } = await acquire(() => problem(409, "not_holder", { holderFence: 70 }));
     const result = await hold.verify();
     expect(result.ok ? undefined : result.error.code).toBe("not_holder");

@@ -1,6 +1,3 @@
-/**
- * This file tests what hooks are told of calls, that they cannot harm one, and the adapter for OpenTelemetry.
- */
 import { context, type Span, type SpanOptions, SpanStatusCode, type Tracer } from "@opentelemetry/api";
 import { afterEach, expect, test } from "vitest";
 import { type CallEnd, type CallSetback, type ClientHooks, createClient, type RetryEvent } from "../../openapi/client/index.ts";
@@ -13,8 +10,8 @@ afterEach(async () => {
   for (const each of opened.splice(0)) await each.close();
 });
 
-async function connect(hooks: ClientHooks, answer: FakeNode["answer"], environment = {}) {
-  const node = await startFakeNode(answer);
+async function connect(hooks: ClientHooks, reply: FakeNode["answer"], environment = {}) {
+  const node = await startFakeNode(reply);
   const client = createClient({ endpoints: [node.url], hooks, environment: { random: () => 0, ...environment } });
   opened.push(client, node);
   return { node, client };
@@ -22,15 +19,15 @@ async function connect(hooks: ClientHooks, answer: FakeNode["answer"], environme
 
 const written = json(200, { key: "k", created: false, version: 4, createRevision: 7, modRevision: 42 });
 
-test("a hook is told of each call, how it ended, and of what went wrong on the way", async () => {
-  const told: (readonly [string, CallEnd])[] = [];
+test("hooks receive each call, its outcome and its retries", async () => {
+  const reported: (readonly [string, CallEnd])[] = [];
   const retries: RetryEvent[] = [];
   const setbacks: CallSetback[] = [];
   const hooks: ClientHooks = {
     call:
       ({ operation }) =>
       (end) =>
-        told.push([operation, end]),
+        reported.push([operation, end]),
     retry: (event) => retries.push(event),
     setback: (setback) => setbacks.push(setback),
   };
@@ -41,7 +38,7 @@ test("a hook is told of each call, how it ended, and of what went wrong on the w
   await client.config.put("k", 1);
   await client.config.get("k");
   await expect(client.config.get("k", { timeoutMs: -1 })).rejects.toThrow(TypeError);
-  expect(told).toEqual([
+  expect(reported).toEqual([
     ["putConfig", { code: null, detail: null, durationMs: expect.any(Number), retries: 1, setbacks: 1 }],
     ["getConfig", { code: "key_not_found", detail: "key_not_found", durationMs: expect.any(Number), retries: 0, setbacks: 0 }],
     [
@@ -59,7 +56,7 @@ test("a hook is told of each call, how it ended, and of what went wrong on the w
   expect(retries).toEqual([{ operation: "putConfig", endpoint: node.url, detail: "no_leader" }]);
 });
 
-test("a hook that throws does so in a turn of its own, and the call goes on", async () => {
+test("a hook's exception is rethrown asynchronously, and the call continues", async () => {
   const clock = new ManualClock();
   const fail = () => {
     throw new RangeError("broken hook");
@@ -69,7 +66,7 @@ test("a hook that throws does so in a turn of its own, and the call goes on", as
   expect(() => clock.advance(0)).toThrow(RangeError);
 });
 
-test("each call is a span of OpenTelemetry, with its error", async () => {
+test("each call is an OpenTelemetry span, with its error", async () => {
   const spans: unknown[][] = [];
   const tracer = {
     startSpan: (name: string, options: SpanOptions) => {

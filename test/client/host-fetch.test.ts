@@ -1,6 +1,3 @@
-/**
- * This file tests the way in which the client sends requests by itself in Node.js, against a server that says everything wrong once.
- */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -40,27 +37,27 @@ const http = httpOf(undefined);
 const send = (path: string, init: RequestInit = {}) =>
   http.fetch(new http.Request(url + path, { method: "GET", ...init, headers: new Headers(init.headers) }));
 
-test("bytes, headers and the length of a body arrive, and the answer comes back", async () => {
-  const answer = await send("/echo", { method: "PUT", body: new Uint8Array([104, 105]), headers: { "X-Name": "one" } });
-  expect([answer.status, answer.ok, answer.headers.get("X-Told"), await answer.text()]).toEqual([200, true, "PUT one 2", "hi"]);
+test("the body, its length and the headers arrive, and the response is returned", async () => {
+  const reply = await send("/echo", { method: "PUT", body: new Uint8Array([104, 105]), headers: { "X-Name": "one" } });
+  expect([reply.status, reply.ok, reply.headers.get("X-Told"), await reply.text()]).toEqual([200, true, "PUT one 2", "hi"]);
   expect((await send("/echo", { method: "POST" })).headers.get("x-told")).toBe("POST  0");
 });
 
-test("characters that fall between two pieces of an answer stay whole", async () => {
+test("a character that is split between two response chunks stays intact", async () => {
   expect(await (await send("/large")).json()).toBe(text);
 });
 
-test("an answer that breaks off, a node that is gone, and a caller that gives up reject", async () => {
+test("a truncated response, a stopped node and an abort all reject", async () => {
   await expect(send("/broken")).rejects.toMatchObject({ code: "ECONNRESET" });
   await expect(send("/upgraded")).rejects.toThrow("upgraded the connection");
-  const nobody = new http.Request("http://127.0.0.1:1/", { method: "GET", headers: new Headers() });
-  await expect(http.fetch(nobody)).rejects.toMatchObject({ code: "ECONNREFUSED" });
+  const unreachable = new http.Request("http://127.0.0.1:1/", { method: "GET", headers: new Headers() });
+  await expect(http.fetch(unreachable)).rejects.toMatchObject({ code: "ECONNREFUSED" });
   const controller = new AbortController();
   const silent = send("/silent", { signal: controller.signal });
   controller.abort();
   await expect(silent).rejects.toMatchObject({ name: "AbortError" });
 });
 
-test("a redirect is an answer: no request is ever sent twice by itself", async () => {
+test("a redirect is returned, so no request is resent automatically", async () => {
   expect(await send("/moved", { method: "PUT", body: "x" })).toMatchObject({ status: 307, ok: false });
 });

@@ -1,6 +1,3 @@
-/**
- * This file tests the client on a node that asks for tokens: what it sends, and what it is told without one.
- */
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import { type GuardedApi, startGuardedApi } from "../api/guarded-api.ts";
@@ -21,8 +18,8 @@ function clientOf(token?: string): KeyholdClient {
   return client;
 }
 
-test("a token opens calls, batches of them, and watches", async () => {
-  // As it is read from a file.
+test("a token authenticates calls, batches and watches", async () => {
+  // With a trailing newline, as read from a file.
   const client = clientOf(`${api.admin}\n`);
   const puts = await Promise.all([1, 2, 3].map((value) => client.config.put(`app/${value}`, value)));
   expect(puts.map(({ ok }) => ok)).toEqual([true, true, true]);
@@ -32,7 +29,7 @@ test("a token opens calls, batches of them, and watches", async () => {
   }
 });
 
-test("without one, every call and every watch fails at once, and names the reason", async () => {
+test("without a token, every call and watch fails at once with the reason", async () => {
   const unknown = `khk_none_${"a".repeat(43)}`;
   for (const client of [clientOf(), clientOf(unknown)]) {
     expect(await client.config.get("app/1")).toMatchObject({ ok: false, error: { code: "unauthenticated" } });
@@ -41,19 +38,19 @@ test("without one, every call and every watch fails at once, and names the reaso
   }
 });
 
-test("a watch ends when its right is taken away, also when nothing changes", async () => {
+test("an idle watch ends when its permission is revoked", async () => {
   const admin = clientOf(api.admin);
   const grants = [{ kind: "config", verbs: ["read"], prefix: "cut/" }] as const;
   const reader = clientOf(await api.principal(grants, "reader"));
-  const heard: string[] = [];
+  const observed: string[] = [];
   for await (const item of reader.watch({ prefix: "" })) {
-    heard.push(item.kind === "failed" ? item.error.code : item.kind);
+    observed.push(item.kind === "failed" ? item.error.code : item.kind);
     if (item.kind === "synced") await admin.identity.putRole("reader", []);
   }
-  expect(heard).toEqual(["snapshot", "synced", "permission_denied"]);
+  expect(observed).toEqual(["snapshot", "synced", "permission_denied"]);
 });
 
-test("roles, principals and tokens are managed, and whoami and can say what came of it", async () => {
+test("roles, principals and tokens are managed, and whoami and can reflect the changes", async () => {
   const admin = clientOf(api.admin);
   const { identity } = admin;
   expect(await identity.putRole("audit", [{ kind: "config", verbs: ["read"], prefix: "a/" }])).toMatchObject({
@@ -84,7 +81,7 @@ test("roles, principals and tokens are managed, and whoami and can say what came
   expect(await identity.deleteRole("audit")).toMatchObject({ ok: true });
 });
 
-test("a token that no header can have is refused, and not shown", () => {
+test("a token that is not a valid header value is rejected without being shown", () => {
   expect(() => createClient({ endpoints: [api.on.url], token: "secret\u0000part" })).toThrow(
     expect.objectContaining({ name: "TypeError", message: expect.not.stringContaining("secret") }),
   );

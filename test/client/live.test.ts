@@ -1,6 +1,3 @@
-/**
- * This file tests the live copy of config against real sockets: what it shows, what a schema refuses, what it knows while the cluster is away.
- */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,7 +21,7 @@ const entriesOf = (stored: Stored) =>
 const zeroAndOne = new Uint8Array([0, 1]);
 const bytes = { value: "AAE=", encoding: "base64" as const };
 
-/** A node that shows `stored` at `revision`, and what was opened last. */
+/** Starts a node that serves `stored` at `revision`, and records the last watch opened. */
 async function startNode(stored: Stored, revision = 40) {
   const sessions: Opened[] = [];
   const node = await startFakeWatchNode((session) => {
@@ -54,10 +51,10 @@ function clientOf(nodes: readonly Pick<FakeWatchNode, "url">[], environment = {}
 }
 
 /** Nothing listens there. */
-const nobody = { url: "http://127.0.0.1:1" };
+const unreachable = { url: "http://127.0.0.1:1" };
 
-describe("the copy", () => {
-  test("has the values under its prefix by name, and follows each change with what differs", async () => {
+describe("a live config", () => {
+  test("has the values under its prefix by name, and reports the differences of each change", async () => {
     const { node, put, remove } = await startNode({ theme: "dark", "pool/size": 20 });
     const live = clientOf([node]).config.live("app/");
     expect([live.value, live.status.state]).toEqual([undefined, "connecting"]);
@@ -90,7 +87,7 @@ describe("the copy", () => {
     expect(changes).toHaveLength(2);
   });
 
-  test("cannot be changed by who reads it, and neither can its status", async () => {
+  test("has a frozen value and status", async () => {
     const defaults = { limits: { max: 5 } };
     const { node, put } = await startNode({ pool: { hosts: ["a"], size: 20 } });
     const live = clientOf([node]).config.live("app/", { defaults });
@@ -110,21 +107,21 @@ describe("the copy", () => {
     ]);
   });
 
-  test("is read at once with defaults, which stand in for what is not stored", async () => {
+  test("is readable at once with defaults, which fill in for missing keys", async () => {
     const { node, remove } = await startNode({ theme: "dark", size: 3 });
     const live = clientOf([node]).config.live("app/", { defaults: { theme: "light", size: 3 } });
     const changed: string[][] = [];
     live.onChange(({ differences }) => changed.push(differences.map(({ name }) => name)));
     expect([live.value, live.status.source]).toEqual([{ theme: "light", size: 3 }, "defaults"]);
     await live.ready();
-    // What is stored as it was by default is no change.
+    // Storing the default value is not a change.
     expect(changed).toEqual([["theme"]]);
     expect([live.value, live.status.source]).toEqual([{ theme: "dark", size: 3 }, "cluster"]);
     remove(41, "theme");
     await until("the default is back", () => live.value["theme"] === "light");
   });
 
-  test("stays as it was while no node is reached, says so, and goes on where it stopped", async () => {
+  test("keeps its values while disconnected, reports that, and resumes where it stopped", async () => {
     const first = await startNode({ theme: "dark" });
     const second = await startNode({ theme: "dark" });
     const live = clientOf([first.node, second.node]).config.live("app/");
@@ -149,9 +146,9 @@ describe("the copy", () => {
     await until("the socket has ended", () => node.connected() === 0);
   });
 
-  test("is not ready when nobody shows the keys in time, or its caller gives up", async () => {
+  test("is not ready if no node responds in time or the caller aborts", async () => {
     const clock = new ManualClock();
-    const live = clientOf([nobody], { clock }).config.live("app/", { defaults: {} });
+    const live = clientOf([unreachable], { clock }).config.live("app/", { defaults: {} });
     const ready = live.ready({ timeoutMs: 500 });
     clock.advance(500);
     expect(await ready).toMatchObject({ ok: false, error: { code: "unreachable" } });
@@ -164,7 +161,7 @@ describe("the copy", () => {
 describe("a schema", () => {
   const schema = z.object({ theme: z.enum(["dark", "light"]), size: z.number().max(10).default(3) });
 
-  test("gives the copy its type and its values", async () => {
+  test("determines the type and the values", async () => {
     const { node } = await startNode({ theme: "dark", unknown: 1 });
     const config = clientOf([node]).config;
     const live = config.live("app/", { schema });
@@ -175,7 +172,7 @@ describe("a schema", () => {
     expect(await live.ready()).toEqual({ ok: true, value: { theme: "dark", size: 3 } });
   });
 
-  test("keeps the last good value of what it refuses, takes the rest, and the status names the culprit", async () => {
+  test("keeps the last valid value of a rejected key, accepts the rest, and names the key in the status", async () => {
     const { node, put } = await startNode({ theme: "dark", size: 4 });
     const live = clientOf([node]).config.live("app/", { schema });
     await live.ready();
@@ -189,7 +186,7 @@ describe("a schema", () => {
     expect(live.status.refused).toEqual([]);
   });
 
-  test("that finds values wrong only together keeps all that was good", async () => {
+  test("that rejects only a combination keeps all the last valid values", async () => {
     const range = z.object({ min: z.number(), max: z.number() }).refine(({ min, max }) => min <= max, "min is above max");
     const { node, put } = await startNode({ min: 1, max: 2 });
     const live = clientOf([node]).config.live("app/", { schema: range });
@@ -205,7 +202,7 @@ describe("a schema", () => {
     expect(live.value).toEqual({ min: 5, max: 6 });
   });
 
-  test("that refuses the first values leaves nothing to show, until they are mended", async () => {
+  test("that rejects the first values publishes nothing until they are fixed", async () => {
     const { node, put } = await startNode({ theme: 7 });
     const live = clientOf([node]).config.live("app/", { schema });
     expect(await live.ready()).toMatchObject({ ok: false, error: { code: "invalid_value", issues: [{ path: ["theme"] }, {}] } });
@@ -215,8 +212,8 @@ describe("a schema", () => {
     expect(await live.ready()).toMatchObject({ ok: true });
   });
 
-  test("that refuses the defaults, or answers later, is a TypeError", () => {
-    const { config } = clientOf([nobody]);
+  test("that rejects the defaults, or is asynchronous, is a TypeError", () => {
+    const { config } = clientOf([unreachable]);
     expect(() => config.live("app/", { schema, defaults: { theme: "blue" as "dark" } })).toThrow(
       /^the defaults do not match the schema: theme: /,
     );
@@ -226,10 +223,10 @@ describe("a schema", () => {
 });
 
 describe("the cache", () => {
-  test("shows a program that starts while the cluster is away what was good last", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "keyhold-live-"));
-    opened.push({ close: () => rmSync(folder, { recursive: true }) });
-    const path = join(folder, "made/settings.json");
+  test("provides the last valid values to a program that starts while the cluster is unreachable", async () => {
+    const directory = mkdtempSync(join(tmpdir(), "keyhold-live-"));
+    opened.push({ close: () => rmSync(directory, { recursive: true }) });
+    const path = join(directory, "made/settings.json");
     const { node, put } = await startNode({ theme: "dark" });
     {
       await using live = clientOf([node]).config.live("app/", { cache: cacheFile(path) });
@@ -237,10 +234,10 @@ describe("the cache", () => {
       put(41, { icon: "x" });
       await until("the change", () => live.value?.["icon"] === "x");
     }
-    expect([readdirSync(join(folder, "made")), statSync(path).mode & 0o777]).toEqual([["settings.json"], 0o600]);
+    expect([readdirSync(join(directory, "made")), statSync(path).mode & 0o777]).toEqual([["settings.json"], 0o600]);
 
     const clock = new ManualClock();
-    const live = clientOf([nobody], { clock }).config.live("app/", { cache: cacheFile(path) });
+    const live = clientOf([unreachable], { clock }).config.live("app/", { cache: cacheFile(path) });
     await until("the cached values", () => live.value !== undefined);
     const ready = live.ready({ timeoutMs: 100 });
     clock.advance(100);
@@ -266,10 +263,10 @@ describe("the cache", () => {
     expect(seen).toEqual([{ theme: "dark" }, { theme: "new" }]);
   });
 
-  test("that holds something else, or cannot be written, is named, and nothing else happens", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "keyhold-live-"));
-    opened.push({ close: () => rmSync(folder, { recursive: true }) });
-    const path = join(folder, "settings.json");
+  test("that has other content, or cannot be written, is reported and otherwise ignored", async () => {
+    const directory = mkdtempSync(join(tmpdir(), "keyhold-live-"));
+    opened.push({ close: () => rmSync(directory, { recursive: true }) });
+    const path = join(directory, "settings.json");
     writeFileSync(path, '{"keyhold":1,"prefix":"other/","storeId":"s1","revision":1,"values":[]}');
     const { node } = await startNode({ bytes: 1 });
     const statuses: LiveStatus[] = [];
@@ -284,7 +281,7 @@ describe("the cache", () => {
     expect(readFileSync(path, "utf8")).toContain("other/");
   });
 
-  test("that never answers does not hold the copy up, and keeps bytes as bytes", async () => {
+  test("that hangs does not block the live config, and bytes stay bytes", async () => {
     const written: string[] = [];
     const clock = new ManualClock();
     const { node } = await startNode({ text: "x", bytes: zeroAndOne });
@@ -295,7 +292,7 @@ describe("the cache", () => {
     await until("the write", () => written.length === 1);
 
     const cache: LiveCache = { read: async () => written[0] ?? "", write: async () => undefined };
-    const next = clientOf([nobody]).config.live("app/", { cache });
+    const next = clientOf([unreachable]).config.live("app/", { cache });
     await until("the cached values", () => next.value !== undefined);
     expect(next.value).toEqual({ text: "x", bytes: zeroAndOne });
   });

@@ -1,10 +1,6 @@
-/**
- * This file tests acquiring: one request id for one wait, going on after 202, what a late grant is worth, and taking a
- * request back.
- */
 import { afterEach, describe, expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
-import { type Answer, type Asked, type FakeNode, json, problem, startFakeNode, until } from "./fake-node.ts";
+import { type FakeNode, type FakeResponse, json, problem, type ReceivedRequest, startFakeNode, until } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 
 const opened: { close: () => unknown }[] = [];
@@ -12,9 +8,9 @@ afterEach(async () => {
   for (const each of opened.splice(0)) await each.close();
 });
 
-async function connect(answer: FakeNode["answer"]) {
+async function connect(reply: FakeNode["answer"]) {
   const clock = new ManualClock();
-  const node = await startFakeNode(answer);
+  const node = await startFakeNode(reply);
   const client = createClient({ endpoints: [node.url], environment: { clock, random: () => 0 } });
   opened.push(client, node);
   return { clock, node, client };
@@ -25,24 +21,24 @@ const queued = json(202, { name: "orders/42", ticket: 46, position: 1, idempoten
 const released = json(200, { name: "orders/42", fence: 44, revision: 50 });
 const renewed = json(200, { leaseId: "l44", ttlMs: 15_000 });
 
-function verbOf(asked: Asked): string {
-  return asked.method === "DELETE" ? "cancel" : (asked.path.split("/").at(-1) ?? "");
+function actionOf(received: ReceivedRequest): string {
+  return received.method === "DELETE" ? "cancel" : (received.path.split("/").at(-1) ?? "");
 }
-function idsOf(node: FakeNode, verb: string): readonly unknown[] {
-  return node.asked.filter((asked) => verbOf(asked) === verb).map((asked) => asked.headers["idempotency-key"]);
+function idsOf(node: FakeNode, action: string): readonly unknown[] {
+  return node.received.filter((received) => actionOf(received) === action).map((received) => received.headers["idempotency-key"]);
 }
 
 describe("acquire", () => {
-  test("a free lock is held at once: one request, with the arguments given", async () => {
+  test("a free lock is acquired with one request that has the given arguments", async () => {
     const { node, client } = await connect(() => granted);
     const result = await client.locks.acquire("orders/42", { ttlMs: 15_000, owner: "worker-1" });
     expect(result.ok ? [result.value.name, result.value.fence, result.value.leaseId] : []).toEqual(["orders/42", 44, "l44"]);
-    expect(node.asked).toHaveLength(1);
-    expect(node.asked[0]?.path).toBe("/v1/locks/orders%2F42/acquire");
-    expect(node.asked[0]?.json()).toEqual({ ttlMs: 15_000, waitMs: 0, owner: "worker-1" });
+    expect(node.received).toHaveLength(1);
+    expect(node.received[0]?.path).toBe("/v1/locks/orders%2F42/acquire");
+    expect(node.received[0]?.json()).toEqual({ ttlMs: 15_000, waitMs: 0, owner: "worker-1" });
   });
 
-  test("a lock that is held answers lock_held with its holder", async () => {
+  test("a held lock fails with lock_held and names its holder", async () => {
     const holder = { fence: 40, leaseId: "l40", owner: "worker-2", grantedAt: "2026-01-01T00:00:00.000Z" };
     const { client } = await connect(() =>
       problem(409, "lock_held", { holder, remainingMs: 900, queueLength: 0, retryAfterMs: 900 }),
@@ -52,14 +48,14 @@ describe("acquire", () => {
     if (!result.ok && result.error.code === "lock_held") expect(result.error.holder.owner).toBe("worker-2");
   });
 
-  test("a wait goes on after every 202, with the same request id and body", async () => {
-    const { clock, node, client } = await connect((_asked, count) => (count < 3 ? queued : granted));
+  test("a wait continues after every 202, with the same idempotency key and body", async () => {
+    const { clock, node, client } = await connect((_received, count) => (count < 3 ? queued : granted));
     const result = client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 120_000 });
     await until("the pause after an answer that was not held back", () => clock.dueInMs()[0] === 0);
     clock.advance(0);
     expect((await result).ok).toBe(true);
-    expect([node.asked.length, new Set(idsOf(node, "acquire")).size]).toEqual([3, 1]);
-    expect(new Set(node.asked.map((asked) => asked.body.toString())).size).toBe(1);
+    expect([node.received.length, new Set(idsOf(node, "acquire")).size]).toEqual([3, 1]);
+    expect(new Set(node.received.map((received) => received.body.toString())).size).toBe(1);
   });
 
   const holds = [
@@ -70,22 +66,22 @@ describe("acquire", () => {
   ];
   for (const { ttlMs, waitMs, holdMs } of holds) {
     test(`with a TTL of ${ttlMs} and a wait of ${waitMs} ms a node may hold back the grant of a taken lock for ${holdMs} ms`, async () => {
-      const { node, client } = await connect((_asked, count) => (count === 1 ? queued : granted));
+      const { node, client } = await connect((_received, count) => (count === 1 ? queued : granted));
       await client.locks.acquire("orders/42", { ttlMs, waitMs });
-      expect(node.asked.map((asked) => asked.query.get("holdMs"))).toEqual(["0", holdMs]);
+      expect(node.received.map((received) => received.query.get("holdMs"))).toEqual(["0", holdMs]);
     });
   }
 
-  test("a lock that was taken is waited for with the first request, until it is found free", async () => {
+  test("a lock known to be contended is long-polled from the first request, until it is found free", async () => {
     const waited = json(200, { name: "orders/42", fence: 44, storeId: "s1", leaseId: "l44", ttlMs: 15_000, ticket: 46 });
     const answers = [queued, waited, released, waited, released, granted, released, granted];
-    const { node, client } = await connect((_asked, count) => answers[count - 1] ?? problem(500, "internal"));
+    const { node, client } = await connect((_received, count) => answers[count - 1] ?? problem(500, "internal"));
     for (let turn = 0; turn < 4; turn++) {
       const acquired = await client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 60_000 });
       if (acquired.ok && turn < 3) await acquired.value.release();
     }
-    const asked = node.asked.filter((each) => verbOf(each) === "acquire");
-    expect(asked.map((each) => each.query.get("holdMs"))).toEqual(["0", "7500", "7500", "7500", "0"]);
+    const received = node.received.filter((each) => actionOf(each) === "acquire");
+    expect(received.map((each) => each.query.get("holdMs"))).toEqual(["0", "7500", "7500", "7500", "0"]);
   });
 
   test("a grant that comes within a third of the TTL counts from the moment the request was sent", async () => {
@@ -98,10 +94,10 @@ describe("acquire", () => {
     expect(result.ok ? result.value.remainingMs() : undefined).toBe(11_500);
   });
 
-  test("after an attempt whose answer was lost, a hold counts from the first attempt", async () => {
-    const { clock, node, client } = await connect((_asked, count) => {
+  test("after a lost response, a hold's TTL counts from the first attempt", async () => {
+    const { clock, node, client } = await connect((_received, count) => {
       if (count > 1) return granted;
-      // Carried out, and the answer lost on the way.
+      // Executed, but the response is lost.
       clock.advance(2_000);
       return { kind: "drop" };
     });
@@ -109,48 +105,48 @@ describe("acquire", () => {
     await until("the repeat is planned", () => clock.dueInMs()[0] === 0);
     clock.advance(0);
     const result = await acquiring;
-    expect(node.asked).toHaveLength(2);
+    expect(node.received).toHaveLength(2);
     // 15,000 less the margin of 1,500, less 2,000 since the attempt that may have been the grant.
     expect(result.ok ? result.value.remainingMs() : undefined).toBe(11_500);
   });
 
-  test("a grant that was answered before a suspend, and is heard of after it, is renewed before it is handed out", async () => {
-    const { clock, node, client } = await connect((asked) => {
-      if (verbOf(asked) === "keepalive") return renewed;
+  test("a grant sent before a suspend and received after it is renewed before it is returned", async () => {
+    const { clock, node, client } = await connect((received) => {
+      if (actionOf(received) === "keepalive") return renewed;
       clock.moveWall(20_000);
       return granted;
     });
     const result = await client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 10_000 });
-    expect(node.asked.map(verbOf)).toEqual(["acquire", "keepalive"]);
+    expect(node.received.map(actionOf)).toEqual(["acquire", "keepalive"]);
     expect(result.ok ? result.value.remainingMs() : undefined).toBe(13_500);
   });
 
-  test("a grant that comes later is renewed before it is handed out", async () => {
-    const { clock, node, client } = await connect((asked, count) => {
-      if (verbOf(asked) === "keepalive") return renewed;
+  test("a late grant is renewed before it is returned", async () => {
+    const { clock, node, client } = await connect((received, count) => {
+      if (actionOf(received) === "keepalive") return renewed;
       if (count === 1) return queued;
       clock.advance(6_000);
       return granted;
     });
     const result = await client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 10_000 });
-    expect(node.asked.map(verbOf)).toEqual(["acquire", "acquire", "keepalive"]);
+    expect(node.received.map(actionOf)).toEqual(["acquire", "acquire", "keepalive"]);
     expect(result.ok ? result.value.remainingMs() : undefined).toBe(13_500);
   });
 
   test("after a 202 the grant may be as old as the request that was queued, not only as the last request", async () => {
-    const { clock, node, client } = await connect((asked, count) => {
-      if (verbOf(asked) === "keepalive") return renewed;
+    const { clock, node, client } = await connect((received, count) => {
+      if (actionOf(received) === "keepalive") return renewed;
       clock.advance(count === 1 ? 2_000 : 4_000);
       return count === 1 ? queued : granted;
     });
     const result = await client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 60_000 });
     expect(result.ok).toBe(true);
-    expect(node.asked.map(verbOf)).toEqual(["acquire", "acquire", "keepalive"]);
+    expect(node.received.map(actionOf)).toEqual(["acquire", "acquire", "keepalive"]);
   });
 
-  test("a grant whose lease has ended before it was heard of is lock_lost", async () => {
-    const { clock, client } = await connect((asked, count) => {
-      if (verbOf(asked) === "keepalive") return problem(404, "lease_not_found", { leaseId: "l44" });
+  test("a grant whose lease expired before it arrived is lock_lost", async () => {
+    const { clock, client } = await connect((received, count) => {
+      if (actionOf(received) === "keepalive") return problem(404, "lease_not_found", { leaseId: "l44" });
       if (count === 1) return queued;
       clock.advance(20_000);
       return granted;
@@ -175,11 +171,11 @@ describe("acquire", () => {
   }
 });
 
-describe("a place in the queue that was lost with its lease", () => {
+describe("a queue position that was lost with its lease", () => {
   const gone = problem(410, "lease_gone", { leaseId: "l46" });
 
-  test("is taken again under a new request id, for what is left of the wait", async () => {
-    const { clock, node, client } = await connect((_asked, count) => {
+  test("is requested again with a new idempotency key, for the remaining wait", async () => {
+    const { clock, node, client } = await connect((_received, count) => {
       if (count === 1) return queued;
       if (count > 2) return granted;
       // A suspend that was longer than the TTL.
@@ -192,12 +188,12 @@ describe("a place in the queue that was lost with its lease", () => {
     const result = await acquiring;
     const ids = idsOf(node, "acquire");
     expect([ids.length, ids[0] === ids[1], ids[1] === ids[2]]).toEqual([3, true, false]);
-    expect(node.asked[2]?.json()).toEqual({ ttlMs: 15_000, waitMs: 40_000, owner: "worker-1" });
-    // The new request has a lease of its own, so nothing of the time before it counts.
+    expect(node.received[2]?.json()).toEqual({ ttlMs: 15_000, waitMs: 40_000, owner: "worker-1" });
+    // The new request has its own lease, so earlier time does not count against it.
     expect(result.ok ? result.value.remainingMs() : undefined).toBe(13_500);
   });
 
-  test("is lease_gone when nothing of the wait is left", async () => {
+  test("is lease_gone when no wait time remains", async () => {
     const { clock, node, client } = await connect(() => {
       clock.moveWall(20_000);
       return gone;
@@ -206,74 +202,83 @@ describe("a place in the queue that was lost with its lease", () => {
     await until("the pause", () => clock.dueInMs()[0] === 0);
     clock.advance(0);
     expect(await acquiring).toMatchObject({ ok: false, error: { code: "lease_gone" } });
-    expect(node.asked).toHaveLength(1);
+    expect(node.received).toHaveLength(1);
   });
 
-  test.each(["a client that was closed", "a caller who gave up"])("is not taken again by %s, and nothing waits", async (who) => {
-    const caller = new AbortController();
-    const { clock, node, client } = await connect(() => gone);
-    const acquiring = client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 60_000, signal: caller.signal });
-    await until("the pause", () => clock.dueInMs()[0] === 0);
-    if (who === "a caller who gave up") caller.abort();
-    else client.close();
-    expect(await acquiring).toMatchObject({ ok: false, error: { code: "aborted" } });
-    expect(clock.dueInMs()).toEqual([]);
-    expect(new Set(idsOf(node, "acquire")).size).toBe(1);
-  });
+  test.each(["a client that was closed", "a caller who gave up"])(
+    "is not requested again by %s, and no waiter remains",
+    async (who) => {
+      const caller = new AbortController();
+      const { clock, node, client } = await connect(() => gone);
+      const acquiring = client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 60_000, signal: caller.signal });
+      await until("the pause", () => clock.dueInMs()[0] === 0);
+      if (who === "a caller who gave up") caller.abort();
+      else client.close();
+      expect(await acquiring).toMatchObject({ ok: false, error: { code: "aborted" } });
+      expect(clock.dueInMs()).toEqual([]);
+      expect(new Set(idsOf(node, "acquire")).size).toBe(1);
+    },
+  );
 });
 
-describe("giving up", () => {
-  test("aborting a wait finds the ticket under the same request id and takes it out of the queue", async () => {
+describe("aborting", () => {
+  test("aborting a wait finds the ticket with the same idempotency key and cancels it", async () => {
     const caller = new AbortController();
-    const answers: Answer[] = [{ kind: "hang" }, queued, json(200, { name: "orders/42", ticket: 46, revision: 60 })];
-    const { node, client } = await connect((_asked, count) => answers[count - 1] ?? problem(500, "internal"));
+    const answers: FakeResponse[] = [{ kind: "hang" }, queued, json(200, { name: "orders/42", ticket: 46, revision: 60 })];
+    const { node, client } = await connect((_received, count) => answers[count - 1] ?? problem(500, "internal"));
     const acquiring = client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 60_000, signal: caller.signal });
-    await until("the request", () => node.asked.length === 1);
+    await until("the request", () => node.received.length === 1);
     caller.abort();
     expect(await acquiring).toMatchObject({ ok: false, error: { code: "aborted", detail: "aborted; the wait was cancelled" } });
-    expect(node.asked.map((asked) => `${asked.method} ${asked.path}`)).toEqual([
+    expect(node.received.map((received) => `${received.method} ${received.path}`)).toEqual([
       "POST /v1/locks/orders%2F42/acquire",
       "POST /v1/locks/orders%2F42/acquire",
       "DELETE /v1/locks/orders%2F42/queue/46",
     ]);
     expect(new Set(idsOf(node, "acquire")).size).toBe(1);
-    expect(node.asked[1]?.query.get("holdMs")).toBe("0");
-    expect(node.asked[1]?.body.toString()).toBe(node.asked[0]?.body.toString());
+    expect(node.received[1]?.query.get("holdMs")).toBe("0");
+    expect(node.received[1]?.body.toString()).toBe(node.received[0]?.body.toString());
   });
 
   test("aborting a wait that was granted meanwhile releases the lock", async () => {
     const caller = new AbortController();
-    const answers: Answer[] = [{ kind: "hang" }, granted, released];
-    const { node, client } = await connect((_asked, count) => answers[count - 1] ?? problem(500, "internal"));
+    const answers: FakeResponse[] = [{ kind: "hang" }, granted, released];
+    const { node, client } = await connect((_received, count) => answers[count - 1] ?? problem(500, "internal"));
     const acquiring = client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 60_000, signal: caller.signal });
-    await until("the request", () => node.asked.length === 1);
+    await until("the request", () => node.received.length === 1);
     caller.abort();
     await acquiring;
-    expect(node.asked.map(verbOf)).toEqual(["acquire", "acquire", "release"]);
-    expect(node.asked[2]?.json()).toEqual({ leaseId: "l44", fence: 44 });
+    expect(node.received.map(actionOf)).toEqual(["acquire", "acquire", "release"]);
+    expect(node.received[2]?.json()).toEqual({ leaseId: "l44", fence: 44 });
   });
 
   test("a grant between learning the ticket and cancelling it is released", async () => {
     const caller = new AbortController();
-    const answers: Answer[] = [{ kind: "hang" }, queued, problem(404, "ticket_not_found", { ticket: 46 }), granted, released];
-    const { node, client } = await connect((_asked, count) => answers[count - 1] ?? problem(500, "internal"));
+    const answers: FakeResponse[] = [
+      { kind: "hang" },
+      queued,
+      problem(404, "ticket_not_found", { ticket: 46 }),
+      granted,
+      released,
+    ];
+    const { node, client } = await connect((_received, count) => answers[count - 1] ?? problem(500, "internal"));
     const acquiring = client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 60_000, signal: caller.signal });
-    await until("the request", () => node.asked.length === 1);
+    await until("the request", () => node.received.length === 1);
     caller.abort();
     await acquiring;
-    expect(node.asked.map(verbOf)).toEqual(["acquire", "acquire", "cancel", "acquire", "release"]);
+    expect(node.received.map(actionOf)).toEqual(["acquire", "acquire", "cancel", "acquire", "release"]);
   });
 });
 
-describe("a grant that is renewed before it is handed out", () => {
-  const unanswered = (request: Request) =>
+describe("a grant that is renewed before it is returned", () => {
+  const noResponse = (request: Request) =>
     new Promise<never>((_resolve, reject) => request.signal.addEventListener("abort", () => reject(request.signal.reason)));
 
-  /** A client of nodes a and b, of which a grants after a suspend, and `renew` answers renewals. */
+  /** A client of nodes a and b. Node a grants after a suspend, and `renew` handles renewals. */
   function grantedLate(renew: (request: Request) => Promise<Response>, ttlMs: number) {
     const clock = new ManualClock();
-    const asked: string[] = [];
-    const answer = (body: object) => Response.json(body, { headers: { "keyhold-position": "s1.7" } });
+    const received: string[] = [];
+    const reply = (body: object) => Response.json(body, { headers: { "keyhold-position": "s1.7" } });
     const client = createClient({
       endpoints: ["http://a", "http://b"],
       environment: {
@@ -281,18 +286,18 @@ describe("a grant that is renewed before it is handed out", () => {
         random: () => 0,
         fetch: async (request) => {
           const { host, pathname } = new URL(request.url);
-          const verb = pathname.split("/").at(-1) ?? "";
-          if (verb === "livez") return answer({ status: "ok" });
-          asked.push(`${host} ${verb}`);
-          if (verb === "keepalive") return renew(request);
-          if (verb === "release") return answer({ name: "x", fence: 44, revision: 50 });
+          const action = pathname.split("/").at(-1) ?? "";
+          if (action === "livez") return reply({ status: "ok" });
+          received.push(`${host} ${action}`);
+          if (action === "keepalive") return renew(request);
+          if (action === "release") return reply({ name: "x", fence: 44, revision: 50 });
           clock.moveWall(ttlMs / 2);
-          return answer({ name: "x", fence: 44, storeId: "s1", leaseId: "l44", ttlMs, ticket: 1 });
+          return reply({ name: "x", fence: 44, storeId: "s1", leaseId: "l44", ttlMs, ticket: 1 });
         },
       },
     });
     opened.push(client);
-    return { clock, asked, client };
+    return { clock, received, client };
   }
 
   for (const [ttlMs, attemptMs] of [
@@ -301,44 +306,44 @@ describe("a grant that is renewed before it is handed out", () => {
   ] as const) {
     test(`asks the next node when one is silent for ${attemptMs} ms, with a TTL of ${ttlMs}`, async () => {
       const renew = async (request: Request) =>
-        request.url.startsWith("http://a") ? unanswered(request) : Response.json({ leaseId: "l44", ttlMs });
-      const { clock, asked, client } = grantedLate(renew, ttlMs);
+        request.url.startsWith("http://a") ? noResponse(request) : Response.json({ leaseId: "l44", ttlMs });
+      const { clock, received, client } = grantedLate(renew, ttlMs);
       const acquiring = client.locks.acquire("x", { ttlMs, waitMs: 60_000 });
-      await until("the renewal", () => asked.length === 2);
+      await until("the renewal", () => received.length === 2);
       clock.advance(attemptMs);
       await until("the pause", () => clock.dueInMs()[0] === 0);
       clock.advance(0);
       expect((await acquiring).ok).toBe(true);
-      expect(asked).toEqual(["a acquire", "a keepalive", "b keepalive"]);
+      expect(received).toEqual(["a acquire", "a keepalive", "b keepalive"]);
     });
   }
 
-  test("is released when the caller gives up", async () => {
+  test("is released when the caller aborts", async () => {
     const caller = new AbortController();
-    const { asked, client } = grantedLate(unanswered, 86_400_000);
+    const { received, client } = grantedLate(noResponse, 86_400_000);
     const acquiring = client.locks.acquire("x", { ttlMs: 86_400_000, waitMs: 60_000, signal: caller.signal });
-    await until("the renewal", () => asked.length === 2);
+    await until("the renewal", () => received.length === 2);
     caller.abort();
     expect(await acquiring).toEqual({ ok: false, error: { code: "aborted", detail: "aborted; the lock was released" } });
-    expect(asked).toEqual(["a acquire", "a keepalive", "a release"]);
+    expect(received).toEqual(["a acquire", "a keepalive", "a release"]);
   });
 
   test("is released when the client is closed, because no work has started", async () => {
-    const { asked, client } = grantedLate(unanswered, 86_400_000);
+    const { received, client } = grantedLate(noResponse, 86_400_000);
     const acquiring = client.locks.acquire("x", { ttlMs: 86_400_000, waitMs: 60_000 });
-    await until("the renewal", () => asked.length === 2);
+    await until("the renewal", () => received.length === 2);
     client.close();
     expect(await acquiring).toEqual({ ok: false, error: { code: "aborted", detail: "aborted; the lock was released" } });
-    expect(asked).toEqual(["a acquire", "a keepalive", "a release"]);
+    expect(received).toEqual(["a acquire", "a keepalive", "a release"]);
   });
 
   test("is released when no node renews it before the call's deadline", async () => {
-    const { clock, asked, client } = grantedLate(unanswered, 86_400_000);
+    const { clock, received, client } = grantedLate(noResponse, 86_400_000);
     const beganMs = clock.monotonicMs();
     const acquiring = client.locks.acquire("x", { ttlMs: 86_400_000, waitMs: 20_000 });
     await until("the release", () => {
       clock.advance(clock.dueInMs()[0] ?? 0);
-      return asked.at(-1)?.endsWith("release") === true;
+      return received.at(-1)?.endsWith("release") === true;
     });
     expect(clock.monotonicMs() - beganMs).toBeLessThanOrEqual(30_000);
     expect(await acquiring).toMatchObject({ ok: false, error: { code: "lock_lost", reason: "expired" } });
@@ -347,25 +352,25 @@ describe("a grant that is renewed before it is handed out", () => {
 
 describe("using", () => {
   test("the work's value is returned and the lock released once", async () => {
-    const { node, client } = await connect((asked) => (verbOf(asked) === "release" ? released : granted));
+    const { node, client } = await connect((received) => (actionOf(received) === "release" ? released : granted));
     const result = await client.locks.using("orders/42", { ttlMs: 15_000 }, (hold) => hold.fence + 1);
     expect(result).toEqual({ ok: true, value: 45 });
-    expect(node.asked.map(verbOf)).toEqual(["acquire", "release"]);
+    expect(node.received.map(actionOf)).toEqual(["acquire", "release"]);
   });
 
-  test("what the work throws is passed on after the lock was released", async () => {
-    const { node, client } = await connect((asked) => (verbOf(asked) === "release" ? released : granted));
+  test("an error from the work is rethrown after the lock is released", async () => {
+    const { node, client } = await connect((received) => (actionOf(received) === "release" ? released : granted));
     const using = client.locks.using("orders/42", { ttlMs: 15_000 }, () => {
       throw new RangeError("no");
     });
     await expect(using).rejects.toThrow(RangeError);
-    expect(node.asked.map(verbOf)).toEqual(["acquire", "release"]);
+    expect(node.received.map(actionOf)).toEqual(["acquire", "release"]);
   });
 
-  test("work that outlives its hold ends as lock_lost, not as a success", async () => {
-    const { clock, client } = await connect((asked) => {
-      if (verbOf(asked) === "acquire") return granted;
-      return verbOf(asked) === "release" ? problem(409, "not_holder", { holderFence: 70 }) : { kind: "hang" };
+  test("work that outlives its hold fails with lock_lost", async () => {
+    const { clock, client } = await connect((received) => {
+      if (actionOf(received) === "acquire") return granted;
+      return actionOf(received) === "release" ? problem(409, "not_holder", { holderFence: 70 }) : { kind: "hang" };
     });
     const result = await client.locks.using("orders/42", { ttlMs: 15_000 }, (hold) => {
       clock.advance(13_500);
@@ -384,13 +389,13 @@ describe("using", () => {
   });
 });
 
-test("inspecting, listing, cancelling and breaking ask for what they say", async () => {
+test("inspect, list, cancelWait and break send the right requests", async () => {
   const { node, client } = await connect(() => json(200, { name: "a/b", holders: [], queueLength: 0, queue: [] }));
   await client.locks.inspect("a/b", { consistency: "stale" });
   await client.locks.list({ prefix: "a/", limit: 5 });
   await client.locks.cancelWait("a/b", 46);
   await client.locks.break("a/b");
-  expect(node.asked.map((asked) => `${asked.method} ${asked.path}?${asked.query}`)).toEqual([
+  expect(node.received.map((received) => `${received.method} ${received.path}?${received.query}`)).toEqual([
     "GET /v1/locks/a%2Fb?consistency=stale",
     "GET /v1/locks?prefix=a%2F&limit=5",
     "DELETE /v1/locks/a%2Fb/queue/46?",

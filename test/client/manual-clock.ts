@@ -1,21 +1,18 @@
-/**
- * This file is a pair of clocks that move only when a test moves them.
- */
 import type { Clock } from "../../openapi/client/environment.ts";
 
 type Timer = { readonly atMs: number; readonly callback: () => void };
 
-/** Both clocks and the timers of a client; `advance` runs the timers that become due. */
+/** Both clocks and the timers of a client. They move only when the test moves them. */
 export class ManualClock implements Clock {
   #nowMs = 1_000;
   #wallAheadMs = 1_700_000_000_000;
   readonly #timers = new Set<Timer>();
 
-  /** Milliseconds that pass with each look at the monotonic clock, as on a machine that is busy. */
-  passesAtEachLookMs = 0;
+  /** Milliseconds that pass with each read of the monotonic clock, as on a busy machine. */
+  advancePerReadMs = 0;
 
   readonly monotonicMs = (): number => {
-    this.#nowMs += this.passesAtEachLookMs;
+    this.#nowMs += this.advancePerReadMs;
     return this.#nowMs;
   };
 
@@ -27,12 +24,12 @@ export class ManualClock implements Clock {
     return () => this.#timers.delete(timer);
   };
 
-  /** When timers are due, in order, as distances from now. */
+  /** The delays of the pending timers, in order. */
   dueInMs(): readonly number[] {
     return [...this.#timers].map((timer) => timer.atMs - this.#nowMs).sort((a, b) => a - b);
   }
 
-  /** Moves time and fires what falls due on the way, in order. */
+  /** Advances time, and runs the timers that become due, in order. */
   advance(byMs: number): void {
     const endMs = this.#nowMs + byMs;
     for (;;) {
@@ -45,7 +42,7 @@ export class ManualClock implements Clock {
     this.#nowMs = endMs;
   }
 
-  /** Moves the wall clock alone: a suspend in which the monotonic clock stands still, or a clock that is set. */
+  /** Moves only the wall clock, as in a suspend or a clock adjustment. */
   moveWall(byMs: number): void {
     this.#wallAheadMs += byMs;
   }

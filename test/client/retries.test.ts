@@ -1,6 +1,3 @@
-/**
- * This file holds the decisions of the client's retries: pauses, ends, and what is said of a write at the end.
- */
 import { describe, expect, test } from "vitest";
 import type { Problem } from "../../openapi/client/index.ts";
 import { backoffMs, type FailedAttempt, newRetryState, planRetry, type RetryContext } from "../../openapi/client/retries.ts";
@@ -25,7 +22,7 @@ const at = (nowMs: number, more: Partial<RetryContext> = {}): RetryContext => ({
   ...more,
 });
 
-describe("pauses", () => {
+describe("backoff", () => {
   const cases = [
     { retry: 0, random: 0.999, floorMs: 0, pauseMs: 49.95 },
     { retry: 1, random: 0.5, floorMs: 0, pauseMs: 50 },
@@ -40,10 +37,10 @@ describe("pauses", () => {
     });
   }
 
-  test("a call's pauses double, and are as long as a node asks for", () => {
+  test("the delay doubles, and honors a node's retryAfterMs", () => {
     const retries = newRetryState();
-    const pauses = [noLeader, notSent, problem("no_leader", { retryAfterMs: 900 })].map((setback) =>
-      planRetry(retries, setback, at(0)),
+    const pauses = [noLeader, notSent, problem("no_leader", { retryAfterMs: 900 })].map((failure) =>
+      planRetry(retries, failure, at(0)),
     );
     expect(pauses).toEqual([
       { kind: "retry", pauseMs: 50 },
@@ -53,19 +50,19 @@ describe("pauses", () => {
   });
 });
 
-describe("the end of a call", () => {
-  test("comes with the last attempt", () => {
+describe("giving up", () => {
+  test("happens after the last attempt", () => {
     const retries = newRetryState();
-    const kinds = [noLeader, noLeader, noLeader, noLeader].map((setback) => planRetry(retries, setback, at(0)).kind);
+    const kinds = [noLeader, noLeader, noLeader, noLeader].map((failure) => planRetry(retries, failure, at(0)).kind);
     expect(kinds).toEqual(["retry", "retry", "retry", "giveUp"]);
   });
 
-  test("comes when the pause would reach the deadline", () => {
+  test("happens when the backoff would reach the deadline", () => {
     expect(planRetry(newRetryState(), silence, at(9_949)).kind).toBe("retry");
     expect(planRetry(newRetryState(), silence, at(9_950)).kind).toBe("giveUp");
   });
 
-  test("keeps a definite refusal where too little time is left for another answer", () => {
+  test("returns a definite error when too little time remains for another attempt", () => {
     const left = (ms: number, more: Partial<RetryContext> = {}) => at(10_000 - ms, { random: () => 0, ...more });
     expect(planRetry(newRetryState(), noLeader, left(401)).kind).toBe("retry");
     expect(planRetry(newRetryState(), noLeader, left(400))).toMatchObject({ kind: "giveUp", error: { code: "no_leader" } });
@@ -97,7 +94,7 @@ describe("the end of a call", () => {
   for (const { what, mutates, met, code } of ends) {
     test(`${what} is ${code}`, () => {
       const retries = newRetryState();
-      const steps = met.map((setback, i) => planRetry(retries, setback, at(i < met.length - 1 ? 0 : 10_000, { mutates })));
+      const steps = met.map((failure, i) => planRetry(retries, failure, at(i < met.length - 1 ? 0 : 10_000, { mutates })));
       expect(steps.at(-1)).toMatchObject({ kind: "giveUp", error: { code } });
     });
   }

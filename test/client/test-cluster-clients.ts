@@ -1,11 +1,8 @@
-/**
- * This file gives the tests of one file a real node, and clients of it that are closed at the end.
- */
 import { afterAll, beforeAll } from "vitest";
 import { type ClientOptions, createClient, type KeyholdClient, type Result } from "../../openapi/client/index.ts";
 import { createTestCluster, type TestCluster } from "../../src/server/test-cluster.ts";
 
-/** Starts a node before the tests of the file that calls this, and returns what makes a client of it. */
+/** Starts a node for the calling test file, and returns a factory for clients that are closed afterwards. */
 export function withTestCluster(): (options?: Partial<ClientOptions>) => KeyholdClient {
   let cluster: TestCluster;
   const clients: KeyholdClient[] = [];
@@ -23,7 +20,7 @@ export function withTestCluster(): (options?: Partial<ClientOptions>) => Keyhold
   };
 }
 
-/** How many wait for a lock. */
+/** The length of a lock's queue. */
 export async function waitersOf(client: KeyholdClient, name: string): Promise<number> {
   const lock = await client.locks.inspect(name);
   return lock.ok ? lock.value.queueLength : Number.NaN;

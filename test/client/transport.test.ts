@@ -1,11 +1,7 @@
-/**
- * This file tests how a call reaches a cluster: failover, repeats under one request id, deadlines, and what is said when
- * nothing is known.
- */
 import { afterEach, describe, expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import type { ClientOptions } from "../../openapi/client/options.ts";
-import { type Answer, type FakeNode, json, problem, startFakeNode, until } from "./fake-node.ts";
+import { type FakeNode, type FakeResponse, json, problem, startFakeNode, until } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 
 const opened: { close: () => unknown }[] = [];
@@ -14,12 +10,12 @@ afterEach(async () => {
 });
 
 async function startNodes(...answers: FakeNode["answer"][]): Promise<readonly FakeNode[]> {
-  const nodes = await Promise.all(answers.map((answer) => startFakeNode(answer)));
+  const nodes = await Promise.all(answers.map((reply) => startFakeNode(reply)));
   opened.push(...nodes);
   return nodes;
 }
 
-/** Starts at the first endpoint and never pauses, unless `environment` says otherwise. */
+/** Starts at the first endpoint and never backs off, unless `environment` overrides that. */
 function clientOf(nodes: readonly FakeNode[], options: Partial<ClientOptions> = {}) {
   const environment = { random: () => 0, ...options.environment };
   return createClient({ endpoints: nodes.map((node) => node.url), ...options, environment });
@@ -40,7 +36,7 @@ const entry = {
 };
 
 describe("failover", () => {
-  test("a call goes on to the next endpoint when the first refuses connections, and later calls stay there", async () => {
+  test("a call fails over when the first endpoint refuses connections, and later calls stay on the new one", async () => {
     const [gone, live] = await startNodes(
       () => written,
       () => written,
@@ -49,7 +45,7 @@ describe("failover", () => {
     const client = clientOf([gone as FakeNode, live as FakeNode]);
     expect((await client.config.put("k", 1)).ok).toBe(true);
     expect((await client.config.put("k", 2)).ok).toBe(true);
-    expect(live?.asked).toHaveLength(2);
+    expect(live?.received).toHaveLength(2);
     opened.splice(opened.indexOf(gone as FakeNode), 1);
   });
 
@@ -62,35 +58,35 @@ describe("failover", () => {
       const client = clientOf([first as FakeNode, second as FakeNode]);
       const result = await client.config.put("k", { size: 20 });
       expect(result).toEqual({ ok: true, value: { key: "k", created: true, version: 1, createRevision: 7, modRevision: 7 } });
-      const id = first?.asked[0]?.headers["idempotency-key"];
+      const id = first?.received[0]?.headers["idempotency-key"];
       expect(id).toMatch(/^[0-9a-f-]{36}$/);
-      expect(second?.asked[0]?.headers["idempotency-key"]).toBe(id);
-      expect(second?.asked[0]?.json()).toEqual({ size: 20 });
+      expect(second?.received[0]?.headers["idempotency-key"]).toBe(id);
+      expect(second?.received[0]?.json()).toEqual({ size: 20 });
     });
   }
 
-  test("a dropped connection is repeated with the same request id", async () => {
+  test("a dropped connection is retried with the same idempotency key", async () => {
     const [first, second] = await startNodes(
       () => ({ kind: "drop" }),
       () => written,
     );
     const client = clientOf([first as FakeNode, second as FakeNode]);
     expect((await client.config.put("k", 1)).ok).toBe(true);
-    expect(second?.asked[0]?.headers["idempotency-key"]).toBe(first?.asked[0]?.headers["idempotency-key"]);
+    expect(second?.received[0]?.headers["idempotency-key"]).toBe(first?.received[0]?.headers["idempotency-key"]);
   });
 
-  test("two calls have two request ids, and a caller's own id is used as it is", async () => {
+  test("each call has its own idempotency key, and a caller's requestId is used unchanged", async () => {
     const [node] = await startNodes(() => written);
     const client = clientOf([node as FakeNode]);
     await client.config.put("k", 1);
     await client.config.put("k", 1);
     await client.config.put("k", 1, { requestId: "mine" });
-    const ids = node?.asked.map((asked) => asked.headers["idempotency-key"]);
+    const ids = node?.received.map((received) => received.headers["idempotency-key"]);
     expect(new Set(ids).size).toBe(3);
     expect(ids?.[2]).toBe("mine");
   });
 
-  test("a mutation says what was seen before its first attempt, the same in every repeat; not under a caller's own id", async () => {
+  test("a mutation sends the position seen before its first attempt in every retry, except with a caller's requestId", async () => {
     const [node] = await startNodes((_, count) =>
       count === 1
         ? problem(503, "no_leader", { retryAfterMs: 0 })
@@ -100,29 +96,29 @@ describe("failover", () => {
     await client.config.put("k", 1);
     await client.config.put("k", 1);
     await client.config.put("k", 1, { requestId: "mine" });
-    const since = node?.asked.map((asked) => asked.headers["keyhold-request-since"]);
+    const since = node?.received.map((received) => received.headers["keyhold-request-since"]);
     expect(since).toEqual(["s1.7", "s1.7", "s1.42", undefined]);
   });
 
-  test("the repeats of an acquire keep what was seen before the first", async () => {
+  test("an acquire's retries keep the position from before its first attempt", async () => {
     const [node] = await startNodes((_, count) => {
       const headers = { "keyhold-position": `s1.${40 + count}` };
-      const place = { name: "a", ticket: 46, position: 1, leaseId: "l46", ttlMs: 9_000, idempotencyKey: "x" };
-      return count < 3 ? json(202, place, headers) : problem(409, "already_held", { leaseId: "l1" });
+      const queued = { name: "a", ticket: 46, position: 1, leaseId: "l46", ttlMs: 9_000, idempotencyKey: "x" };
+      return count < 3 ? json(202, queued, headers) : problem(409, "already_held", { leaseId: "l1" });
     });
     await clientOf([node as FakeNode]).locks.acquire("a", { ttlMs: 9_000, waitMs: 60_000 });
-    const since = node?.asked.map((asked) => asked.headers["keyhold-request-since"]);
+    const since = node?.received.map((received) => received.headers["keyhold-request-since"]);
     expect(since).toEqual(["s1.7", "s1.7", "s1.7"]);
   });
 
-  test("a request that is forgotten a second time is not repeated", async () => {
+  test("a request that is reported as forgotten twice is not retried", async () => {
     const [node] = await startNodes(() => problem(504, "outcome_unknown", { forgotten: true }));
     const result = await clientOf([node as FakeNode]).config.put("k", 1);
     expect(result).toMatchObject({ ok: false, error: { code: "outcome_unknown", forgotten: true } });
-    expect(node?.asked).toHaveLength(2);
+    expect(node?.received).toHaveLength(2);
   });
 
-  test("a client that was silent for long names what it has seen anew, once, where nothing can have been sent before", async () => {
+  test("a long-idle client refreshes its position once, if nothing can have been sent before", async () => {
     const [node] = await startNodes((_, count) =>
       count === 1
         ? { ...problem(504, "outcome_unknown", { forgotten: true }), headers: { "keyhold-position": "s1.500" } }
@@ -130,21 +126,21 @@ describe("failover", () => {
     );
     const result = await clientOf([node as FakeNode]).config.put("k", 1);
     expect(result.ok).toBe(true);
-    expect(node?.asked.map((asked) => asked.headers["keyhold-request-since"])).toEqual(["s1.7", "s1.500"]);
-    expect(node?.asked[1]?.headers["idempotency-key"]).toBe(node?.asked[0]?.headers["idempotency-key"]);
+    expect(node?.received.map((received) => received.headers["keyhold-request-since"])).toEqual(["s1.7", "s1.500"]);
+    expect(node?.received[1]?.headers["idempotency-key"]).toBe(node?.received[0]?.headers["idempotency-key"]);
   });
 
-  test("a request that was forgotten after an attempt without an answer is not repeated", async () => {
+  test("a request reported as forgotten after a lost response is not retried", async () => {
     const [first, second] = await startNodes(
       () => ({ kind: "drop" }),
       () => problem(504, "outcome_unknown", { forgotten: true }),
     );
     const result = await clientOf([first as FakeNode, second as FakeNode]).config.put("k", 1);
     expect(result).toMatchObject({ ok: false, error: { code: "outcome_unknown", forgotten: true } });
-    expect(second?.asked).toHaveLength(1);
+    expect(second?.received).toHaveLength(1);
   });
 
-  test("an answer that is final is not repeated", async () => {
+  test("a final error is not retried", async () => {
     const [first, second] = await startNodes(
       () => problem(412, "revision_mismatch", { actual: 9 }),
       () => written,
@@ -152,29 +148,29 @@ describe("failover", () => {
     const result = await clientOf([first as FakeNode, second as FakeNode]).config.put("k", 1, { expect: { revision: 8 } });
     expect(result.ok ? undefined : result.error.code).toBe("revision_mismatch");
     if (!result.ok && result.error.code === "revision_mismatch") expect(result.error.actual).toBe(9);
-    expect(second?.asked).toEqual([]);
+    expect(second?.received).toEqual([]);
   });
 });
 
-describe("what is said when no answer came", () => {
+describe("the outcome without a response", () => {
   const retry = { attemptsMax: 3 };
 
-  test("a write that was sent and never answered ends as outcome_unknown", async () => {
+  test("a write that was sent and got no response is outcome_unknown", async () => {
     const [node] = await startNodes(() => ({ kind: "drop" }));
     const result = await clientOf([node as FakeNode], { retry }).config.put("k", 1);
     expect(result.ok ? undefined : result.error.code).toBe("outcome_unknown");
-    expect(node?.asked).toHaveLength(3);
+    expect(node?.received).toHaveLength(3);
   });
 
-  test("one unanswered attempt keeps a write unknown, also when a later one is refused for sure", async () => {
-    const [node] = await startNodes((_asked, count) =>
+  test("one lost response keeps a write's outcome unknown, even if a later attempt is definitely rejected", async () => {
+    const [node] = await startNodes((_received, count) =>
       count === 1 ? { kind: "drop" } : problem(503, "no_leader", { retryAfterMs: 0 }),
     );
     const result = await clientOf([node as FakeNode], { retry }).config.put("k", 1);
     expect(result.ok ? undefined : result.error.code).toBe("outcome_unknown");
   });
 
-  test("a write that every node refused for sure ends with that refusal", async () => {
+  test("a write that every node definitely rejected fails with that error", async () => {
     const [node] = await startNodes(() => problem(503, "no_leader", { retryAfterMs: 0 }));
     const result = await clientOf([node as FakeNode], { retry }).config.put("k", 1);
     expect(result.ok ? undefined : result.error.code).toBe("no_leader");
@@ -191,14 +187,14 @@ describe("what is said when no answer came", () => {
     });
   });
 
-  test("a read that was never answered is unreachable", async () => {
+  test("a read that got no response is unreachable", async () => {
     const [node] = await startNodes(() => ({ kind: "drop" }));
     const result = await clientOf([node as FakeNode], { retry }).config.get("k");
     expect(result.ok ? undefined : result.error.code).toBe("unreachable");
   });
 
-  test("a proxy's bad gateway is repeated, a page where a node should be is bad_response", async () => {
-    const page = (status: number): Answer => ({ kind: "raw", status, body: "<html>", contentType: "text/html" });
+  test("a proxy's 502 is retried, and an HTML page instead of a node is bad_response", async () => {
+    const page = (status: number): FakeResponse => ({ kind: "raw", status, body: "<html>", contentType: "text/html" });
     const [first, second] = await startNodes(
       () => page(502),
       () => page(404),
@@ -213,7 +209,7 @@ describe("what is said when no answer came", () => {
 });
 
 describe("deadlines", () => {
-  test("an attempt that hangs is given up for the next endpoint after attemptTimeoutMs", async () => {
+  test("a hanging attempt fails over after attemptTimeoutMs", async () => {
     const clock = new ManualClock();
     const [first, second] = await startNodes(
       () => ({ kind: "hang" }),
@@ -224,34 +220,34 @@ describe("deadlines", () => {
       environment: { clock, random: () => 0 },
     });
     const result = client.config.get("k");
-    await until("the first attempt", () => first?.asked.length === 1);
+    await until("the first attempt", () => first?.received.length === 1);
     clock.advance(1_999);
-    expect(second?.asked).toEqual([]);
+    expect(second?.received).toEqual([]);
     clock.advance(1);
     await until("the pause", () => clock.dueInMs()[0] === 0);
     clock.advance(0);
     expect((await result).ok).toBe(true);
   });
 
-  test("a node is told for how long it is waited for, besides what it may hold back", async () => {
+  test("the timeout sent to a node excludes the long poll", async () => {
     const clock = new ManualClock();
     const queued = json(202, { name: "l", ticket: 46, position: 1, leaseId: "l46", ttlMs: 60_000, idempotencyKey: "x" });
     const answers = [problem(503, "no_leader"), undefined, queued];
     const [node] = await startNodes((_, count) => answers[count - 1] ?? { kind: "hang" });
     const client = clientOf([node as FakeNode], { environment: { clock, random: () => 0 } });
     const caller = new AbortController();
-    const told = () => node?.asked.map((asked) => asked.headers["keyhold-timeout-ms"]);
+    const reported = () => node?.received.map((received) => received.headers["keyhold-timeout-ms"]);
     const read = client.config.get("k", { timeoutMs: 1_234.5, signal: caller.signal });
     await until("the pause", () => clock.dueInMs()[0] === 0);
     clock.advance(0);
-    await until("the second attempt", () => node?.asked.length === 2);
-    expect(told()).toEqual(["1234", "1234"]);
+    await until("the second attempt", () => node?.received.length === 2);
+    expect(reported()).toEqual(["1234", "1234"]);
     const acquired = client.locks.acquire("l", { ttlMs: 60_000, waitMs: 60_000, signal: caller.signal });
-    await until("the request that waits", () => node?.asked.length === 4);
-    expect([told()?.[3], node?.asked[3]?.query.get("holdMs")]).toEqual(["3000", "25000"]);
+    await until("the request that waits", () => node?.received.length === 4);
+    expect([reported()?.[3], node?.received[3]?.query.get("holdMs")]).toEqual(["3000", "25000"]);
     expect(clock.dueInMs()).toContain(28_000);
     client.close();
-    await until("the attempt to leave the queue", () => node?.asked.length === 5);
+    await until("the attempt to leave the queue", () => node?.received.length === 5);
     clock.advance(2_000);
     await Promise.all([read, acquired]);
   });
@@ -261,35 +257,35 @@ describe("deadlines", () => {
     const [node] = await startNodes(() => ({ kind: "hang" }));
     const client = clientOf([node as FakeNode], { attemptTimeoutMs: 60_000, requestTimeoutMs: 5_000, environment: { clock } });
     const result = client.config.put("k", 1);
-    await until("the attempt", () => node?.asked.length === 1);
+    await until("the attempt", () => node?.received.length === 1);
     expect(clock.dueInMs()).toEqual([5_000]);
     clock.advance(5_000);
     const { ok, error } = (await result) as { ok: boolean; error: { code: string } };
     expect([ok, error.code]).toEqual([false, "outcome_unknown"]);
   });
 
-  test("the caller's signal ends a call at once", async () => {
+  test("the caller's signal aborts a call at once", async () => {
     const [node] = await startNodes(() => ({ kind: "hang" }));
     const caller = new AbortController();
     const result = clientOf([node as FakeNode]).config.get("k", { signal: caller.signal });
-    await until("the attempt", () => node?.asked.length === 1);
+    await until("the attempt", () => node?.received.length === 1);
     caller.abort();
     expect(await result).toEqual({ ok: false, error: { code: "aborted", detail: "aborted" } });
   });
 
-  test("closing the client ends its calls, and later ones at once", async () => {
+  test("closing the client aborts pending calls, and later ones at once", async () => {
     const [node] = await startNodes(() => ({ kind: "hang" }));
     const client = clientOf([node as FakeNode]);
     const result = client.config.get("k");
-    await until("the attempt", () => node?.asked.length === 1);
+    await until("the attempt", () => node?.received.length === 1);
     client.close();
     expect((await result).ok).toBe(false);
     expect((await client.config.get("k")).ok).toBe(false);
-    expect(node?.asked).toHaveLength(1);
+    expect(node?.received).toHaveLength(1);
   });
 });
 
-test("endpoints that can never work are a TypeError", () => {
+test("invalid endpoints are a TypeError", () => {
   expect(() => createClient({ endpoints: [] })).toThrow(TypeError);
   expect(() => createClient({ endpoints: ["127.0.0.1:7001"] })).toThrow(TypeError);
 });
@@ -302,13 +298,14 @@ test("the URL of one node is enough", async () => {
   expect(() => createClient("127.0.0.1:7001")).toThrow("endpoint 127.0.0.1:7001 is not an http(s) URL");
 });
 
-test("JavaScript that gives no list of endpoints is told what is needed", () => {
+test("a JavaScript caller that passes no endpoints gets an error that says what to pass", () => {
   const create = createClient as (...given: readonly unknown[]) => unknown;
-  const said = 'createClient needs { endpoints: ["http://HOST:7001", ...] }, or the URL of one node';
-  for (const given of [undefined, null, {}, { endpoints: "http://127.0.0.1:7001" }]) expect(() => create(given)).toThrow(said);
+  const messages = 'createClient needs { endpoints: ["http://HOST:7001", ...] }, or the URL of one node';
+  for (const given of [undefined, null, {}, { endpoints: "http://127.0.0.1:7001" }])
+    expect(() => create(given)).toThrow(messages);
 });
 
-describe("arguments that make no request", () => {
+describe("arguments that cannot be encoded", () => {
   const half = "k\ud800";
   const calls: readonly (readonly [string, (client: KeyholdClient) => Promise<unknown>])[] = [
     ["a read of a key with half of a pair", (client) => client.config.get(half)],
@@ -327,12 +324,12 @@ describe("arguments that make no request", () => {
       opened.push(client, node);
       const detail = expect.stringMatching(/^invalid arguments: /);
       expect(await call(client)).toMatchObject({ ok: false, error: { code: "invalid_request", status: 400, detail } });
-      expect(node.asked).toEqual([]);
+      expect(node.received).toEqual([]);
     });
   }
 });
 
-describe("times that no clock can keep", () => {
+describe("durations out of range", () => {
   const options = ["requestTimeoutMs", "attemptTimeoutMs", "delayMsMin", "delayMsMax", "attemptsMax"] as const;
   for (const name of options) {
     for (const value of [Number.NaN, -1, ...(name === "attemptsMax" ? [0] : [86_400_001, Number.POSITIVE_INFINITY])]) {
@@ -352,11 +349,11 @@ describe("times that no clock can keep", () => {
     test(`so is a call's own timeoutMs ${value}, a ttlMs or a waitMs`, async () => {
       const client = createClient({ endpoints: ["http://127.0.0.1:1"] });
       opened.push(client);
-      const said = (name: string) => `${name} is ${value}: it must be a number from 0 to 86400000`;
-      await expect(client.config.get("k", { timeoutMs: value })).rejects.toThrow(said("timeoutMs"));
+      const messages = (name: string) => `${name} is ${value}: it must be a number from 0 to 86400000`;
+      await expect(client.config.get("k", { timeoutMs: value })).rejects.toThrow(messages("timeoutMs"));
       await expect(client.config.update("k", () => 1, { timeoutMs: value })).rejects.toThrow(TypeError);
-      await expect(client.locks.acquire("k", { ttlMs: value })).rejects.toThrow(said("ttlMs"));
-      await expect(client.locks.acquire("k", { ttlMs: 15_000, waitMs: value })).rejects.toThrow(said("waitMs"));
+      await expect(client.locks.acquire("k", { ttlMs: value })).rejects.toThrow(messages("ttlMs"));
+      await expect(client.locks.acquire("k", { ttlMs: 15_000, waitMs: value })).rejects.toThrow(messages("waitMs"));
     });
   }
 });
@@ -379,15 +376,15 @@ test("sixty-four calls at once share a client without a listener warning", async
   expect(warnings).toEqual([]);
 });
 
-test("a proxy that passes on only what is under /v1 does not stop a write", async () => {
-  const asked: string[] = [];
+test("a proxy that forwards only /v1 does not block a write", async () => {
+  const received: string[] = [];
   const fetch = async ({ url, headers }: Request) => {
     const { pathname } = new URL(url);
-    asked.push(`${pathname} ${headers.get("keyhold-request-since")}`);
+    received.push(`${pathname} ${headers.get("keyhold-request-since")}`);
     return pathname === "/livez" ? new Response("<!doctype html>") : Response.json({ key: "k", modRevision: 1 });
   };
   const client = createClient({ endpoints: ["http://proxy"], environment: { fetch } });
   opened.push(client);
   expect((await client.config.put("k", 1)).ok).toBe(true);
-  expect(asked).toEqual(["/livez null", "/v1/config/k null"]);
+  expect(received).toEqual(["/livez null", "/v1/config/k null"]);
 });

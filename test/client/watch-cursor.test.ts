@@ -1,41 +1,38 @@
-/**
- * This file tests how far a watch remembers to have come: nothing twice, nothing lost, and where to go on.
- */
 import { describe, expect, test } from "vitest";
 import { WatchCursor } from "../../openapi/client/watch-cursor.ts";
 import { entryAt, putAt } from "./fake-watch-node.ts";
 
 const watchId = "w";
 const events = (...revisions: number[]) => ({ watchId, batches: revisions.map((revision) => putAt(revision)) });
-const told = (items: readonly { readonly kind: string; readonly revision: number }[]) =>
+const reported = (items: readonly { readonly kind: string; readonly revision: number }[]) =>
   items.map(({ kind, revision }) => `${kind} ${revision}`);
 
-describe("where to go on", () => {
-  test("before anything was told, from where the caller said", () => {
+describe("the resume position", () => {
+  test("is the caller's start before any message", () => {
     expect(new WatchCursor("now").reopen()).toBe("now");
     expect(new WatchCursor("snapshot").reopen()).toBe("snapshot");
     expect(new WatchCursor({ revision: 7 }).reopen()).toEqual({ revision: 7 });
   });
 
-  test("after events, at the revision after the last", () => {
+  test("is the next revision after events", () => {
     const cursor = new WatchCursor({ revision: 7 });
     cursor.takeEvents(events(8, 12));
     expect(cursor.reopen()).toEqual({ revision: 13 });
   });
 
-  test("a watch from now that was accepted loses nothing between the acceptance and the first event", () => {
+  test("of a watch from now loses nothing between its acceptance and the first event", () => {
     const cursor = new WatchCursor("now");
     cursor.takeOpened(41);
     expect(cursor.reopen()).toEqual({ revision: 41 });
   });
 
-  test("after progress, at the revision after it", () => {
+  test("is the next revision after progress", () => {
     const cursor = new WatchCursor({ revision: 7 });
     cursor.takeProgress({ revision: 30 });
     expect(cursor.reopen()).toEqual({ revision: 31 });
   });
 
-  test("a snapshot that was cut off is asked for again from its start", () => {
+  test("is the start of the snapshot if that was interrupted", () => {
     const cursor = new WatchCursor("snapshot");
     cursor.takeOpened(41);
     cursor.takeSnapshot({ watchId, revision: 40, config: [entryAt(3)], locks: [], leases: [] });
@@ -47,17 +44,17 @@ describe("where to go on", () => {
     ]);
   });
 
-  test("after a restart, with a snapshot", () => {
+  test("is a snapshot after a restart", () => {
     const cursor = new WatchCursor({ revision: 7 });
     cursor.takeSynced({ watchId, revision: 9 });
     cursor.restart();
     expect(cursor.reopen()).toBe("snapshot");
-    expect(told(cursor.takeSynced({ watchId, revision: 3 }))).toEqual(["snapshot 3", "synced 3"]);
+    expect(reported(cursor.takeSynced({ watchId, revision: 3 }))).toEqual(["snapshot 3", "synced 3"]);
   });
 });
 
-describe("what is told", () => {
-  test("the fragments of a revision are one item, and those of a broken connection are not told twice", () => {
+describe("the items", () => {
+  test("the fragments of a revision form one item, without duplicates after a broken connection", () => {
     const cursor = new WatchCursor({ revision: 7 });
     const begun = { watchId, batches: [{ ...putAt(7), more: true as const }] };
     expect(cursor.takeEvents(begun)).toEqual([]);
@@ -71,29 +68,29 @@ describe("what is told", () => {
     cursor.takeSnapshot({ watchId, revision: 40, config: [entryAt(3, "a")], locks: [], leases: [] });
     cursor.takeSnapshot({ watchId, revision: 40, config: [entryAt(4, "b")], locks: [], leases: [] });
     const items = cursor.takeSynced({ watchId, revision: 40 });
-    expect(told(items)).toEqual(["snapshot 40", "synced 40"]);
+    expect(reported(items)).toEqual(["snapshot 40", "synced 40"]);
     expect(items[0]).toMatchObject({ config: [{ key: "a" }, { key: "b" }] });
     expect(cursor.reopen()).toEqual({ revision: 41 });
   });
 
-  test("a revision that was told is not told again after a reconnect", () => {
+  test("a revision is not yielded again after a reconnect", () => {
     const cursor = new WatchCursor({ revision: 7 });
-    expect(told(cursor.takeEvents(events(8, 9)))).toEqual(["events 8", "events 9"]);
-    expect(told(cursor.takeEvents(events(8, 9, 10)))).toEqual(["events 10"]);
+    expect(reported(cursor.takeEvents(events(8, 9)))).toEqual(["events 8", "events 9"]);
+    expect(reported(cursor.takeEvents(events(8, 9, 10)))).toEqual(["events 10"]);
   });
 
-  test("synced is told once, also when every reconnect says it", () => {
+  test("synced is yielded once, although every reconnect sends it", () => {
     const cursor = new WatchCursor({ revision: 7 });
-    expect(told(cursor.takeSynced({ watchId, revision: 9 }))).toEqual(["synced 9"]);
-    expect(told(cursor.takeSynced({ watchId, revision: 9 }))).toEqual([]);
-    expect(told(cursor.takeSynced({ watchId, revision: 12 }))).toEqual(["progress 12"]);
+    expect(reported(cursor.takeSynced({ watchId, revision: 9 }))).toEqual(["synced 9"]);
+    expect(reported(cursor.takeSynced({ watchId, revision: 9 }))).toEqual([]);
+    expect(reported(cursor.takeSynced({ watchId, revision: 12 }))).toEqual(["progress 12"]);
   });
 
   test("progress never goes back", () => {
     const cursor = new WatchCursor({ revision: 7 });
     cursor.takeEvents(events(20));
-    expect(told(cursor.takeProgress({ revision: 19 }))).toEqual([]);
-    expect(told(cursor.takeProgress({ revision: 21 }))).toEqual(["progress 21"]);
+    expect(reported(cursor.takeProgress({ revision: 19 }))).toEqual([]);
+    expect(reported(cursor.takeProgress({ revision: 21 }))).toEqual(["progress 21"]);
   });
 
   test("bytes in events are bytes", () => {

@@ -1,6 +1,3 @@
-/**
- * This file tests the watch against real sockets: going on elsewhere with no gap and no repeat, credit, and how it ends.
- */
 import { afterEach, describe, expect, test } from "vitest";
 import {
   type CallSetback,
@@ -35,17 +32,17 @@ function watch(nodes: readonly FakeWatchNode[], options: Partial<WatchOptions>, 
   return client.watch({ targets: [{ kind: "config", prefix: "" }], ...options });
 }
 
-/** The first `count` items in short. */
+/** Summarizes the first `count` items. */
 async function take(items: AsyncIterable<WatchItem>, count: number): Promise<string[]> {
-  const told: string[] = [];
+  const reported: string[] = [];
   for await (const item of items) {
-    told.push(item.kind === "failed" ? `failed ${item.error.code}` : `${item.kind} ${item.revision}`);
-    if (told.length === count) break;
+    reported.push(item.kind === "failed" ? `failed ${item.error.code}` : `${item.kind} ${item.revision}`);
+    if (reported.length === count) break;
   }
-  return told;
+  return reported;
 }
 
-test("an event of a kind that a newer node added is passed on as it came, and the watch goes on", async () => {
+test("an unknown event kind is yielded unchanged, and the watch continues", async () => {
   const unknown = { kind: "configRenamed", key: "a", to: "b" };
   const node = await startNode((session) => {
     session.accept(41);
@@ -58,7 +55,7 @@ test("an event of a kind that a newer node added is passed on as it came, and th
   expect(events).toEqual([unknown, expect.objectContaining({ kind: "configPut" })]);
 });
 
-test("a hook is told when a watch loses its node", async () => {
+test("the retry hook is called when a watch loses its node", async () => {
   const first = await startNode((session) => {
     session.accept(41);
     session.synced(40);
@@ -75,7 +72,7 @@ test("a hook is told when a watch loses its node", async () => {
 });
 
 describe("the stream", () => {
-  test("a snapshot, synced, then changes; every message is acknowledged once it was taken", async () => {
+  test("yields a snapshot, synced, then changes, and acknowledges each message once it is consumed", async () => {
     const node = await startNode((session) => {
       session.accept(41);
       session.snapshot(40, [entryAt(3, "a")]);
@@ -88,9 +85,9 @@ describe("the stream", () => {
     const client = createClient({ endpoints: [node.url] });
     opened.unshift(client);
     const items = client.watch({ prefix: "a/" })[Symbol.asyncIterator]();
-    const told: unknown[] = [];
-    for (let i = 0; i < 6; i++) told.push(await items.next());
-    expect(told).toMatchObject([
+    const reported: unknown[] = [];
+    for (let i = 0; i < 6; i++) reported.push(await items.next());
+    expect(reported).toMatchObject([
       { value: { kind: "snapshot", revision: 40, config: [{ key: "a" }, { key: "b" }] } },
       { value: { kind: "synced", revision: 40 } },
       { value: { kind: "events", revision: 41, wallTimeMs: 1_041, events: [{ kind: "configPut", key: "a", value: 41 }] } },
@@ -123,7 +120,7 @@ describe("the stream", () => {
     await items.return?.();
   });
 
-  test("only what asks for it is acknowledged", async () => {
+  test("only messages that request it are acknowledged", async () => {
     const node = await startNode((session) => {
       session.accept(1);
       session.events([putAt(1)], {});
@@ -155,7 +152,7 @@ describe("the stream", () => {
     test(`${what} closes the socket also while the consumer is busy with an item, and nothing is told after it`, async () => {
       const node = await startNode((session) => {
         session.accept(1);
-        // Revision 2 is of the same message, and is not told either.
+        // Revision 2 is in the same message, and is not yielded either.
         session.events([putAt(1), putAt(2)]);
       });
       const client = createClient({ endpoints: [node.url] });
@@ -182,8 +179,8 @@ describe("the stream", () => {
   });
 });
 
-describe("going on elsewhere", () => {
-  test("the death of a node costs no change and tells none twice", async () => {
+describe("failover", () => {
+  test("a node's crash causes no gap and no duplicate", async () => {
     const first = await startNode((session) => {
       session.accept(41);
       session.snapshot(40, []);
@@ -193,17 +190,17 @@ describe("going on elsewhere", () => {
     });
     const second = await startNode((session) => {
       session.accept(43);
-      // A node that repeats what it need not, and says synced again.
+      // This node resends old revisions, and sends synced again.
       session.events([putAt(42), putAt(43)]);
       session.synced(43);
       session.events([putAt(44)]);
     });
-    const told = await take(watch([first, second], {}), 6);
-    expect(told).toEqual(["snapshot 40", "synced 40", "events 41", "events 42", "events 43", "events 44"]);
+    const reported = await take(watch([first, second], {}), 6);
+    expect(reported).toEqual(["snapshot 40", "synced 40", "events 41", "events 42", "events 43", "events 44"]);
     expect(second.opened[0]).toMatchObject({ from: { revision: 43 }, storeId: "s1" });
   });
 
-  test("a node that cannot be reached is passed over", async () => {
+  test("an unreachable node is skipped", async () => {
     const gone = await startFakeWatchNode(() => {});
     await gone.close();
     const live = await startNode((session) => {
@@ -213,7 +210,7 @@ describe("going on elsewhere", () => {
     expect(await take(watch([gone, live], { from: "now" }), 1)).toEqual(["events 1"]);
   });
 
-  test("a snapshot that compaction overtook begins anew, a bounded number of times", async () => {
+  test("a snapshot overtaken by compaction restarts a limited number of times", async () => {
     const node = await startNode((session, count) => {
       session.accept(41);
       session.snapshot(40 + count, [entryAt(3, "a")]);
@@ -241,7 +238,7 @@ describe("going on elsewhere", () => {
     });
   }
 
-  test("a node that lags behind is not the end: the next one may know the revision", async () => {
+  test("a lagging node does not end the watch, because the next one may have the revision", async () => {
     const lagging = await startNode((session) => session.refuse("future_revision", { revision: 5 }));
     const current = await startNode((session) => {
       session.accept(9);
@@ -250,7 +247,7 @@ describe("going on elsewhere", () => {
     expect(await take(watch([lagging, current], { from: { revision: 9 } }), 1)).toEqual(["events 9"]);
   });
 
-  test("a node that accepts the connection and says nothing is left", async () => {
+  test("a node that accepts the connection and stays silent is abandoned", async () => {
     const mute = await startNode(() => {});
     const live = await startNode((session) => {
       session.accept(1);
@@ -260,13 +257,13 @@ describe("going on elsewhere", () => {
   });
 });
 
-describe("the end", () => {
+describe("failure", () => {
   for (const code of ["compacted", "invalid_request", "limit_reached"]) {
     test(`${code} is told as the last item`, async () => {
       const node = await startNode((session) => session.refuse(code, { compactRevision: 30 }));
-      const told: WatchItem[] = [];
-      for await (const item of watch([node], { from: { revision: 7 } })) told.push(item);
-      expect(told).toEqual([{ kind: "failed", error: { code, detail: code, compactRevision: 30 } }]);
+      const reported: WatchItem[] = [];
+      for await (const item of watch([node], { from: { revision: 7 } })) reported.push(item);
+      expect(reported).toEqual([{ kind: "failed", error: { code, detail: code, compactRevision: 30 } }]);
       await until("the socket to close", () => node.connected() === 0);
     });
   }
@@ -290,8 +287,8 @@ describe("the end", () => {
       session.synced(50);
       session.events([putAt(51)]);
     });
-    const told = await take(watch([node], { from: { revision: 7 }, resync: true }), 3);
-    expect(told).toEqual(["snapshot 50", "synced 50", "events 51"]);
+    const reported = await take(watch([node], { from: { revision: 7 }, resync: true }), 3);
+    expect(reported).toEqual(["snapshot 50", "synced 50", "events 51"]);
     expect(node.opened.map(({ from }) => from)).toEqual([{ revision: 7 }, "snapshot"]);
   });
 
@@ -302,7 +299,7 @@ describe("the end", () => {
     expect(node.opened.length).toBeGreaterThan(1);
   });
 
-  test("a watch of nothing, or of two things at once, is a TypeError", () => {
+  test("a watch with neither or both of targets and prefix is a TypeError", () => {
     const client = createClient({ endpoints: ["http://127.0.0.1:1"] });
     expect(() => client.watch({})).toThrow(TypeError);
     expect(() => client.watch({ prefix: "a", targets: [] })).toThrow(TypeError);

@@ -1,6 +1,3 @@
-/**
- * This file runs the examples of the client on a cluster of one node: each must do what its first lines say.
- */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -61,11 +58,11 @@ test("feature-flags: the app serves a flag as soon as it is changed", { timeout 
   expect(await app.stop()).toBe(0);
 });
 
-test("config-reload: good settings are taken, bad ones refused, and the last good ones outlive the cluster", {
+test("config-reload: valid settings apply, invalid ones are rejected, and the last valid ones outlive the cluster", {
   timeout,
 }, async () => {
-  const folder = mkdtempSync(join(tmpdir(), "keyhold-reload-"));
-  const cache = join(folder, "settings.json");
+  const directory = mkdtempSync(join(tmpdir(), "keyhold-reload-"));
+  const cache = join(directory, "settings.json");
   {
     await using program = new Program("config-reload.ts", [cache, ...urls]);
     await program.prints(/^started with 5 from the cluster\n/);
@@ -77,7 +74,7 @@ test("config-reload: good settings are taken, bad ones refused, and the last goo
   }
   await using later = new Program("config-reload.ts", [cache, "http://127.0.0.1:1"]);
   await later.prints(/^started with 20 from the cache\n/);
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 /** Missing only outside of CI, where `.ci/packages` installs it. */

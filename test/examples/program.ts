@@ -1,13 +1,9 @@
-/**
- * This file runs an example as its reader does, in a process of its own, and waits for what it prints.
- */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 
 const examples = new URL("../../openapi/examples/", import.meta.url);
 
-/** An example that runs. */
 export class Program implements AsyncDisposable {
   /** What it has printed so far. */
   printed = "";
@@ -24,7 +20,7 @@ export class Program implements AsyncDisposable {
     });
   }
 
-  /** The next match of `pattern` in all that it prints. Rejects when it ends without one. */
+  /** Resolves with the next match of `pattern` in the output. Rejects if the program exits first. */
   async prints(pattern: RegExp): Promise<string> {
     for (;;) {
       const [found] = pattern.exec(this.printed) ?? [];
@@ -36,18 +32,18 @@ export class Program implements AsyncDisposable {
     }
   }
 
-  /** Settles when it has ended by itself, with its exit code. */
+  /** Resolves with the exit code when the program exits by itself. */
   async ended(): Promise<number | null> {
     await this.#closed;
     return this.#child.exitCode;
   }
 
-  /** Ends it at once, as a crash does. */
+  /** Kills the program, like a crash. */
   kill(): void {
     this.#child.kill("SIGKILL");
   }
 
-  /** Asks it to end, and settles with its exit code. */
+  /** Stops the program gracefully, and resolves with its exit code. */
   async stop(): Promise<number | null> {
     this.#child.kill("SIGTERM");
     return this.ended();

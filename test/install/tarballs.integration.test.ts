@@ -12,7 +12,7 @@ import { freePorts } from "../cluster/ports.ts";
 import { projectRoot } from "../cluster/test-node.ts";
 import { hasBrowser } from "../ui/browser.ts";
 import { cleanUp, emptyProject, expectCliToWork, expectSdkToWork, installTimeoutMs, npm, run, startCluster } from "./project.ts";
-import { toldByVitePage } from "./vite-page.ts";
+import { vitePageText } from "./vite-page.ts";
 
 const project = emptyProject();
 const cli = join(project, "node_modules/.bin/keyhold");
@@ -58,7 +58,7 @@ describe("on a cluster started by the installed CLI", () => {
   );
 
   test.skipIf(!hasBrowser)("a page bundled by Vite puts, watches and locks", async () => {
-    expect(await toldByVitePage(project, { port: pagePort, nodeUrl: endpoints[0] ?? "" })).toBe("true held dark light");
+    expect(await vitePageText(project, { port: pagePort, nodeUrl: endpoints[0] ?? "" })).toBe("true held dark light");
   });
 });
 

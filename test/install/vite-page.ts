@@ -1,6 +1,3 @@
-/**
- * This file makes a page with Vite, as a program of somebody else does who has installed the client, and looks at it in a browser.
- */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -9,7 +6,7 @@ import { projectRoot } from "../cluster/test-node.ts";
 import { until } from "../cluster/until.ts";
 import { startBrowser } from "../ui/browser.ts";
 
-/** The one that vitest brings. */
+/** The copy of Vite that vitest depends on. */
 const vite = join(projectRoot(), "node_modules/vite/bin/vite.js");
 
 const page = `<!doctype html><title>a page</title><output id="told"></output><script type="module" src="./page.js"></script>`;
@@ -28,17 +25,17 @@ client.close();
 document.getElementById("told").textContent = told.join(" ");`;
 
 /**
- * What the page says once it has written, locked, read and watched. `folder` has the client installed; the page is served on `port`, and asks the
- * node there, too, through the proxy that the guide of the client shows.
+ * Builds a page with Vite in a project that has the client installed, and returns its text in a browser after it has written,
+ * locked, read and watched. The page is served on `port`, and reaches the node through the proxy that the SDK guide shows.
  */
-export async function toldByVitePage(folder: string, { port, nodeUrl }: { port: number; nodeUrl: string }): Promise<string> {
+export async function vitePageText(directory: string, { port, nodeUrl }: { port: number; nodeUrl: string }): Promise<string> {
   const proxy = { "/v1": { target: nodeUrl, ws: true } };
-  writeFileSync(join(folder, "vite.config.js"), `export default ${JSON.stringify({ preview: { proxy } })};`);
-  writeFileSync(join(folder, "index.html"), page);
-  writeFileSync(join(folder, "page.js"), script);
-  execFileSync(process.execPath, [vite, "build"], { cwd: folder, stdio: "pipe" });
+  writeFileSync(join(directory, "vite.config.js"), `export default ${JSON.stringify({ preview: { proxy } })};`);
+  writeFileSync(join(directory, "index.html"), page);
+  writeFileSync(join(directory, "page.js"), script);
+  execFileSync(process.execPath, [vite, "build"], { cwd: directory, stdio: "pipe" });
   const args = [vite, "preview", "--host", "127.0.0.1", "--port", String(port), "--strictPort"];
-  const server = spawn(process.execPath, args, { cwd: folder, stdio: "ignore" });
+  const server = spawn(process.execPath, args, { cwd: directory, stdio: "ignore" });
   const browser = await startBrowser();
   try {
     const url = `http://127.0.0.1:${port}`;
@@ -50,9 +47,9 @@ export async function toldByVitePage(folder: string, { port, nodeUrl }: { port: 
     );
     const opened = await browser.newPage();
     await opened.goto(url);
-    const told = opened.locator("#told:not(:empty)");
-    await told.waitFor({ timeout: 60_000 });
-    return await told.innerText();
+    const reported = opened.locator("#told:not(:empty)");
+    await reported.waitFor({ timeout: 60_000 });
+    return await reported.innerText();
   } finally {
     await browser.close();
     const ended = once(server, "exit");

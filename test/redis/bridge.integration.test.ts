@@ -13,10 +13,10 @@ import { hasRedisServer, startRedisServer } from "./redis-server.ts";
 
 let cluster: TestCluster;
 let client: KeyholdClient;
-/** Each test has one of its own, in the store and in Redis. */
-let folder = 0;
+/** Each test has its own prefix, in the store and in Redis. */
+let prefixId = 0;
 beforeEach(() => {
-  folder += 1;
+  prefixId += 1;
 });
 beforeAll(async () => {
   cluster = await createTestCluster();
@@ -63,113 +63,113 @@ function exercise(open: () => Promise<Opened>): void {
 
   const start = (options: Partial<BridgeOptions> = {}) => {
     const stop = new AbortController();
-    const said: string[] = [];
+    const logged: string[] = [];
     const counts: BridgeCounts = { isActive: false, revision: 0, writes: 0, failures: 0, lastWriteMs: 0 };
     const ended = runBridge({
-      ...{ client, redis: opened.redis, prefix: `${folder}/`, into: `m${folder}:`, adoptStore: false, ttlMs: 15_000 },
-      ...{ signal: stop.signal, say: (line: string) => void said.push(line), counts, ...options },
+      ...{ client, redis: opened.redis, prefix: `${prefixId}/`, into: `m${prefixId}:`, adoptStore: false, ttlMs: 15_000 },
+      ...{ signal: stop.signal, say: (line: string) => void logged.push(line), counts, ...options },
     });
     running.push({ stop, ended });
-    return { stop, said, counts, ended };
+    return { stop, logged, counts, ended };
   };
   const shows = (key: string, value: string | null) =>
     until(`${key} is ${value}`, 15_000, async () =>
-      (await opened.redis.get(`m${folder}:${folder}/${key}`)) === value ? true : undefined,
+      (await opened.redis.get(`m${prefixId}:${prefixId}/${key}`)) === value ? true : undefined,
     );
 
   const mirrorUnder = (fence: number, redis: RedisScripts = opened.redis) =>
-    new Mirror(redis, { name: "bridge", storeId: "s", fence }, { prefix: "", into: `m${folder}:` });
+    new Mirror(redis, { name: "bridge", storeId: "s", fence }, { prefix: "", into: `m${prefixId}:` });
 
-  test("mirrors what is there, every change, and what is deleted", async () => {
-    await client.config.put(`${folder}/json`, { size: 20 });
-    await client.config.put(`${folder}/text`, "dark", { contentType: "text/plain" });
+  test("mirrors existing keys, changes and deletions", async () => {
+    await client.config.put(`${prefixId}/json`, { size: 20 });
+    await client.config.put(`${prefixId}/text`, "dark", { contentType: "text/plain" });
     await client.config.put("elsewhere", 1);
     const heard: string[] = [];
     opened.second.on("message", (_channel, revision) => heard.push(revision));
-    await opened.second.subscribe(`m${folder}:__changes`);
+    await opened.second.subscribe(`m${prefixId}:__changes`);
     const { counts } = start();
     await shows("json", '{"size":20}');
     await shows("text", "dark");
-    const written = await client.config.put(`${folder}/json`, [1]);
+    const written = await client.config.put(`${prefixId}/json`, [1]);
     await shows("json", "[1]");
-    await client.config.delete(`${folder}/text`);
+    await client.config.delete(`${prefixId}/text`);
     await shows("text", null);
-    expect(await opened.redis.exists(`m${folder}:elsewhere`)).toBe(0);
-    const meta = await opened.redis.hgetall(`m${folder}:__meta`);
+    expect(await opened.redis.exists(`m${prefixId}:elsewhere`)).toBe(0);
+    const meta = await opened.redis.hgetall(`m${prefixId}:__meta`);
     expect(Number(meta["revision"])).toBeGreaterThan(written.ok ? written.value.modRevision : Number.POSITIVE_INFINITY);
     expect(counts).toMatchObject({ isActive: true, failures: 0 });
-    // Revisions that change nothing here are known at once, and written with the next beat.
+    // A revision that changes no mirrored key is known at once, and written with the next heartbeat.
     await until("the bridge knows of this revision", 5_000, () =>
       counts.revision >= Number(meta["revision"]) ? true : undefined,
     );
     await until("the changes are heard", 5_000, () => (heard.length >= 3 ? true : undefined));
   });
 
-  test("goes on where it was, and fills a Redis that was emptied", async () => {
-    await client.config.put(`${folder}/a`, 1);
-    await client.config.put(`${folder}/gone`, 1);
+  test("resumes from its position, and refills an emptied Redis", async () => {
+    await client.config.put(`${prefixId}/a`, 1);
+    await client.config.put(`${prefixId}/gone`, 1);
     const first = start();
     await shows("gone", "1");
     first.stop.abort();
     await first.ended;
-    await client.config.put(`${folder}/a`, 2);
-    await client.config.delete(`${folder}/gone`);
-    const { said } = start();
+    await client.config.put(`${prefixId}/a`, 2);
+    await client.config.delete(`${prefixId}/gone`);
+    const { logged } = start();
     await shows("a", "2");
     await shows("gone", null);
     await opened.redis.flushall();
     await shows("a", "2");
-    expect(said.join()).toContain("will be rebuilt");
+    expect(logged.join()).toContain("will be rebuilt");
   });
 
-  test("is made anew for another prefix", async () => {
-    await client.config.put(`${folder}/in/a`, 1);
-    await client.config.put(`${folder}/out/b`, 1);
-    const first = start({ prefix: `${folder}/in/` });
+  test("rebuilds the mirror for another prefix", async () => {
+    await client.config.put(`${prefixId}/in/a`, 1);
+    await client.config.put(`${prefixId}/out/b`, 1);
+    const first = start({ prefix: `${prefixId}/in/` });
     await shows("in/a", "1");
     first.stop.abort();
     await first.ended;
-    const second = start({ prefix: `${folder}/out/` });
+    const second = start({ prefix: `${prefixId}/out/` });
     await shows("out/b", "1");
     await shows("in/a", null);
-    // Redis shows it before it answers.
+    // The write is visible in Redis before the bridge gets the reply.
     await until("the write is answered", 5_000, () => (second.counts.writes > 0 ? true : undefined));
     expect(second.counts).toMatchObject({ writes: 1, failures: 0 });
   });
 
-  test("leaves out a key whose place it needs itself", async () => {
+  test("skips a key that collides with one of its own", async () => {
     await client.config.put("__fence", 1);
     await client.config.put("__next-door", 2);
     const { counts } = start({ prefix: "__" });
     await until("the other key is there", 10_000, async () =>
-      (await opened.redis.get(`m${folder}:__next-door`)) === "2" && counts.writes === 1 ? true : undefined,
+      (await opened.redis.get(`m${prefixId}:__next-door`)) === "2" && counts.writes === 1 ? true : undefined,
     );
     await client.config.put("__fence", 3);
     await client.config.put("__next-door", 4);
     await until("the other key follows", 10_000, async () =>
-      (await opened.redis.get(`m${folder}:__next-door`)) === "4" ? true : undefined,
+      (await opened.redis.get(`m${prefixId}:__next-door`)) === "4" ? true : undefined,
     );
     expect(counts.failures).toBe(0);
   });
 
-  test("a second bridge waits, and takes the place of the first", async () => {
+  test("a second bridge stands by, and takes over from the first", async () => {
     const first = start();
     await until("the first is at work", 10_000, () => (first.counts.isActive ? true : undefined));
     const second = start();
-    await until("the second waits", 10_000, () => (second.said.length > 0 ? true : undefined));
-    expect([second.said, second.counts.isActive]).toEqual([[expect.stringContaining("standby")], false]);
+    await until("the second waits", 10_000, () => (second.logged.length > 0 ? true : undefined));
+    expect([second.logged, second.counts.isActive]).toEqual([[expect.stringContaining("standby")], false]);
     first.stop.abort();
     await until("the second is at work", 10_000, () => (second.counts.isActive ? true : undefined));
-    await client.config.put(`${folder}/a`, 1);
+    await client.config.put(`${prefixId}/a`, 1);
     await shows("a", "1");
   });
 
-  test("nothing that a paused bridge writes late is taken, and no change is taken twice", async () => {
+  test("a paused bridge's late writes are rejected, and no change is applied twice", async () => {
     const proof = { name: "bridge", storeId: "s" };
-    const place = { prefix: "", into: `m${folder}:` };
-    const [early, late] = [7, 8].map((fence) => new Mirror(opened.redis, { ...proof, fence }, place));
+    const scope = { prefix: "", into: `m${prefixId}:` };
+    const [early, late] = [7, 8].map((fence) => new Mirror(opened.redis, { ...proof, fence }, scope));
     const put = (value: number) => [{ ...event, value }];
-    const event = { kind: "configPut", key: `${folder}/a`, contentType: "application/json" } as never as Parameters<
+    const event = { kind: "configPut", key: `${prefixId}/a`, contentType: "application/json" } as never as Parameters<
       Mirror["change"]
     >[1][0] &
       object;
@@ -183,13 +183,13 @@ function exercise(open: () => Promise<Opened>): void {
     expect(await early?.replace(7, [])).toMatchObject({ ok: false, error: { code: "stale_fence" } });
     expect(await late?.change(5, put(5))).toEqual({ ok: true, value: "written" });
     await shows("a", "6");
-    const other = new Mirror(opened.redis, { ...proof, storeId: "t", fence: 1 }, place);
+    const other = new Mirror(opened.redis, { ...proof, storeId: "t", fence: 1 }, scope);
     expect(await other.claim({ adoptStore: false })).toMatchObject({ ok: false, error: { code: "store_changed" } });
     expect(await other.claim({ adoptStore: true })).toEqual({ ok: true, value: { storeId: "s", revision: 6 } });
   });
 
-  test("a copy that was broken off leaves nothing behind that the store no longer has", async () => {
-    const entries = Array.from({ length: 300 }, (_, at) => entryOf(`${folder}/${at}`, at));
+  test("an interrupted rebuild leaves no obsolete keys behind", async () => {
+    const entries = Array.from({ length: 300 }, (_, at) => entryOf(`${prefixId}/${at}`, at));
     let writes = 0;
     const dying: RedisScripts = {
       eval: (...given) => (++writes > 4 ? Promise.reject(new Error("gone")) : (opened.redis as RedisScripts).eval(...given)),
@@ -201,19 +201,19 @@ function exercise(open: () => Promise<Opened>): void {
     const second = mirrorUnder(2);
     expect(await second.claim({ adoptStore: false })).toEqual({ ok: true, value: null });
     expect(await second.replace(6, entries.slice(299))).toEqual({ ok: true, value: "written" });
-    expect(await opened.redis.keys(`m${folder}:${folder}/*`)).toEqual([`m${folder}:${folder}/299`]);
+    expect(await opened.redis.keys(`m${prefixId}:${prefixId}/*`)).toEqual([`m${prefixId}:${prefixId}/299`]);
   });
 
   test("notices that Redis went back to an older state, and writes what is missing", async () => {
     const mirror = mirrorUnder(1);
     await mirror.claim({ adoptStore: false });
-    await mirror.replace(5, [entryOf(`${folder}/a`, 5)]);
-    await mirror.change(6, [{ kind: "configPut", ...entryOf(`${folder}/a`, 6) }]);
+    await mirror.replace(5, [entryOf(`${prefixId}/a`, 5)]);
+    await mirror.change(6, [{ kind: "configPut", ...entryOf(`${prefixId}/a`, 6) }]);
     // As after a crash, when the last save was made at revision 5.
-    await opened.redis.mset({ [`m${folder}:${folder}/a`]: "5" });
-    await opened.redis.hset(`m${folder}:__meta`, "revision", 5);
+    await opened.redis.mset({ [`m${prefixId}:${prefixId}/a`]: "5" });
+    await opened.redis.hset(`m${prefixId}:__meta`, "revision", 5);
     expect(await mirror.heartbeat(7)).toEqual({ ok: true, value: "lost" });
-    expect(await mirror.change(8, [{ kind: "configPut", ...entryOf(`${folder}/b`, 8) }])).toEqual({ ok: true, value: "lost" });
+    expect(await mirror.change(8, [{ kind: "configPut", ...entryOf(`${prefixId}/b`, 8) }])).toEqual({ ok: true, value: "lost" });
     expect(await mirror.claim({ adoptStore: false })).toEqual({ ok: true, value: { storeId: "s", revision: 5 } });
     expect(await mirror.heartbeat(7)).toEqual({ ok: true, value: "written" });
   });
@@ -226,16 +226,16 @@ function exercise(open: () => Promise<Opened>): void {
       Array.from({ length: 1_500 }, (_, at) => entryOf(String(at), at)),
     );
     expect(await mirror.heartbeat(6)).toEqual({ ok: true, value: "written" });
-    await opened.redis.del(`m${folder}:${name}`);
+    await opened.redis.del(`m${prefixId}:${name}`);
     expect(await mirror.heartbeat(7)).toEqual({ ok: true, value: "lost" });
-    expect(await opened.redis.hget(`m${folder}:__meta`, "revision")).toBeNull();
+    expect(await opened.redis.hget(`m${prefixId}:__meta`, "revision")).toBeNull();
   });
 
-  test("strings of a Redis are read as config", async () => {
-    await opened.redis.mset({ [`i${folder}:a`]: '{"b":1}', [`i${folder}:c`]: "text" });
-    await opened.redis.hset(`i${folder}:hash`, "a", 1);
+  test("Redis strings are read as config", async () => {
+    await opened.redis.mset({ [`i${prefixId}:a`]: '{"b":1}', [`i${prefixId}:c`]: "text" });
+    await opened.redis.hset(`i${prefixId}:hash`, "a", 1);
     const connection = connectRedis(opened.url);
-    const read = await readRedis(connection, { match: `i${folder}:*`, strip: `i${folder}:` });
+    const read = await readRedis(connection, { match: `i${prefixId}:*`, strip: `i${prefixId}:` });
     connection.disconnect();
     expect(read.ok && Object.fromEntries(read.value)).toEqual({ a: { value: { b: 1 } }, c: { value: "text" } });
   });

@@ -1,6 +1,3 @@
-/**
- * This file holds `fencedRedis` against ioredis-mock, for speed and for faults, and against a real redis-server, for truth.
- */
 import { Redis } from "ioredis";
 import RedisMock from "ioredis-mock";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
@@ -59,7 +56,7 @@ function exercise(open: () => Promise<{ readonly redis: Redis; readonly close: (
     expect(await redis.get("stock:17")).toBe("11");
   });
 
-  test("the late write of a paused holder is refused, whatever key it is for", async () => {
+  test("a paused holder's late write is rejected, whatever its key", async () => {
     const guarded = fencedRedis(redis);
     await guarded.set(first, "stock:17", "12 left");
     await guarded.set(later, "stock:17", "11 left");
@@ -74,7 +71,7 @@ function exercise(open: () => Promise<{ readonly redis: Redis; readonly close: (
     expect(await redis.dbsize()).toBe(2);
   });
 
-  test("a claim refuses earlier holders before anything is written", async () => {
+  test("a claim fences off earlier holders before anything is written", async () => {
     const guarded = fencedRedis(redis);
     await guarded.set(first, "stock:17", "12 left");
     expect(await guarded.claim(later)).toEqual({ ok: true, value: undefined });
@@ -82,13 +79,13 @@ function exercise(open: () => Promise<{ readonly redis: Redis; readonly close: (
     expect(await redis.get("stock:17")).toBe("12 left");
   });
 
-  test("fences of one lock do not count for another", async () => {
+  test("fencing tokens of one lock do not apply to another", async () => {
     const guarded = fencedRedis(redis);
     await guarded.claim(later);
     expect(await guarded.set({ ...first, name: "stock/18" }, "stock:18", "5")).toEqual({ ok: true, value: undefined });
   });
 
-  test("a fence of another store is refused until it is adopted, and the old store's from then on", async () => {
+  test("another store's token is rejected until it is adopted, and the old store's from then on", async () => {
     const guarded = fencedRedis(redis);
     await guarded.claim(later);
     const remade = { ...first, fence: 1, storeId: "store-b" };
@@ -99,7 +96,7 @@ function exercise(open: () => Promise<{ readonly redis: Redis; readonly close: (
     expect(await redis.get("stock:17")).toBe("new");
   });
 
-  test("deleting and hashes answer as Redis does, and a time to live is kept", async () => {
+  test("del and hset return what Redis does, and a TTL is applied", async () => {
     const guarded = fencedRedis(redis);
     expect(await guarded.hset(first, "hash", { a: 1, b: "two" })).toEqual({ ok: true, value: 2 });
     expect(await guarded.hset(first, "hash", { b: "three", c: 4 })).toEqual({ ok: true, value: 1 });
@@ -110,14 +107,14 @@ function exercise(open: () => Promise<{ readonly redis: Redis; readonly close: (
     expect(await redis.pttl("keyhold:fence:stock/17")).toBe(-1);
   });
 
-  test("a script of the caller's sees its own keys and arguments", async () => {
+  test("the caller's script sees its own keys and arguments", async () => {
     const guarded = fencedRedis(redis);
     const script = 'redis.call("SET", KEYS[1], ARGV[1]) return redis.call("APPEND", KEYS[1], ARGV[2])';
     expect(await guarded.eval(first, script, ["text"], ["ab", "cd"])).toEqual({ ok: true, value: 4 });
     expect(await redis.get("text")).toBe("abcd");
   });
 
-  test("a failure of Redis is a result, and says that the write may have happened", async () => {
+  test("a Redis failure is a result that says the write may have taken effect", async () => {
     const failed = await fencedRedis(redis).eval(first, "this is no Lua", []);
     expect(failed).toMatchObject({ ok: false, error: { code: "redis_failed" } });
     const gone = { eval: () => Promise.reject(new Error("Connection is closed.")) };
@@ -126,7 +123,7 @@ function exercise(open: () => Promise<{ readonly redis: Redis; readonly close: (
     });
   });
 
-  test("the fence is kept where the caller wants it", async () => {
+  test("the fencing token is stored under the caller's fenceKey", async () => {
     const guarded = fencedRedis(redis, { fenceKey: () => "{stock}:fence" });
     await guarded.set(first, "{stock}:17", "12");
     expect(await redis.hgetall("{stock}:fence")).toEqual({ storeId: "store-a", fence: "3" });

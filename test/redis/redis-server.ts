@@ -1,6 +1,3 @@
-/**
- * This file starts a real redis-server for a test: on a socket in a temporary folder, with nothing on disk.
- */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -11,10 +8,13 @@ import { createInterface } from "node:readline";
 /** A running server; `path` is its socket. */
 export type RedisServer = AsyncDisposable & { readonly path: string };
 
-/** `port`: also of 127.0.0.1; 0 for none. Resolves when the server accepts connections; rejects when redis-server is not installed, or ends at once. */
+/**
+ * Starts a redis-server without persistence, on a socket in a temporary directory and, unless `port` is 0, on 127.0.0.1. Resolves
+ * when it accepts connections. Rejects if it is not installed or exits at once.
+ */
 export async function startRedisServer({ port = 0, settings: extra = [] as readonly string[] } = {}): Promise<RedisServer> {
-  const folder = mkdtempSync(join(tmpdir(), "keyhold-redis-"));
-  const path = join(folder, "redis.sock");
+  const directory = mkdtempSync(join(tmpdir(), "keyhold-redis-"));
+  const path = join(directory, "redis.sock");
   const settings = [
     "--port",
     String(port),
@@ -27,7 +27,7 @@ export async function startRedisServer({ port = 0, settings: extra = [] as reado
     "--appendonly",
     "no",
     "--dir",
-    folder,
+    directory,
   ];
   const child = spawn("redis-server", [...settings, ...extra], { stdio: ["ignore", "pipe", "inherit"] });
   const ended = once(child, "close");
@@ -36,14 +36,14 @@ export async function startRedisServer({ port = 0, settings: extra = [] as reado
     throw new Error("redis-server ended before it was ready");
   })();
   await Promise.race([ready, once(child, "error").then(([error]) => Promise.reject(error as Error))]);
-  // What it says later is of no interest, but must be read.
+  // Later output is not needed, but must be drained.
   child.stdout.resume();
   return {
     path,
     async [Symbol.asyncDispose]() {
       child.kill();
       await ended;
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(directory, { recursive: true, force: true });
     },
   };
 }

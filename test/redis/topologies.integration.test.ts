@@ -27,16 +27,16 @@ async function server(...settings: string[]) {
 }
 
 function bridge(url: string, prefix: string, into = "m:") {
-  const [stop, redis, said] = [new AbortController(), connectRedis(url), [] as string[]];
+  const [stop, redis, logged] = [new AbortController(), connectRedis(url), [] as string[]];
   const counts = { isActive: false, revision: 0, writes: 0, failures: 0, lastWriteMs: 0 };
-  const say = (line: string) => void said.push(line);
+  const say = (line: string) => void logged.push(line);
   const ended = runBridge({ client, redis, prefix, into, adoptStore: false, ttlMs: 60_000, signal: stop.signal, say, counts });
   onTestFinished(async () => {
     stop.abort();
     await ended;
     redis.disconnect();
   });
-  return { ended, said, counts };
+  return { ended, logged, counts };
 }
 
 async function imported(url: string, strip = "") {
@@ -95,20 +95,20 @@ describe.skipIf(!hasRedisServer)("with redis-server", () => {
     await client.config.put("handed/a", 2);
     await eventually(() => replica.redis.get("m:handed/a")).toBe("2");
     expect([first.counts.isActive, second.counts.isActive]).toEqual([false, true]);
-    expect(first.said.join()).toContain("READONLY");
+    expect(first.logged.join()).toContain("READONLY");
   });
 
   test("the bridge restores a key that Redis evicted", async () => {
     const { redis, url } = await server("--maxmemory-policy", "volatile-lru");
     await client.config.put("evicted/a", 1);
-    const { said } = bridge(url, "evicted/");
+    const { logged } = bridge(url, "evicted/");
     await eventually(() => redis.hexists("m:__meta", "revision")).toBe(1);
     // Under this policy, the expiry makes it the only key that Redis may evict.
     await redis.multi().expire("m:evicted/a", 3_600).config("SET", "maxmemory", 1).exec();
     await eventually(() => redis.info("stats")).toContain("evicted_keys:1");
     await redis.config("SET", "maxmemory", 0);
     await eventually(() => redis.get("m:evicted/a")).toBe("1");
-    expect(said.join()).toContain("will be rebuilt");
+    expect(logged.join()).toContain("will be rebuilt");
   });
 
   test("only the database that the URL names is used", async () => {

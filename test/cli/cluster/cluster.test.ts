@@ -1,6 +1,3 @@
-/**
- * This file tests which cluster is meant, and how the picture of one is judged.
- */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,15 +8,15 @@ import { contextsFile, defaultEndpoints, readContexts, writeContexts } from "../
 import { findingsOf } from "../../../src/cli/cluster/findings.ts";
 import { type ClusterView, failuresLeft, healthOf } from "../../../src/cli/cluster/view.ts";
 
-describe("the cluster that is meant", () => {
-  let folder = "";
+describe("connection settings", () => {
+  let directory = "";
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), "keyhold-contexts-"));
+    directory = mkdtempSync(join(tmpdir(), "keyhold-contexts-"));
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
+  afterEach(() => rmSync(directory, { recursive: true }));
 
-  test("flags come before variables, these before the context in use, and that before the default", () => {
-    const env = { XDG_CONFIG_HOME: folder };
+  test("precedence is flags, variables, the current context, then the default", () => {
+    const env = { XDG_CONFIG_HOME: directory };
     expect(resolveConnection({}, env)).toEqual({ ok: true, value: { endpoints: defaultEndpoints, from: "the default" } });
     const contexts = { prod: { endpoints: ["http://p"] }, test: { endpoints: ["http://t"] } };
     writeContexts(contextsFile(env), { current: "prod", contexts });
@@ -35,8 +32,8 @@ describe("the cluster that is meant", () => {
     expect(found({ context: "toString" })).toBe("context toString does not exist; known contexts: prod, test");
   });
 
-  test("a context has its own CA, a variable names that of URLs, and the flag comes before both", () => {
-    const env = { XDG_CONFIG_HOME: folder, KEYHOLD_CA_FILE: "variable.crt" };
+  test("a context has its own CA, the variable applies to plain endpoints, and --ca overrides both", () => {
+    const env = { XDG_CONFIG_HOME: directory, KEYHOLD_CA_FILE: "variable.crt" };
     writeContexts(contextsFile(env), { current: null, contexts: { own: { endpoints: ["https://o"], ca: "own.crt" } } });
     const caOf = (flags: Parameters<typeof resolveConnection>[0]) => {
       const connection = resolveConnection(flags, env);
@@ -47,8 +44,8 @@ describe("the cluster that is meant", () => {
     expect(caOf({ context: "own", ca: "flag.crt" })).toBe("flag.crt");
   });
 
-  test("a damaged file is named, and not taken for an empty one", () => {
-    const file = join(folder, "contexts.json");
+  test("a corrupt contexts file is reported, not treated as empty", () => {
+    const file = join(directory, "contexts.json");
     for (const text of ["{", "[]", '{"current":1,"contexts":{}}', '{"current":null,"contexts":{"a":{}}}']) {
       writeFileSync(file, text);
       expect(readContexts(file), text).toEqual({
@@ -59,7 +56,7 @@ describe("the cluster that is meant", () => {
   });
 });
 
-describe("the picture of a cluster", () => {
+describe("cluster health", () => {
   const status = (nodeId: string) =>
     ({
       nodeId,
@@ -99,7 +96,7 @@ describe("the picture of a cluster", () => {
     expect([failuresLeft(seen), healthOf(seen)]).toEqual([left, sentence]);
   });
 
-  test("the doctor says why a member does not vote", () => {
+  test("doctor explains why a member does not vote", () => {
     const healthy = view([true, true, true]);
     const changes = [
       {},
@@ -146,7 +143,7 @@ describe("the picture of a cluster", () => {
     expect([problems([]), problems(["n1", "n2", "n3"])]).toEqual([[], []]);
   });
 
-  test("the doctor finds nothing in a healthy cluster, and names what is wrong in another", () => {
+  test("doctor finds nothing in a healthy cluster, and names the problems of an unhealthy one", () => {
     expect(findingsOf(view([true, true, true]), ["http://n1"]).map(({ level }) => level)).toEqual(["ok"]);
     const [majority, silent, ...others] = findingsOf(view([true, true, false]), ["http://n1"]);
     expect([majority?.level, silent?.what, others]).toEqual(["warning", "n3 is unreachable at http://n3", []]);

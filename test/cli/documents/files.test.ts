@@ -1,6 +1,3 @@
-/**
- * This file tests how the command reads values, files and templates, and what it refuses.
- */
 import { describe, expect, test } from "vitest";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { ExactNumber } from "../../../src/base/exact-json.ts";
@@ -39,12 +36,12 @@ describe("a value on the command line", () => {
     });
   });
 
-  test("what begins like JSON and is none is refused", () => {
+  test("malformed JSON is rejected", () => {
     for (const text of ['{"a":', "[1,", '"x']) expect(typedArgument(text).ok, text).toBe(false);
   });
 });
 
-describe("a file has the type of its name, and else of its bytes", () => {
+describe("a file's content type comes from its extension, or else from its content", () => {
   const bytes = Uint8Array.of(0xff, 0xfe);
   test.each([
     ["a.json", '{"a":1}\n', { value: { a: 1 }, contentType: "application/json" }],
@@ -55,7 +52,7 @@ describe("a file has the type of its name, and else of its bytes", () => {
     expect(typedFile(name, Buffer.from(text), undefined)).toEqual({ ok: true, value: typed });
   });
 
-  test("bytes stay bytes, and a .json that is none is refused", () => {
+  test("bytes stay bytes, and an invalid .json file is rejected", () => {
     expect(typedFile("-", bytes, undefined)).toEqual({ ok: true, value: { value: bytes } });
     expect(typedFile("a.json", Buffer.from("{"), undefined).ok).toBe(false);
   });
@@ -77,7 +74,7 @@ describe("an export", () => {
   const item = (key: string, value: unknown, contentType = "application/json") =>
     ({ key, value, contentType, modRevision: 1, leaseId: null }) as ConfigItem;
 
-  test("is read back as it was: JSON, text and bytes", () => {
+  test("round-trips JSON, text and bytes", () => {
     const items = [
       item("a/yes", "yes"),
       item("a/number", "0123"),
@@ -104,18 +101,20 @@ describe("an export", () => {
     });
   });
 
-  test("keeps every digit of its numbers, in whatever way YAML says them", () => {
+  test("keeps every digit of its numbers, in any YAML notation", () => {
     const items = ["12345678901234567890", "1e400"].map((text) => item(text, new ExactNumber(text)));
     const read = readDocument(documentText({ storeId: "5e1", revision: 7, prefix: "" }, items));
     expect(read.ok && [...read.value.entries.values()]).toEqual(items.map(({ value }) => ({ value })));
-    const said = readDocument("{a: +012345678901234567890, b: 0xffffffffffffffff, c: .5, d: 007., e: 0o17, f: -1.50, g: '0x1'}");
-    expect(said.ok && [...said.value.entries.values()].map(({ value }) => value)).toEqual([
+    const messages = readDocument(
+      "{a: +012345678901234567890, b: 0xffffffffffffffff, c: .5, d: 007., e: 0o17, f: -1.50, g: '0x1'}",
+    );
+    expect(messages.ok && [...messages.value.entries.values()].map(({ value }) => value)).toEqual([
       ...["+012345678901234567890", new ExactNumber("18446744073709551615")],
       ...[0.5, "007.", 15, new ExactNumber("-1.50"), "0x1"],
     ]);
   });
 
-  test("that lost a line of its heading is refused, and its own names are never keys", () => {
+  test("with a missing header field is rejected, and header fields are never read as keys", () => {
     const text = documentText({ storeId: "5e1", revision: 7, prefix: "a/" }, [item("a/b", 1)]);
     for (const name of ["store", "revision", "prefix"]) {
       const read = readDocument(text.replace(new RegExp(`^${name}:.*\n`, "m"), ""));
@@ -130,7 +129,7 @@ describe("an export", () => {
     expect(own.ok && [...own.value.entries.keys()], "keys that only sound alike").toEqual(["store", "config"]);
   });
 
-  test("numbers that JSON does not have are refused, and strings that look like them are kept", () => {
+  test("rejects numbers that JSON cannot represent, and keeps strings that look like them", () => {
     for (const text of ["{a: .inf}", "{a: [-.INF]}", "{a: .nan}"]) {
       expect(readDocument(text), text).toEqual({ ok: false, error: expect.stringContaining("cannot be represented in JSON") });
     }
@@ -138,7 +137,7 @@ describe("an export", () => {
     expect(kept.ok && kept.value.entries.get("a")).toEqual({ value: ".inf" });
   });
 
-  test("any other object is keys and values; a list or broken YAML is refused", () => {
+  test("any other object is read as keys and values, and a list or invalid YAML is rejected", () => {
     expect(readDocument('{"a/b": {"c": 1}}')).toEqual({
       ok: true,
       value: { exportedFrom: undefined, entries: new Map([["a/b", { value: { c: 1 } }]]) },
@@ -176,8 +175,8 @@ describe("an export", () => {
   });
 });
 
-describe("variables of config", () => {
-  test("names are the rest of the key, in capitals", () => {
+describe("config as environment variables", () => {
+  test("a name is the rest of the key in upper case", () => {
     const values = new Map<string, unknown>([
       ["web/db/pool-size", 20],
       ["web/NAME", "a b"],
@@ -235,7 +234,7 @@ describe("a template", () => {
     ],
     ["{{ a | b }}", "line 1: the default b is not valid JSON; put a string in double quotes"],
     ["{{ a b }}", 'line 1: invalid placeholder {{ a b }}; expected {{ key .field | default }}, or {{ "{{" }} for literal braces'],
-  ])("refused: %j", (text, error) => {
+  ])("rejects %j", (text, error) => {
     expect(rendered(text)).toEqual({ ok: false, error });
   });
 });

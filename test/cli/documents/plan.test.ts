@@ -1,6 +1,4 @@
-/**
- * This file tests what `apply` decides for each key of a file, by who has changed it since the file was made at revision 10.
- */
+/** The exports in these tests were made at revision 10. */
 import { describe, expect, test } from "vitest";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { ExactNumber } from "../../../src/base/exact-json.ts";
@@ -11,7 +9,7 @@ const item = (value: unknown, modRevision: number, leaseId: string | null = null
   ...{ author: null, comment: null, updatedAt: "2026-12-18T00:00:00.000Z" },
 });
 
-/** What happens to the key `k`, in a word. */
+/** Summarizes the plan for the key `k` in one word. */
 function fateOf(
   given: { readonly file?: unknown; readonly now?: ConfigItem; readonly base?: Base; readonly isHandWritten?: true },
   options: { readonly prune?: true; readonly force?: true } = {},
@@ -49,7 +47,7 @@ describe("a key of an export", () => {
   });
 });
 
-test("--prune deletes what the file left out, but not what is newer than the file, or belongs to a lease", () => {
+test("--prune deletes keys missing from the file, except newer and leased ones", () => {
   expect(fateOf({ now: item(1, 5) }, { prune: true })).toBe('delete if {"revision":5}');
   expect(fateOf({ now: item(1, 12) }, { prune: true })).toBe("kept");
   expect(fateOf({ now: item(1, 5, "l4") }, { prune: true })).toBe("nothing");
@@ -62,7 +60,7 @@ test("--prune deletes only what is under the prefix of the export", () => {
   expect(steps.map(({ key }) => key)).toEqual(["a/x"]);
 });
 
-test("the file is compared with all keys that it names, in whole characters, and with those under its prefix", () => {
+test("the prefix to read covers the file's keys and its own prefix, in whole characters", () => {
   const prefixOf = (keys: readonly string[], prefix?: string) =>
     prefixToRead({
       prunePrefix: prefix,
@@ -83,10 +81,10 @@ test("1.1 differs from a stored 1.10, except in an export that did not keep the 
   expect(planOf({ ...desired, hasRespelledNumbers: true }, present, new Map()).steps).toEqual([]);
 });
 
-test("--force writes over others, but only over what was there when it was compared", () => {
+test("--force overwrites other changes, but only the revision that it compared", () => {
   expect(fateOf({ file: 2, now: item(3, 12), base: { value: 1 } }, { force: true })).toBe('write if {"revision":12}');
 });
 
-test("a file that was written by hand has no revision to compare: it is written over what was there when it was compared", () => {
+test("a handwritten file has no base revision, and overwrites the revision that it compared", () => {
   expect(fateOf({ file: 2, now: item(3, 12), isHandWritten: true })).toBe('write if {"revision":12}');
 });

@@ -1,10 +1,7 @@
-/**
- * This file tests that a line of a node's log has left the process when the call that logs it returns.
- */
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 
-test.each(["json", "text"])("no line of a log in %s is lost when the process is killed right after it", (logFormat) => {
+test.each(["json", "text"])("no %s log line is lost when the process is killed right after logging it", (logFormat) => {
   const script = `
     import { createLogger } from "${new URL("../../../src/cli/node/logger.ts", import.meta.url)}";
     const logger = createLogger({ logLevel: "info", logFormat: "${logFormat}", nodeId: "n1" });

@@ -1,10 +1,7 @@
-/**
- * This file compares the headers of the command with those that they stand for.
- */
 import { expect, test } from "vitest";
 import { Headers as PlainHeaders } from "../../../src/cli/plain-headers.ts";
 
-/** What becomes of three headers, or that one of them is refused. */
+/** Returns the result of setting three headers, or that one was rejected. */
 function made(headers: Headers | PlainHeaders, value: string): unknown {
   try {
     headers.set("Content-Type", "text/plain");
@@ -18,7 +15,7 @@ function made(headers: Headers | PlainHeaders, value: string): unknown {
 }
 
 test.each(["application/json", "", "\u00e4", "\u20ac", "a\nb", "a\u0000b"])(
-  "a header with the value %j is taken or refused as by the class of the web",
+  "the header value %j is accepted or rejected as by the standard Headers",
   (value) => {
     expect(made(new PlainHeaders(), value)).toEqual(made(new Headers(), value));
   },

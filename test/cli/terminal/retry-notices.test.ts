@@ -1,14 +1,11 @@
-/**
- * This file tests what a user is told while nodes do not answer: one line, and not at once.
- */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { retryNotices } from "../../../src/cli/terminal/retry-notices.ts";
 
-let said: string[] = [];
+let messages: string[] = [];
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["performance", "setTimeout", "clearTimeout"] });
-  said = [];
-  vi.spyOn(console, "error").mockImplementation((line: string) => void said.push(line));
+  messages = [];
+  vi.spyOn(console, "error").mockImplementation((line: string) => void messages.push(line));
 });
 afterEach(() => {
   vi.useRealTimers();
@@ -17,19 +14,19 @@ afterEach(() => {
 
 const retry = { endpoint: "http://a", detail: "http://a: ECONNREFUSED." };
 
-test("a call that waits says once why, after a while", () => {
+test("a slow call prints the reason once, after a delay", () => {
   const hooks = retryNotices();
   const ended = hooks.call?.({ operation: "getConfig" });
   hooks.retry?.({ operation: "getConfig", ...retry });
   vi.advanceTimersByTime(1_000);
-  expect(said).toEqual([]);
+  expect(messages).toEqual([]);
   vi.advanceTimersByTime(1_000);
   hooks.retry?.({ operation: "getConfig", ...retry });
-  expect(said).toEqual(["Still waiting for a response: http://a: ECONNREFUSED. Retrying; press Ctrl-C to cancel."]);
+  expect(messages).toEqual(["Still waiting for a response: http://a: ECONNREFUSED. Retrying; press Ctrl-C to cancel."]);
   ended?.({ code: "unreachable", detail: "", durationMs: 2_000, setbacks: 2 });
 });
 
-test("a call that waits without a setback, and one that has ended, say nothing", () => {
+test("a slow call without retries, and a finished call, print nothing", () => {
   const hooks = retryNotices();
   const ended = hooks.call?.({ operation: "acquireLock" });
   vi.advanceTimersByTime(10_000);
@@ -38,14 +35,14 @@ test("a call that waits without a setback, and one that has ended, say nothing",
   hooks.retry?.({ operation: "getConfig", ...retry });
   quick?.({ code: null, detail: null, durationMs: 1, setbacks: 1 });
   vi.advanceTimersByTime(10_000);
-  expect(said).toEqual([]);
+  expect(messages).toEqual([]);
 });
 
-test("a watch without a node says so once a minute", () => {
+test("a disconnected watch prints a notice once a minute", () => {
   const hooks = retryNotices();
   for (let second = 0; second < 90; second++) {
     hooks.retry?.({ operation: "watch", ...retry });
     vi.advanceTimersByTime(1_000);
   }
-  expect(said).toHaveLength(2);
+  expect(messages).toHaveLength(2);
 });

@@ -1,7 +1,3 @@
-/**
- * This file tests what the command makes of text for people, and of the times and numbers that they type.
- */
-
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { errorTable } from "../../../openapi/client/index.ts";
@@ -11,7 +7,7 @@ import { duration, integer, urls } from "../../../src/cli/terminal/flag-values.t
 import { commandLine } from "../../../src/cli/terminal/shell.ts";
 import { columns, formatBytes, formatDuration, forTerminal, printable, truncateLine } from "../../../src/cli/terminal/text.ts";
 
-test("what comes from the store cannot move the cursor, or turn the reading direction", () => {
+test("stored text cannot move the cursor or change the text direction", () => {
   expect(printable("a\u001b[2Jb\u009b1m\u202ec\n\u0000")).toBe("a\\u001b[2Jb\\u009b1m\\u202ec\\n\\u0000");
   expect(forTerminal("a\tb\r\nc\rd\n\u001b")).toBe("a\tb\r\nc\\u000dd\n\\u001b");
   expect(truncateLine("one\ntwo three", 10)).toBe("one\\ntw...");
@@ -29,7 +25,7 @@ test("a field of a text log cannot forge a line or another field", () => {
   expect(readable(JSON.stringify(record))).toBe('08:15:30.123 info  a\\nb owner="x\\ny=1" key=\\u001b[2J term=3\n');
 });
 
-test("columns stand in line, and numbers to the right", () => {
+test("columns are aligned, and numbers are right-aligned", () => {
   const rows = [
     ["a", 5, "x"],
     ["bcd", 1000, null],
@@ -37,12 +33,12 @@ test("columns stand in line, and numbers to the right", () => {
   expect(columns(["KEY", "N", "REST"], rows)).toEqual(["KEY     N  REST", "a       5  x", "bcd  1000  -"]);
 });
 
-test("a time needs its unit", () => {
+test("a duration needs a unit", () => {
   expect(["500ms", "1.5s", "2m", "24h"].map(duration)).toEqual([500, 1_500, 120_000, 86_400_000]);
   for (const text of ["15", "s", "25h", "-1s", "1 s", ""]) expect(() => duration(text), text).toThrow("Expected a duration");
 });
 
-test("numbers have bounds, and endpoints are URLs", () => {
+test("numbers must be in range, and endpoints must be URLs", () => {
   expect(integer(1, 9)("9")).toBe(9);
   for (const text of ["0", "10", "1.5", "", " ", "x"]) expect(() => integer(1, 9)(text), text).toThrow("is not an integer");
   expect(urls("http://a:1/, https://b")).toEqual(["http://a:1", "https://b"]);
@@ -50,12 +46,12 @@ test("numbers have bounds, and endpoints are URLs", () => {
     expect(() => urls(text), text).toThrow("is not an HTTP or HTTPS URL");
 });
 
-test("sizes and times for people", () => {
+test("sizes and durations are formatted with units", () => {
   expect([0, 999, 1_200, 12_345, 5_000_000_000].map(formatBytes)).toEqual(["0 B", "999 B", "1.2 kB", "12 kB", "5.0 GB"]);
   expect([12, 1_500, 180_000, 86_400_000].map(formatDuration)).toEqual(["12 ms", "1.5 s", "3 min", "24 h"]);
 });
 
-test("an error after which the same request may succeed later never looks like a mistake of the user", () => {
+test("a retryable error never exits as a usage error", () => {
   const temporary = Object.entries(errorTable).filter(([, { repeats }]) => repeats);
   expect(temporary.length).toBeGreaterThan(5);
   for (const [code] of temporary) expect(["usage", "notFound"], code).not.toContain(exitOf(code));

@@ -1,12 +1,9 @@
-/**
- * This file tests what becomes of a lock whose grant nobody heard of.
- */
 import { expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
 import { json, startFakeNode, until } from "./fake-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 
-test("an acquire whose answers are lost is released when the node answers again", async () => {
+test("an acquire whose responses are lost is released when the node responds again", async () => {
   const clock = new ManualClock();
   let isReached = false;
   const granted = json(200, { name: "a", fence: 44, storeId: "s1", leaseId: "l44", ttlMs: 3_600_000, ticket: null });
@@ -23,8 +20,8 @@ test("an acquire whose answers are lost is released when the node answers again"
   const acquired = await acquiring;
   isReached = true;
   expect(acquired).toMatchObject({ ok: false, error: { code: "outcome_unknown" } });
-  await until("the release", () => node.asked.some(({ path }) => path.endsWith("/release")));
-  expect(new Set(node.asked.slice(0, -1).map(({ headers }) => headers["idempotency-key"])).size).toBe(1);
+  await until("the release", () => node.received.some(({ path }) => path.endsWith("/release")));
+  expect(new Set(node.received.slice(0, -1).map(({ headers }) => headers["idempotency-key"])).size).toBe(1);
   client.close();
   await node.close();
 });

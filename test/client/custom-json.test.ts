@@ -1,7 +1,3 @@
-/**
- * This file tests a client that reads and writes values by another JSON than the host's, on a real node: no digit of a number is lost on any
- * way to or from it.
- */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createClient, type KeyholdClient, type LiveCache } from "../../openapi/client/index.ts";
 import { ExactNumber, exactJson } from "../../src/base/exact-json.ts";
@@ -22,7 +18,7 @@ const text = '{"id":12345678901234567890}';
 const value = { id: new ExactNumber("12345678901234567890") };
 const stored = async (key: string) => (await fetch(`${cluster.endpoints[0]}/v1/config/${key}?raw=true`)).text();
 
-test("a put, puts that travel together, a transaction and an update write what they were given", async () => {
+test("a put, batched puts, a transaction and an update write every digit", async () => {
   await client.config.put("written/alone", value);
   await Promise.all(["a", "b", "c"].map((name) => client.config.put(`written/${name}`, value)));
   await client.config.transact({ writes: [{ key: "written/txn", value }] });
@@ -31,7 +27,7 @@ test("a put, puts that travel together, a transaction and an update write what t
   for (const name of ["a", "b", "c", "txn"]) expect(await stored(`written/${name}`), name).toBe(text);
 });
 
-test("a get, gets that travel together, a list, a history and a watch read what is stored", async () => {
+test("a get, batched gets, a list, a history and a watch read every digit", async () => {
   await client.config.put("read/a", value);
   const read = await Promise.all([client.config.get("read/a"), client.config.get("read/a"), client.config.get("read/a")]);
   const [list, history] = [await client.config.list({ prefix: "read/" }), await client.config.history("read/a")];
@@ -51,7 +47,7 @@ test("a get, gets that travel together, a list, a history and a watch read what 
   expect(watched).toEqual([value, [value]]);
 });
 
-test("a live copy notices the last digit, and its cache keeps it", async () => {
+test("a live config notices a change in the last digit, and its cache keeps it", async () => {
   let kept: string | null = null;
   const cache: LiveCache = {
     read: async () => kept,

@@ -1,13 +1,10 @@
-/**
- * This file tests, on a real node, how the client brings values out and takes them back: rollouts, staged changes and rollbacks.
- */
 import { expect, test } from "vitest";
 import { valueFor } from "../../openapi/client/index.ts";
 import { must, withTestCluster } from "./test-cluster-clients.ts";
 
 const connect = withTestCluster();
 
-test("a rollout reaches its share of subjects, keeps those it has, and picks others for another key", () => {
+test("a rollout reaches its percentage of subjects, keeps earlier ones, and picks others for another key", () => {
   const ids = Array.from({ length: 10_000 }, (_, index) => `host-${index}`);
   const reached = (key: string, percent: number) => {
     const rollout = { value: true, percent, step: 0, steps: [{ percent }], labels: {}, healthKey: null };
@@ -19,7 +16,7 @@ test("a rollout reaches its share of subjects, keeps those it has, and picks oth
   expect(few.filter((id) => others.has(id)).length).toBeLessThan(150);
 });
 
-test("live copies follow a rollout by their labels, back when its health key says so, and on by its schedule", async () => {
+test("live configs follow a rollout by label, its abort by the health key, and its schedule", async () => {
   const { config } = connect();
   await must(config.put("flags/checkout", "old"));
   await must(config.put("healthy", true));
@@ -37,7 +34,7 @@ test("live copies follow a rollout by their labels, back when its health key say
   await seen().toEqual(["newer", "newer"]);
 });
 
-test("staged changes are listed by the keys that they change, and made or dropped", async () => {
+test("staged changes are listed by target key, and approved or rejected", async () => {
   const { config } = connect();
   await must(config.put("prod/old", 1));
   const put = await must(config.staged.put("prod/new", 2));
@@ -52,7 +49,7 @@ test("staged changes are listed by the keys that they change, and made or droppe
   expect((await must(config.staged.list())).items).toEqual([]);
 });
 
-test("a rollback that was planned is refused when a key of it has changed since", async () => {
+test("a planned rollback is rejected if one of its keys has changed since", async () => {
   const { config } = connect();
   const toRevision = (await must(config.put("back/a", 1))).modRevision;
   await must(config.put("back/a", 2));

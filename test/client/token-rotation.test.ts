@@ -1,6 +1,3 @@
-/**
- * This file tests clients whose token ends while they run, against a node that trusts an identity provider.
- */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type ClientOptions, createClient } from "../../openapi/client/index.ts";
 import { realTime } from "../../src/server/real-time.ts";
@@ -19,7 +16,7 @@ function clientOf(token: ClientOptions["token"]) {
   return client;
 }
 
-test("a watch ends with its JWT, unless the client has another one by then: it goes on without a gap", async () => {
+test("a watch fails when its JWT expires, or resumes without a gap if the client has a new one", async () => {
   const admin = clientOf(api.admin);
   await admin.identity.putPrincipal("jwt:ann", ["admin"]);
   let token = provider.tokenOf({ exp: Math.floor(Date.now() / 1000) + 3600 });
@@ -42,7 +39,7 @@ test("a watch ends with its JWT, unless the client has another one by then: it g
   expect(await following()).toMatchObject({ kind: "events", events: [{ key: "w/a" }] });
 });
 
-test("each request has the present token, or the one before while there is none", async () => {
+test("each request sends the current token, or the previous one while none is available", async () => {
   let read = () => api.admin;
   const client = clientOf(() => read());
   expect(await client.identity.whoami()).toMatchObject({ value: { principal: "admin" } });
