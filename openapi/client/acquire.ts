@@ -21,7 +21,10 @@ export type AcquireOptions = {
    * for a whole TTL, it loses its position and rejoins at the back for the remaining time.
    */
   readonly waitMs?: number;
-  /** A descriptive label for the holder, shown when the lock is inspected. At most 256 bytes. Default: the host name and process ID. */
+  /**
+   * A descriptive label for the holder, shown when the lock is inspected. At most 256 bytes. Default: the host name and process
+   * ID.
+   */
   readonly owner?: string;
   /**
    * The maximum number of concurrent holders, including this one, from 1 to 100. Default: 1, an exclusive lock. The lock is

@@ -170,9 +170,9 @@ export class Batcher {
       const { status } = fetched.response;
       // An older node without the batch route.
       if (status === 404 || status === 405) lane.supportsBatches = false;
-      const answers = splitResponse(fetched, calls.length);
+      const results = splitResponse(fetched, calls.length);
       calls.forEach(({ call, resolve }, i) => {
-        const result = answers?.[i];
+        const result = results?.[i];
         // The call has already failed, so a further rejection would go unhandled.
         if (call.cancellation.isCancelled) return;
         if (result !== undefined && !needsResend(result)) resolve(result);

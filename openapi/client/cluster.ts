@@ -11,8 +11,8 @@ type AdminOperation = "addMember" | "promoteMember" | "removeMember" | "replaceM
 /** Options of a change of the voters. */
 export type VoterChangeOptions = CallOptions & {
   /**
-   * Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with `no_live_majority`. The
-   * cluster is then unavailable until enough of them return. Default: false.
+   * Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with
+   * `no_live_majority`. The cluster is then unavailable until enough of them return. Default: false.
    */
   readonly force?: boolean;
 };
@@ -35,8 +35,8 @@ export type ClusterClient = {
     options?: CallOptions & { readonly endpoint?: string },
   ) => Promise<Result<wire.ClusterStatus, ProblemOf<"getCluster"> | ClientError>>;
   /**
-   * Returns the store's id. Revisions and fencing tokens are comparable only within one store. Unlike `status`, this call needs no
-   * permission.
+   * Returns the store's id. Revisions and fencing tokens are comparable only within one store. Unlike `status`, this call needs
+   * no permission.
    *
    * @example
    * ```ts

@@ -46,7 +46,7 @@ export type ConfigClient = {
    * ```ts
    * const pool = await client.config.get("payments/pool");
    * if (pool.ok) console.log(pool.value.value, "since revision", pool.value.modRevision);
-   * else if (pool.error.code === "key_not_found") console.log("there is none");
+   * else if (pool.error.code === "key_not_found") console.log("not found");
    * ```
    */
   readonly get: Get;

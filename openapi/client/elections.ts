@@ -93,7 +93,7 @@ export type ElectionClient = {
    * @example
    * ```ts
    * const leader = await client.elections.leader("scheduler");
-   * if (leader.ok) console.log(leader.value?.candidate ?? "nobody leads");
+   * if (leader.ok) console.log(leader.value?.candidate ?? "no leader");
    * ```
    */
   readonly leader: (name: string, options?: ReadOptions) => Promise<Result<Leader | null, ProblemOf<"getLock"> | ClientError>>;
@@ -103,7 +103,7 @@ export type ElectionClient = {
    * @example
    * ```ts
    * for await (const item of client.elections.observe("scheduler")) {
-   *   if (item.kind === "leader") console.log(item.leader?.candidate ?? "nobody leads");
+   *   if (item.kind === "leader") console.log(item.leader?.candidate ?? "no leader");
    * }
    * ```
    */

@@ -67,7 +67,7 @@ export type GroupClient = {
    *
    * @example
    * ```ts
-   * // Goes on when three are there.
+   * // Waits for three members.
    * for await (const item of client.groups.observe("workers")) {
    *   if (item.kind === "members" && item.members.length >= 3) break;
    * }

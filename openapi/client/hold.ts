@@ -130,7 +130,7 @@ export class Hold {
    * @example
    * ```ts
    * await client.locks.using("orders/42", { ttlMs: 15_000 }, async (hold) => {
-   *   if (hold.remainingMs() > 1_000) console.log("time enough for one more");
+   *   if (hold.remainingMs() > 1_000) console.log("enough time for one more item");
    * });
    * ```
    */
@@ -153,7 +153,7 @@ export class Hold {
    * const acquired = await client.locks.acquire("orders/42", { ttlMs: 15_000 });
    * if (acquired.ok) {
    *   const hold = acquired.value;
-   *   hold.onState((state) => state === "jeopardy" && console.log("begin nothing new:", hold.remainingMs(), "ms are left"));
+   *   hold.onState((state) => state === "jeopardy" && console.log("start no new work:", hold.remainingMs(), "ms are left"));
    * }
    * ```
    */
@@ -170,7 +170,7 @@ export class Hold {
    * await client.locks.using("reports/nightly", { ttlMs: 15_000 }, async (hold) => {
    *   let isWanted = false;
    *   hold.onReleaseAsked(({ by, reason }) => {
-   *     console.log(by, "asks for the lock:", reason);
+   *     console.log(by, "requests the lock:", reason);
    *     isWanted = true;
    *   });
    *   for (let page = 0; page < 1_000 && !isWanted; page++) await fetch(`http://reports.example/${page}`, { signal: hold.signal });

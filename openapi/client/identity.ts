@@ -41,8 +41,8 @@ export type IdentityClient = {
    *
    * @example
    * ```ts
-   * const answer = await client.identity.can({ verb: "write", kind: "config", name: "payments/pool" });
-   * if (answer.ok && !answer.value.allowed) console.log("read only");
+   * const check = await client.identity.can({ verb: "write", kind: "config", name: "payments/pool" });
+   * if (check.ok && !check.value.allowed) console.log("read only");
    * ```
    */
   readonly can: (query: PermissionQuery, options?: CallOptions) => CallResult<"getPermission">;

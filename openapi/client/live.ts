@@ -90,7 +90,7 @@ export type LiveError = Unreachable | InvalidValue | Aborted;
  * const settings = client.config.live("shop/", { defaults: { theme: "light" } });
  * settings.onChange(({ value, differences }) => console.log(value, differences.map(({ name }) => name)));
  * const ready = await settings.ready({ timeoutMs: 2_000 });
- * if (!ready.ok) console.log("going on with the defaults:", ready.error.code);
+ * if (!ready.ok) console.log("using the defaults:", ready.error.code);
  * console.log(settings.value["theme"], settings.status.state);
  * settings.close();
  * ```

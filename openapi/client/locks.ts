@@ -54,8 +54,8 @@ export type LockClient = {
    * @example
    * ```ts
    * const tried = await client.locks.tryAcquire("reports/nightly", { ttlMs: 15_000 });
-   * if (!tried.ok) console.log("cannot ask:", tried.error.code);
-   * else if (tried.value === null) console.log("another worker does it");
+   * if (!tried.ok) console.log("request failed:", tried.error.code);
+   * else if (tried.value === null) console.log("another worker has the lock");
    * else await tried.value.release();
    * ```
    */
@@ -69,7 +69,7 @@ export type LockClient = {
    * // In the process that has the hold: process.send(hold.handOver().value), or any other way to send JSON. In the other one:
    * process.on("message", async (token: HoldToken) => {
    *   const resumed = await client.locks.resume(token);
-   *   console.log(resumed.ok ? `goes on under fence ${resumed.value.fence}` : resumed.error.code);
+   *   console.log(resumed.ok ? `resumed with fence ${resumed.value.fence}` : resumed.error.code);
    * });
    * ```
    */
@@ -84,7 +84,7 @@ export type LockClient = {
    *   await fetch("http://payments.example", { method: "POST", headers: { fence: String(hold.fence) }, signal: hold.signal });
    *   return "paid";
    * });
-   * if (!done.ok && done.error.code === "wait_timeout") console.log("somebody else has it");
+   * if (!done.ok && done.error.code === "wait_timeout") console.log("the lock is busy");
    * ```
    */
   readonly using: <Value>(
@@ -98,7 +98,7 @@ export type LockClient = {
    * @example
    * ```ts
    * const lock = await client.locks.inspect("orders/42");
-   * if (lock.ok) console.log(lock.value.holders[0]?.owner ?? "nobody", "and", lock.value.queueLength, "waiting");
+   * if (lock.ok) console.log(lock.value.holders[0]?.owner ?? "no holder", "and", lock.value.queueLength, "waiting");
    * ```
    */
   readonly inspect: (name: string, options?: ReadOptions) => Promise<Result<wire.Lock, ProblemOf<"getLock"> | ClientError>>;
@@ -150,7 +150,7 @@ export type LockClient = {
    * @example
    * ```ts
    * const broken = await client.locks.break("orders/42");
-   * console.log(broken.ok ? `fence ${broken.value.fence} holds it no more` : broken.error.code);
+   * console.log(broken.ok ? `released fence ${broken.value.fence}` : broken.error.code);
    * ```
    */
   readonly break: (

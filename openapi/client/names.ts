@@ -1,7 +1,7 @@
 /**
  * Sends keys and lock names so that a proxy cannot change them. Proxies normalize paths: nginx decodes `%2F`, merges slashes and
- * resolves dot segments, and others decode twice, cut at `;` or turn `\` into `/`. They leave the query string alone, so any name at
- * risk goes there, with `-` in its place in the path.
+ * resolves dot segments, and others decode twice, cut at `;` or turn `\` into `/`. They leave the query string alone, so any name
+ * at risk goes there, with `-` in its place in the path.
  */
 import type { Fetched } from "./batches.ts";
 import { invalidRequest } from "./errors.ts";
@@ -13,7 +13,10 @@ type Send = (template: string, init: Init) => Promise<Fetched>;
 const methods = ["GET", "PUT", "POST", "PATCH", "DELETE"] as const;
 /** Some servers strip a trailing dot from a segment. */
 const plainSegment = /^[\w.~:@-]*[\w~:@-]$/;
-/** Lease, node and token ids, tickets, and the names of roles and principals. No valid one contains anything that a proxy rewrites. */
+/**
+ * Lease, node and token ids, tickets, and the names of roles and principals. No valid one contains anything that a proxy
+ * rewrites.
+ */
 const plainId = /^[A-Za-z0-9][\w.:@+-]*$/;
 
 /** Whether `name` survives path normalization unchanged. */

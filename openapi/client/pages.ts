@@ -7,7 +7,7 @@ import type { Result } from "./result.ts";
  * @example
  * ```ts
  * for await (const page of pagesOf((next) => client.config.list({ prefix: "payments/", ...next }))) {
- *   if (!page.ok) console.log("the list ends early:", page.error.code);
+ *   if (!page.ok) console.log("listing failed:", page.error.code);
  *   else for (const item of page.value.items) console.log(item.key);
  * }
  * ```

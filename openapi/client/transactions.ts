@@ -80,8 +80,8 @@ export function createTransact(transport: Transport): Transact {
       signal: options.signal,
     });
     if (!reply.ok) return reply;
-    const { reads: answers, ...done } = reply.value.data;
-    return ok(answers === undefined ? done : { ...done, reads: answers.map(readOf) });
+    const { reads: results, ...done } = reply.value.data;
+    return ok(results === undefined ? done : { ...done, reads: results.map(readOf) });
   };
 }
 

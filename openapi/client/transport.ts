@@ -222,7 +222,9 @@ function cancelOnAbort(
   };
 }
 
-/** Whether an error comes from a gateway, or before a node looks up the idempotency key. An earlier attempt may have succeeded. */
+/**
+ * Whether an error comes from a gateway, or before a node looks up the idempotency key. An earlier attempt may have succeeded.
+ */
 function isSilentOnEarlierAttempts(code: string): boolean {
   const early = ["bad_response", "misdirected_request", "origin_not_allowed", "permission_denied", "unauthenticated"];
   return early.includes(code) || !Object.hasOwn(errorTable, code);

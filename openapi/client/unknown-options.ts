@@ -1,7 +1,8 @@
 /**
- * Catches options that a call does not support but that look like a condition or a TTL, such as `put(key, value, { ifRevision: 7 })`.
- * Plain JavaScript has no compiler to catch them, and ignoring one would turn a guarded write into a blind one. A write rejects with a
- * TypeError. A read or a release is correct without the option, so it warns and continues. Other unknown properties are ignored.
+ * Catches options that a call does not support but that look like a condition or a TTL, such as `put(key, value, { ifRevision: 7
+ * })`. Plain JavaScript has no compiler to catch them, and ignoring one would turn a guarded write into a blind one. A write
+ * rejects with a TypeError. A read or a release is correct without the option, so it warns and continues. Other unknown
+ * properties are ignored.
  */
 
 /** Checks the arguments of one call. Returns the first suspicious option that the call does not support. */

@@ -111,9 +111,9 @@ function handshakeHint(error: Error & { readonly description?: { readonly messag
 type Connection = { readonly close: () => void; readonly terminate?: () => void };
 
 /**
- * The WebSocket beneath a socket that has just been opened. We close it ourselves, because `disconnect()` depends on the node: it waits
- * forever for an unfinished handshake (engine.io-client 6.6.9), and 30 seconds for the reply to a close frame. Meanwhile the connection
- * keeps the process alive.
+ * The WebSocket beneath a socket that has just been opened. We close it ourselves, because `disconnect()` depends on the node: it
+ * waits forever for an unfinished handshake (engine.io-client 6.6.9), and 30 seconds for the reply to a close frame. Meanwhile
+ * the connection keeps the process alive.
  */
 function connectionOf({ io: manager }: Socket): Connection | undefined {
   return (manager.engine.transport as unknown as { readonly ws?: Connection } | undefined)?.ws;

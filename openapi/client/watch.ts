@@ -42,7 +42,7 @@ export type WatchItem = CursorItem | { readonly kind: "failed"; readonly error: 
  * for await (const item of watch) {
  *   if (item.kind === "snapshot") console.log("at", item.revision, item.config.length, "keys");
  *   if (item.kind === "events") for (const event of item.events) console.log(item.revision, event.kind);
- *   if (item.kind === "failed") console.log("the watch cannot go on:", item.error.code);
+ *   if (item.kind === "failed") console.log("the watch failed:", item.error.code);
  * }
  * ```
  */
@@ -64,7 +64,7 @@ export type Watch = AsyncIterable<WatchItem> & {
    * ```ts
    * const watch = client.watch({ prefix: "jobs/" });
    * for await (const item of watch) {
-   *   // A later program goes on with `from: { revision: kept.revision + 1 }, storeId: kept.storeId`.
+   *   // To resume later, pass `from: { revision: saved.revision + 1 }, storeId: saved.storeId`.
    *   if (item.kind === "events") console.log(JSON.stringify({ revision: item.revision, storeId: watch.storeId() }));
    * }
    * ```

@@ -1,6 +1,6 @@
 /**
- * Leader election for a periodic job: many instances run, and only the leader does the work. If the leader crashes, another instance takes
- * over once the TTL has passed.
+ * Leader election for a periodic job: many instances run, and only the leader does the work. If the leader crashes, another
+ * instance takes over once the TTL has passed.
  *
  * Start a cluster with `make run`, then run this in several terminals:
  *   npx tsx openapi/examples/cron-leader.ts NAME [URL...]

@@ -1,6 +1,6 @@
 /**
- * Workers that share jobs. Each job is a key, and the worker that acquires its lock runs it. A compare-and-set marks the job as done, so
- * only one worker can complete it.
+ * Workers that share jobs. Each job is a key, and the worker that acquires its lock runs it. A compare-and-set marks the job as
+ * done, so only one worker can complete it.
  *
  * Start a cluster with `make run`, then run this in several terminals:
  *   npx tsx openapi/examples/job-worker.ts NAME [URL...]

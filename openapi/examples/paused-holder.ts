@@ -1,6 +1,7 @@
 /**
- * Why locks need fencing tokens. A process acquires a lock and is then paused, as by a long garbage collection or a suspended machine. Its
- * lock expires, and a second process acquires it and writes. When the first process resumes its write, Redis rejects the stale token.
+ * Why locks need fencing tokens. A process acquires a lock and is then paused, as by a long garbage collection or a suspended
+ * machine. Its lock expires, and a second process acquires it and writes. When the first process resumes its write, Redis rejects
+ * the stale token.
  *
  * Start a cluster with `make run` and a redis-server, then:
  *   npx tsx openapi/examples/paused-holder.ts [REDIS-URL or SOCKET] [URL...]

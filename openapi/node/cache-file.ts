@@ -9,7 +9,7 @@ import type { LiveCache } from "../client/live-cache.ts";
  * @example
  * ```ts
  * const settings = client.config.live("shop/", { cache: cacheFile("./shop-settings.json") });
- * const ready = await settings.ready({ timeoutMs: 2_000 }); // also while the cluster is away
+ * const ready = await settings.ready({ timeoutMs: 2_000 }); // succeeds even if the cluster is unreachable
  * console.log(ready.ok ? ready.value : ready.error.code);
  * ```
  */

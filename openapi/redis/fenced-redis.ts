@@ -50,7 +50,7 @@ export type FencedRedis = {
    * const guarded = fencedRedis(new Redis());
    * await client.locks.using("stock/17", { ttlMs: 15_000 }, async (hold) => {
    *   const claimed = await guarded.claim(hold);
-   *   if (!claimed.ok) console.log("somebody else is at work:", claimed.error.code);
+   *   if (!claimed.ok) console.log("a newer holder exists:", claimed.error.code);
    * });
    * ```
    */

@@ -51,7 +51,7 @@ describe("acquire", () => {
   test("a wait continues after every 202, with the same idempotency key and body", async () => {
     const { clock, node, client } = await connect((_received, count) => (count < 3 ? queued : granted));
     const result = client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 120_000 });
-    await until("the pause after an answer that was not held back", () => clock.dueInMs()[0] === 0);
+    await until("the backoff after a long poll that ended early", () => clock.dueInMs()[0] === 0);
     clock.advance(0);
     expect((await result).ok).toBe(true);
     expect([node.received.length, new Set(idsOf(node, "acquire")).size]).toEqual([3, 1]);
@@ -163,7 +163,7 @@ describe("acquire", () => {
     [409, "wait_cancelled"],
     [429, "limit_reached"],
   ] as const) {
-    test(`a wait that ends with ${code} says so`, async () => {
+    test(`a wait that ends with ${code} returns that error`, async () => {
       const { client } = await connect(() => problem(status, code, { ticket: 46 }));
       const result = await client.locks.acquire("orders/42", { ttlMs: 15_000, waitMs: 1_000 });
       expect(result.ok ? undefined : result.error.code).toBe(code);
@@ -304,7 +304,7 @@ describe("a grant that is renewed before it is returned", () => {
     [12_000, 2_000],
     [86_400_000, 3_000],
   ] as const) {
-    test(`asks the next node when one is silent for ${attemptMs} ms, with a TTL of ${ttlMs}`, async () => {
+    test(`fails over when one is silent for ${attemptMs} ms, with a TTL of ${ttlMs}`, async () => {
       const renew = async (request: Request) =>
         request.url.startsWith("http://a") ? noResponse(request) : Response.json({ leaseId: "l44", ttlMs });
       const { clock, received, client } = grantedLate(renew, ttlMs);

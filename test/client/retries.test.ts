@@ -32,7 +32,7 @@ describe("backoff", () => {
     { retry: 0, random: 0, floorMs: 60_000, pauseMs: 1_000 },
   ];
   for (const { retry, random, floorMs, pauseMs } of cases) {
-    test(`pause ${retry} at random ${random} with ${floorMs} ms asked for is ${pauseMs} ms`, () => {
+    test(`delay ${retry} at random ${random} with a floor of ${floorMs} ms is ${pauseMs} ms`, () => {
       expect(backoffMs({ options, random: () => random, retry, floorMs })).toBeCloseTo(pauseMs, 6);
     });
   }
@@ -87,9 +87,9 @@ describe("giving up", () => {
       met: [silence, noLeader],
       code: "outcome_unknown",
     },
-    { what: "a write of unknown outcome, refused after that", mutates: true, met: [unknown, noLeader], code: "outcome_unknown" },
+    { what: "a write of unknown outcome, then rejected", mutates: true, met: [unknown, noLeader], code: "outcome_unknown" },
     { what: "a read that was not answered", mutates: false, met: [noLeader, silence], code: "unreachable" },
-    { what: "a read that was refused in the end", mutates: false, met: [silence, noLeader], code: "no_leader" },
+    { what: "a read that was finally rejected", mutates: false, met: [silence, noLeader], code: "no_leader" },
   ];
   for (const { what, mutates, met, code } of ends) {
     test(`${what} is ${code}`, () => {

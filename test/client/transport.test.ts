@@ -50,7 +50,7 @@ describe("failover", () => {
   });
 
   for (const code of ["no_leader", "shutting_down", "overloaded", "outcome_unknown", "revision_not_reached"]) {
-    test(`a call that is answered ${code} is repeated on the next endpoint with the same request id`, async () => {
+    test(`a call that gets ${code} is retried on the next endpoint with the same idempotency key`, async () => {
       const [first, second] = await startNodes(
         () => problem(503, code, { retryAfterMs: 0 }),
         () => written,

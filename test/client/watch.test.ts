@@ -149,7 +149,7 @@ describe("the stream", () => {
     ["closing the client", (client: KeyholdClient) => client.close()],
     ["closing the watch", (_: KeyholdClient, items: Watch) => items.close()],
   ] as const) {
-    test(`${what} closes the socket also while the consumer is busy with an item, and nothing is told after it`, async () => {
+    test(`${what} closes the socket even while the consumer handles an item, and nothing is yielded afterwards`, async () => {
       const node = await startNode((session) => {
         session.accept(1);
         // Revision 2 is in the same message, and is not yielded either.
@@ -259,7 +259,7 @@ describe("failover", () => {
 
 describe("failure", () => {
   for (const code of ["compacted", "invalid_request", "limit_reached"]) {
-    test(`${code} is told as the last item`, async () => {
+    test(`${code} is yielded as the last item`, async () => {
       const node = await startNode((session) => session.refuse(code, { compactRevision: 30 }));
       const reported: WatchItem[] = [];
       for await (const item of watch([node], { from: { revision: 7 } })) reported.push(item);

@@ -80,7 +80,7 @@ test("config-reload: valid settings apply, invalid ones are rejected, and the la
 /** Missing only outside of CI, where `.ci/packages` installs it. */
 const hasRedis = process.env["CI"] === "true" || isInstalled("redis-server");
 
-test.skipIf(!hasRedis)("paused-holder: Redis refuses the late write", { timeout }, async () => {
+test.skipIf(!hasRedis)("paused-holder: Redis rejects the late write", { timeout }, async () => {
   await using redis = await startRedisServer();
   await using program = new Program("paused-holder.ts", [redis.path, ...urls]);
   expect(await program.ended()).toBe(0);

@@ -1,9 +1,9 @@
 /**
  * Runs a job under a lock. The lock is released only after all of the job's processes are gone.
  *
- * The job must not run while another client may hold the lock. If renewals fail, it gets SIGTERM `--grace` before the client's deadline, and
- * SIGKILL at that deadline, which is earlier than the cluster's. If the lock is already lost, it is killed at once. Only the fencing token in
- * its environment protects against a pause of the whole machine.
+ * The job must not run while another client may hold the lock. If renewals fail, it gets SIGTERM `--grace` before the client's
+ * deadline, and SIGKILL at that deadline, which is earlier than the cluster's. If the lock is already lost, it is killed at once.
+ * Only the fencing token in its environment protects against a pause of the whole machine.
  */
 
 import { hostname } from "node:os";

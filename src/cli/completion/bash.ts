@@ -4,8 +4,8 @@
 import { isPlainWord } from "../terminal/shell.ts";
 
 /**
- * Returns bash's replies for `line`, the command up to the cursor. `replaced` is the end of the line that bash will overwrite. It can be
- * less than the last word, because bash also splits at `:`, `=` and an opening quote.
+ * Returns bash's replies for `line`, the command up to the cursor. `replaced` is the end of the line that bash will overwrite. It
+ * can be less than the last word, because bash also splits at `:`, `=` and an opening quote.
  */
 export async function bashReplies(
   { line, replaced }: { readonly line: string; readonly replaced: string },

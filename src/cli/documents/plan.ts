@@ -57,7 +57,7 @@ export function keysToCompare(desired: Desired, current: ReadonlyMap<string, Con
     .map(([key]) => key);
 }
 
-/** Plans the writes. `present` is the store's current state, and `bases` has an entry for each of `keysToCompare`. */
+/** Plans the writes. `current` is the store's state, and `bases` has an entry for each of `keysToCompare`. */
 export function planOf(desired: Desired, current: ReadonlyMap<string, ConfigItem>, bases: ReadonlyMap<string, Base>): Plan {
   const { entries, prunePrefix, baseRevisionOf } = desired;
   const steps: Step[] = [];

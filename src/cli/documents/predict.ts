@@ -17,7 +17,9 @@ export type Rejection = { readonly subject: string; readonly error: Failure };
 /** Whether the caller may perform an action on a key. */
 export type Permits = (action: "read" | "write" | "delete", key: string) => boolean;
 
-/** What to predict. Unless `isThorough`, values are not sent one by one to be checked against schemas that the caller cannot see. */
+/**
+ * What to predict. Unless `isThorough`, values are not sent one by one to be checked against schemas that the caller cannot see.
+ */
 export type Prediction = {
   readonly steps: readonly Step[];
   readonly comment: string | undefined;
@@ -96,7 +98,9 @@ async function policyErrors(client: KeyholdClient, { steps, comment }: Predictio
   });
 }
 
-/** Counts only the values, so a file that barely exceeds the quota is not noticed. Needs permission to read the cluster status. */
+/**
+ * Counts only the values, so a file that barely exceeds the quota is not noticed. Needs permission to read the cluster status.
+ */
 async function quotaErrors(client: KeyholdClient, { steps }: Prediction): Promise<readonly Rejection[]> {
   const status = await client.cluster.status();
   const { bytes } = growthOf(steps);

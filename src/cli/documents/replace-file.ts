@@ -3,10 +3,11 @@ import * as fs from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 
 /**
- * Writes `text` to the file that `path` names or links to, and keeps that file's owner and mode. Returns whether the content changed.
+ * Writes `text` to the file that `path` names or links to, and keeps that file's owner and mode. Returns whether the content
+ * changed.
  *
- * The file is replaced atomically where a new file can take its place. Otherwise it is overwritten: a device, a file with several hard
- * links, a bind mount, a file in a read-only directory, or one whose owner we cannot assign. Throws if it cannot be written.
+ * The file is replaced atomically where a new file can take its place. Otherwise it is overwritten: a device, a file with several
+ * hard links, a bind mount, a file in a read-only directory, or one whose owner we cannot assign. Throws if it cannot be written.
  */
 export function replaceFile(path: string, text: string): boolean {
   const old = fs.statSync(path, { throwIfNoEntry: false });

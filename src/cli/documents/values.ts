@@ -93,7 +93,9 @@ function parsed(text: string): unknown {
   }
 }
 
-/** In a batch or a transaction, a 0.1 node rewrites a JSON number such as 1.10 as 1.1. It leaves JSON that is sent as bytes alone. */
+/**
+ * In a batch or a transaction, a 0.1 node rewrites a JSON number such as 1.10 as 1.1. It leaves JSON that is sent as bytes alone.
+ */
 export function forSending({ value, contentType }: Typed): Typed {
   if (!containsExactNumber(value)) return contentType === undefined ? { value } : { value, contentType };
   return { value: Buffer.from(jsonAsWritten.stringify(value)), contentType: contentType ?? "application/json" };

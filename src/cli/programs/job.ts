@@ -1,9 +1,9 @@
 /**
  * The supervisor behind `lock run`, `elect run`, `group join`, `env` and `render`.
  *
- * A job is a program and the processes that it starts, other than daemons that move to a session of their own. Normally the job gets
- * its own session. That takes away the controlling terminal, so on a terminal the job stays in the CLI's process group, as under flock(1):
- * prompts, Ctrl-C and Ctrl-Z then work as they do without Keyhold.
+ * A job is a program and the processes that it starts, other than daemons that move to a session of their own. Normally the job
+ * gets its own session. That takes away the controlling terminal, so on a terminal the job stays in the CLI's process group, as
+ * under flock(1): prompts, Ctrl-C and Ctrl-Z then work as they do without Keyhold.
  */
 import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";

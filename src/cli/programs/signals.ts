@@ -66,8 +66,9 @@ export class SignalRelay {
 type Witness = () => Promise<number | undefined>;
 
 /**
- * On a terminal the job shares our process group, so Ctrl-C reaches it directly, and many programs treat a second SIGINT as "abort now".
- * Node.js does not say who sent a signal. An idle process in the group does: it dies only of signals that were sent to the whole group.
+ * On a terminal the job shares our process group, so Ctrl-C reaches it directly, and many programs treat a second SIGINT as
+ * "abort now". Node.js does not say who sent a signal. An idle process in the group does: it dies only of signals that were sent
+ * to the whole group.
  */
 function startWitness(): Witness {
   const child = spawn("/bin/sh", ["-c", "trap 'exit 131' QUIT; read -r line"], { stdio: ["pipe", "ignore", "ignore"], env: {} });

@@ -2,9 +2,9 @@ import { spawn } from "node:child_process";
 import { say } from "../terminal/messages.ts";
 
 /**
- * Reads one instruction per line. End of input means that the CLI died. Until it is told a session, it finds the job by its marker
- * variable, in several passes because a process may fork during one. The timer reaps its `sleep`, which would otherwise stay a zombie in a
- * container without an init process.
+ * Reads one instruction per line. End of input means that the CLI died. Until it is told a session, it finds the job by its
+ * marker variable, in several passes because a process may fork during one. The timer reaps its `sleep`, which would otherwise
+ * stay a zombie in a container without an init process.
  */
 const script = `
 marked() {
@@ -34,7 +34,10 @@ done
 kill_job
 cancel`;
 
-/** A small shell process that kills a job when the CLI cannot, because the CLI was killed, or is suspended past the job's deadline. */
+/**
+ * A small shell process that kills a job when the CLI cannot, because the CLI was killed, or is suspended past the job's
+ * deadline.
+ */
 export class Watchdog {
   readonly #input: NodeJS.WritableStream;
 

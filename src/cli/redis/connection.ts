@@ -8,8 +8,8 @@ type Address = { readonly host: string; readonly port: number };
 /**
  * A connection that opens on first use, and again after any failure.
  *
- * The reconnection of ioredis is not enough. It carries on in database 0 if SELECT fails, and it keeps a connection to a demoted or
- * unresponsive server although the host name may lead to a new primary by now.
+ * The reconnection of ioredis is not enough. It carries on in database 0 if SELECT fails, and it keeps a connection to a demoted
+ * or unresponsive server although the host name may lead to a new primary by now.
  */
 export class RedisConnection {
   readonly #url: string;

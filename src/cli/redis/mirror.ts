@@ -103,7 +103,10 @@ export class Mirror {
     return this.#written(revision, { script: changeScript, keys: [meta, keys, ...names], given });
   }
 
-  /** Looks for keys that Redis has evicted, then records that nothing has changed up to `revision`, so that readers see how fresh the mirror is. */
+  /**
+   * Looks for keys that Redis has evicted, then records that nothing has changed up to `revision`, so that readers see how fresh
+   * the mirror is.
+   */
   async heartbeat(revision: number): Promise<Result<Written, FencedError>> {
     const { meta, keys, changes } = this.#names;
     const confirmed = this.#confirmed;

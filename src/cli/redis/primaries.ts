@@ -7,8 +7,8 @@ const slotCount = 16_384;
 type SlotRange = readonly [first: number, last: number, primary: readonly [host: string | null, port: number]];
 
 /**
- * Runs `work` on each server that holds a share of the keys, because SCAN lists only the keys of the node that it is sent to. Rejects if
- * a Redis Cluster is incomplete or is moving keys between nodes.
+ * Runs `work` on each server that holds a share of the keys, because SCAN lists only the keys of the node that it is sent to.
+ * Rejects if a Redis Cluster is incomplete or is moving keys between nodes.
  */
 export async function onEachPrimary(connection: RedisConnection, work: (redis: Redis) => Promise<void>): Promise<void> {
   if (!(await connection.use(isCluster))) return connection.use(work);
@@ -31,7 +31,9 @@ export async function onEachPrimary(connection: RedisConnection, work: (redis: R
   if (JSON.stringify(await connection.use(slotRanges)) !== JSON.stringify(ranges)) throw resharding;
 }
 
-/** An ACL can deny INFO but not HELLO. Servers before Redis 6 and some proxies lack HELLO, and those proxies may lack INFO too. */
+/**
+ * An ACL can deny INFO but not HELLO. Servers before Redis 6 and some proxies lack HELLO, and those proxies may lack INFO too.
+ */
 async function isCluster(redis: Redis): Promise<boolean> {
   const hello = await redis.call("HELLO", 2).catch(unlessRejected);
   if (Array.isArray(hello)) return hello[hello.indexOf("mode") + 1] === "cluster";

@@ -1,6 +1,6 @@
 /**
- * All output to stdout goes through here. Text for humans is escaped line by line wherever it goes, so that a stored string cannot forge a line.
- * Data is exact in a pipe or a file, and escaped on a terminal.
+ * All output to stdout goes through here. Text for humans is escaped line by line wherever it goes, so that a stored string
+ * cannot forge a line. Data is exact in a pipe or a file, and escaped on a terminal.
  */
 import { exactJson } from "../../base/exact-json.ts";
 import { styled } from "./messages.ts";
