@@ -1,16 +1,18 @@
 /**
- * This file measures what puts cost the state of one node: they are applied, and written to LMDB, without clients, log and network. After
- * 100,000 puts the memories of revisions and of requests are full, and each put makes the state forget another one.
+ * Measures the CPU time that one node's state machine spends on a put and on a lock cycle: apply, checkpoints and compaction, without
+ * clients, log or network. Compaction starts after 100,000 writes, and the oldest chunks of versions go after about 500,000 puts.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type AppliedEntry, applyEntries } from "../../src/machine/apply.ts";
+import type { CommandBody } from "../../src/machine/command.ts";
 import { readChanges } from "../../src/machine/config/change-log.ts";
 import { metaKey } from "../../src/machine/state/keys.ts";
 import { readMeta, writeInitialState } from "../../src/machine/state/meta.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import type { Revision } from "../../src/machine/types.ts";
+import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { toClusterTimeMs, toLogIndex, toTerm } from "../../src/raft/types.ts";
 import { stateWriteLimits } from "../../src/replica/checkpointer.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
@@ -24,7 +26,9 @@ export type StateBenchOptions = { readonly puts: number; readonly laps: number; 
 /** Entries that are applied together. */
 const together = 20;
 const mapSizeBytes = 2 ** 33;
-const value = "x".repeat(256);
+const template = make.put("", "x".repeat(256));
+/** What a node with default settings applies between two checkpoints at most. */
+const entriesMax = 50_000;
 
 /** Prints processor time, of all threads, and rows for each put, lap by lap; then the time to read all old changes again. */
 export async function runStateBench({ puts, laps, keys, json }: StateBenchOptions): Promise<void> {
@@ -33,7 +37,7 @@ export async function runStateBench({ puts, laps, keys, json }: StateBenchOption
   const tables = new StagedTables(storage.tables);
   writeInitialState(tables, { storeId: "bench", membership: storage.log.base.membership });
   // A put that is refused for want of room would pass for a cheap one.
-  tables.put("meta", metaKey, { ...readMeta(tables), quotaBytes: mapSizeBytes / 2 });
+  tables.put("meta", metaKey, { ...readMeta(tables), quotaBytes: mapSizeBytes / 2, clusterVersion: clusterVersionSupported });
   const writes = new Writes(storage, tables);
   const reports: object[] = [];
   const tell = (report: Readonly<Record<string, number>>) => {
@@ -46,7 +50,7 @@ export async function runStateBench({ puts, laps, keys, json }: StateBenchOption
       for (const end = index + count; index < end; ) {
         applyEntries(
           tables,
-          Array.from({ length: together }, () => putEntry(++index, nextKey())),
+          Array.from({ length: together }, () => entryOf(++index, { ...template, key: nextKey(), value: template.value.slice() })),
         );
         await writes.next();
       }
@@ -67,6 +71,22 @@ export async function runStateBench({ puts, laps, keys, json }: StateBenchOption
     const before = process.cpuUsage();
     const changes = readAll(tables);
     tell({ changesRead: changes, cpuUsPerChange: cpuUs(before, changes) });
+    for (let lap = 0; lap < laps; lap++) {
+      const before = process.cpuUsage();
+      for (let cycles = 0; cycles < puts / 2; cycles += together) {
+        const { revision } = readMeta(tables);
+        const names = Array.from({ length: together }, (_, i) => `lock/${i}`);
+        const acquires = names.map((name) => make.acquire(name));
+        const releases = names.map((name, i) => make.release(name, `l${revision + i + 1}`, revision + i + 1));
+        for (const bodies of [acquires, releases]) {
+          const applied = applyEntries(tables, bodies.map((body) => entryOf(++index, body)));
+          if (applied.some(({ outcome }) => outcome?.ok !== true)) throw new Error("a lock command failed");
+          await writes.next();
+        }
+      }
+      await writes.finish();
+      tell({ cpuUsPerLockCycle: cpuUs(before, puts / 2) });
+    }
     if (json === true) process.stdout.write(`${JSON.stringify({ command: "state", reports })}\n`);
   } finally {
     await storage.close();
@@ -77,6 +97,7 @@ export async function runStateBench({ puts, laps, keys, json }: StateBenchOption
 /** Writes the state when there is as much of it as a node lets gather. */
 class Writes {
   rows = 0;
+  #entries = 0;
   readonly #storage: LmdbStorage;
   readonly #tables: StagedTables;
   #underWay: Promise<void> | undefined;
@@ -87,7 +108,10 @@ class Writes {
   }
 
   async next(): Promise<void> {
-    if (this.#tables.accumulatedRows < stateWriteLimits.rowsMax) return;
+    const { accumulatedRows, accumulatedBytes } = this.#tables;
+    this.#entries += together;
+    const { rowsMax, valueBytesMax } = stateWriteLimits;
+    if (accumulatedRows < rowsMax && accumulatedBytes < valueBytesMax && this.#entries < entriesMax) return;
     await this.#underWay;
     this.#begin();
   }
@@ -101,6 +125,7 @@ class Writes {
   #begin(): void {
     const rows = this.#tables.seal();
     this.rows += rows.length;
+    this.#entries = 0;
     this.#underWay = new Promise((resolve) => {
       this.#storage.writeTables(rows, () => {
         this.#tables.settle();
@@ -110,14 +135,14 @@ class Writes {
   }
 }
 
-function putEntry(index: number, key: string): AppliedEntry {
+function entryOf(index: number, body: CommandBody): AppliedEntry {
   const request = { id: `request-number-${String(index).padStart(20, "0")}`, fingerprint: `${index}`, since: null };
   return {
     index: toLogIndex(index),
     term: toTerm(1),
-    clusterTimeMs: toClusterTimeMs(index),
+    clusterTimeMs: toClusterTimeMs(Math.floor(index / 10)),
     wallTimeMs: 1_700_000_000_000 + index,
-    payload: { kind: "command", command: { request, caller: null, body: make.put(key, value) } },
+    payload: { kind: "command", command: { request, caller: null, body } },
   };
 }
 
